@@ -3,10 +3,10 @@ package io.flotilla.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Await;
-import io.flotilla.cluster.harness.FreePorts;
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.Typed;
+import io.flotilla.node.config.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;

@@ -13,11 +13,11 @@ import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.SecuredNode;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.harness.Typed;
+import io.flotilla.node.config.FreePorts;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -335,21 +335,13 @@ class HelpExamplesTest {
   }
 
   private Typed join(String example) throws IOException {
-    try (ServerSocket grpc = new ServerSocket(0);
-        ServerSocket raft = new ServerSocket(0)) {
-      String ports =
-          "FLOTILLA_GRPC_PORT="
-              + grpc.getLocalPort()
-              + " FLOTILLA_RAFT_PORT="
-              + raft.getLocalPort();
-      grpc.close();
-      raft.close();
-      String here =
-          example.replace("10.0.0.1:9095", address(1)).replace("/var/lib", folder.toString());
-      Typed node = type(ports + " " + here);
-      Await.until("node 5 serves", WITHIN, () -> node.said().contains("node serves node=5"));
-      return node;
-    }
+    String ports =
+        "FLOTILLA_GRPC_PORT=" + FreePorts.take() + " FLOTILLA_RAFT_PORT=" + FreePorts.take();
+    String here =
+        example.replace("10.0.0.1:9095", address(1)).replace("/var/lib", folder.toString());
+    Typed node = type(ports + " " + here);
+    Await.until("node 5 serves", WITHIN, () -> node.said().contains("node serves node=5"));
+    return node;
   }
 
   private JsonNode place(int node) throws IOException {

@@ -8,11 +8,11 @@ import io.flotilla.client.GroupConsumer;
 import io.flotilla.client.GroupOptions;
 import io.flotilla.client.StartPosition;
 import io.flotilla.cluster.harness.Await;
-import io.flotilla.cluster.harness.FreePorts;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.Seeds;
 import io.flotilla.cluster.workload.Verdict;
 import io.flotilla.cluster.workload.Workload;
+import io.flotilla.node.config.FreePorts;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.proto.v1.DeleteTopicRequest;
@@ -40,7 +40,7 @@ class SingleNodeTest {
   private static final Duration SOON = Duration.ofSeconds(30);
   private static final int SOME = 500;
 
-  private static final int HTTP_PORT = FreePorts.take(1).get(0);
+  private static final int HTTP_PORT = FreePorts.take();
 
   @RegisterExtension
   static final TestCluster cluster =

@@ -3,6 +3,7 @@ package io.flotilla.node;
 import com.google.protobuf.ByteString;
 import io.flotilla.certs.ClusterFile;
 import io.flotilla.node.config.ConfigLoader;
+import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.v1.AdminServiceGrpc;
@@ -18,7 +19,6 @@ import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -51,25 +51,22 @@ public final class ArchiveRun {
     Path folder = Files.createTempDirectory("flotilla-archive-");
     ClusterFile cluster = ClusterFile.create(Instant.now());
     cluster.write(folder.resolve(ClusterFile.NAME));
-    try (ServerSocket client = free();
-        ServerSocket raft = free();
-        ServerSocket http = free()) {
-      Files.writeString(
-          folder.resolve("node.yaml"),
-          """
-          node: {id: 1, dir: "%s"}
-          cluster:
-            nodes: ["1@127.0.0.1:%d:%d"]
-          http: {port: %d}
-          security.cluster-file: "%s"
-          """
-              .formatted(
-                  folder.resolve("data"),
-                  client.getLocalPort(),
-                  raft.getLocalPort(),
-                  http.getLocalPort(),
-                  folder.resolve(ClusterFile.NAME)));
-    }
+
+    Files.writeString(
+        folder.resolve("node.yaml"),
+        """
+        node: {id: 1, dir: "%s"}
+        cluster:
+          nodes: ["1@127.0.0.1:%d:%d"]
+        http: {port: %d}
+        security.cluster-file: "%s"
+        """
+            .formatted(
+                folder.resolve("data"),
+                FreePorts.take(),
+                FreePorts.take(),
+                FreePorts.take(),
+                folder.resolve(ClusterFile.NAME)));
     NodeConfig config = ConfigLoader.load(folder.resolve("node.yaml"), Map.of());
     try (FlotillaNode node =
         new FlotillaNode(
@@ -120,10 +117,6 @@ public final class ArchiveRun {
           .write("GET /ready HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
       socket.getInputStream().readAllBytes();
     }
-  }
-
-  private static ServerSocket free() throws IOException {
-    return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
   }
 
   private static void delete(Path folder) throws IOException {

@@ -3,6 +3,7 @@ package io.flotilla.console;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import io.flotilla.node.config.FreePorts;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.io.OutputStream;
@@ -44,10 +45,7 @@ class ConsoleTest {
 
   /** A console of a node that nobody can reach; answers where it listens. */
   private int serve(boolean actions) throws Exception {
-    int nobody;
-    try (ServerSocket free = new ServerSocket(0)) {
-      nobody = free.getLocalPort();
-    }
+    int nobody = FreePorts.take();
     return serve(actions, nobody);
   }
 

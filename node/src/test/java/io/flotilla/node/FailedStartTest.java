@@ -1,14 +1,18 @@
 package io.flotilla.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.node.config.ConfigLoader;
+import io.flotilla.node.config.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,12 +26,30 @@ class FailedStartTest {
 
   @TempDir Path folder;
 
-  /** Ratis ends the process by itself when it cannot listen. */
+  /** Ratis would end the whole process, which may be that of somebody's tests. */
+  @Test
+  void aNodeWhoseRaftPortIsTakenFailsToStartAndSaysWhy() throws Exception {
+    try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      Map<String, String> settings =
+          Map.of(
+              "FLOTILLA_NODE_ID",
+              "1",
+              "FLOTILLA_NODE_DIR",
+              folder.toString(),
+              "FLOTILLA_CLUSTER_NODES",
+              "1@127.0.0.1:%d:%d".formatted(FreePorts.take(), taken.getLocalPort()));
+      try (FlotillaNode node =
+          new FlotillaNode(ConfigLoader.read(null, settings).config(), (what, cause) -> {})) {
+        assertThatThrownBy(node::start).hasMessageContaining("raft.port " + taken.getLocalPort());
+      }
+    }
+  }
+
   @Test
   void aNodeWhoseRaftPortIsTakenDoesNotEndWithSuccess() throws Exception {
     InetAddress loopback = InetAddress.getLoopbackAddress();
     try (ServerSocket taken = new ServerSocket(0, 1, loopback)) {
-      Process node = start("1@127.0.0.1:%d:%d".formatted(free(), taken.getLocalPort()));
+      Process node = start("1@127.0.0.1:%d:%d".formatted(FreePorts.take(), taken.getLocalPort()));
 
       assertThat(node.waitFor(SECONDS_MAX, TimeUnit.SECONDS)).isTrue();
       assertThat(node.exitValue()).isEqualTo(1);
@@ -55,7 +77,7 @@ class FailedStartTest {
     Path hosts = Files.writeString(folder.resolve("hosts"), "127.0.0.1 localhost\n");
     Process node =
         start(
-            "1@127.0.0.1:%d:%d".formatted(free(), free()),
+            "1@127.0.0.1:%d:%d".formatted(FreePorts.take(), FreePorts.take()),
             port + ": {host: node-1.test}",
             "-Djdk.net.hosts.file=" + hosts,
             "-Dsun.net.inetaddr.negative.ttl=0");
@@ -77,12 +99,6 @@ class FailedStartTest {
               assertThat(node.isAlive()).isTrue();
               return Files.readString(folder.resolve("log.txt")).contains(line);
             });
-  }
-
-  private static int free() throws IOException {
-    try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return probe.getLocalPort();
-    }
   }
 
   private Process start(String self) throws IOException {

@@ -2,6 +2,7 @@ package io.flotilla.testing;
 
 import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.DiskConfig;
+import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.GroupsConfig;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.config.HttpConfig;
@@ -13,9 +14,6 @@ import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.config.SecurityConfig;
 import io.flotilla.node.config.TopicConfig;
 import io.flotilla.node.config.TracingConfig;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,25 +31,12 @@ final class NodeSettings {
   private NodeSettings() {}
 
   /** Addresses with two ports each that nobody uses now. */
-  static List<ClusterNode> freeAddresses(int size) throws IOException {
-    List<ServerSocket> sockets = new ArrayList<>();
-    try {
-      // All at once, so that none is given out twice.
-      for (int i = 0; i < 2 * size; i++) {
-        sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
-      }
-      List<ClusterNode> addresses = new ArrayList<>();
-      for (int i = 0; i < size; i++) {
-        int grpcPort = sockets.get(2 * i).getLocalPort();
-        int raftPort = sockets.get(2 * i + 1).getLocalPort();
-        addresses.add(new ClusterNode(i + 1, HOST, grpcPort, raftPort));
-      }
-      return addresses;
-    } finally {
-      for (ServerSocket socket : sockets) {
-        socket.close();
-      }
+  static List<ClusterNode> freeAddresses(int size) {
+    List<ClusterNode> addresses = new ArrayList<>();
+    for (int id = 1; id <= size; id++) {
+      addresses.add(new ClusterNode(id, HOST, FreePorts.take(), FreePorts.take()));
     }
+    return addresses;
   }
 
   static NodeConfig of(int id, Path folder, List<ClusterNode> addresses) {

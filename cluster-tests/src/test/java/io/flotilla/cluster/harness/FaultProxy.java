@@ -1,5 +1,6 @@
 package io.flotilla.cluster.harness;
 
+import io.flotilla.node.config.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -41,7 +42,7 @@ public final class FaultProxy implements AutoCloseable {
   public static FaultProxy to(int target) {
     try {
       ServerSocket listener =
-          new ServerSocket(FreePorts.take(1).get(0), BACKLOG, InetAddress.getLoopbackAddress());
+          new ServerSocket(FreePorts.take(), BACKLOG, InetAddress.getLoopbackAddress());
       FaultProxy proxy = new FaultProxy(listener, target);
       daemon("fault-proxy-accept", proxy::accept);
       return proxy;

@@ -1,5 +1,6 @@
 package io.flotilla.cluster.harness;
 
+import io.flotilla.node.config.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

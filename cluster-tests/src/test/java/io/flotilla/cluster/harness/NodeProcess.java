@@ -2,6 +2,7 @@ package io.flotilla.cluster.harness;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.node.config.FreePorts;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -63,7 +64,8 @@ public final class NodeProcess {
         cluster:
           nodes: [%s]
         security.mode: none
-        %s"""
+        %s\
+        """
             .formatted(id, data(), nodes, extraYaml);
     try {
       Files.createDirectories(folder);
@@ -76,7 +78,7 @@ public final class NodeProcess {
   /** Has it listen for the others at a new port once it is started again. They are not told. */
   public void moveRaftPort() {
     assertThat(isRunning()).as("node %d runs: stop it first", id).isFalse();
-    configure(with(address(FreePorts.take(1).get(0))), extraYaml);
+    configure(with(address(FreePorts.take())), extraYaml);
   }
 
   /** The nodes that it names, with itself at this address. */

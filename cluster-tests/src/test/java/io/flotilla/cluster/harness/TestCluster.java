@@ -1,5 +1,6 @@
 package io.flotilla.cluster.harness;
 
+import io.flotilla.node.config.FreePorts;
 import io.flotilla.proto.v1.Node;
 import io.flotilla.proto.v1.Replica;
 import io.flotilla.proto.v1.Topic;

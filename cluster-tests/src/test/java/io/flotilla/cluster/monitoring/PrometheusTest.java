@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.cluster.harness.Await;
-import io.flotilla.cluster.harness.FreePorts;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.harness.Tools;
+import io.flotilla.node.config.FreePorts;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -78,7 +78,7 @@ class PrometheusTest {
     Script.Result checked =
         Script.in(folder).run(SOON, "promtool", "check", "config", config.toString());
     assertThat(checked.exitCode()).as(checked.output()).isZero();
-    int port = FreePorts.take(1).get(0);
+    int port = FreePorts.take();
     url = "http://127.0.0.1:" + port;
     prometheus =
         new ProcessBuilder(

@@ -21,6 +21,7 @@ import io.flotilla.node.raft.ratis.RaftThreads;
 import io.flotilla.node.raft.ratis.RatisSettings;
 import io.flotilla.node.raft.ratis.ReplacedRatisClasses;
 import io.flotilla.node.raft.ratis.ServerShutdown;
+import io.flotilla.node.raft.ratis.ServerStart;
 import io.flotilla.node.store.Store;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -154,7 +155,7 @@ public final class RaftHost implements AutoCloseable {
   /** Starts the server with the groups of earlier runs, and the checkpoints. */
   public void start() {
     try {
-      server.start();
+      ServerStart.start(server, config);
       server.getGroupIds().forEach(id -> open(RaftGroupIds.fromRatis(id)));
       leaderWatch.start(server);
     } catch (IOException e) {

@@ -13,6 +13,7 @@ import io.flotilla.node.FlotillaNode;
 import io.flotilla.node.Joining;
 import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.DiskConfig;
+import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.GroupsConfig;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.config.HttpConfig;
@@ -29,7 +30,6 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -167,19 +167,10 @@ final class LocalCluster implements AutoCloseable {
         d.cacheBytes());
   }
 
-  static List<ClusterNode> addresses(int size) throws IOException {
-    List<ServerSocket> sockets = new ArrayList<>();
-    for (int i = 0; i < 2 * size; i++) {
-      sockets.add(new ServerSocket(0));
-    }
+  static List<ClusterNode> addresses(int size) {
     List<ClusterNode> addresses = new ArrayList<>();
-    for (int i = 0; i < size; i++) {
-      int grpcPort = sockets.get(2 * i).getLocalPort();
-      int raftPort = sockets.get(2 * i + 1).getLocalPort();
-      addresses.add(new ClusterNode(i + 1, "127.0.0.1", grpcPort, raftPort));
-    }
-    for (ServerSocket socket : sockets) {
-      socket.close();
+    for (int id = 1; id <= size; id++) {
+      addresses.add(new ClusterNode(id, "127.0.0.1", FreePorts.take(), FreePorts.take()));
     }
     return addresses;
   }

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.flotilla.node.config.ConsoleConfig;
+import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.HttpConfig;
 import io.flotilla.node.metrics.Metric;
 import io.flotilla.node.metrics.NodeMeters;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -39,9 +39,7 @@ class HttpEndpointTest {
 
   @BeforeEach
   void listen() throws IOException {
-    try (ServerSocket free = new ServerSocket(0)) {
-      port = free.getLocalPort();
-    }
+    port = FreePorts.take();
     endpoint =
         new HttpEndpoint(
             new HttpConfig("127.0.0.1", port, ConsoleConfig.defaults()),

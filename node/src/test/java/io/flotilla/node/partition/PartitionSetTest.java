@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.config.ClusterNode;
+import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.StoreRows;
@@ -34,7 +35,6 @@ import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Event;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -65,9 +65,7 @@ class PartitionSetTest {
   @BeforeEach
   void start() throws IOException {
     if (self.raftPort() == 1) {
-      try (ServerSocket free = new ServerSocket(0)) {
-        self = new ClusterNode(1, "127.0.0.1", 1, free.getLocalPort());
-      }
+      self = new ClusterNode(1, "127.0.0.1", 1, FreePorts.take());
     }
     store = RocksStore.open(folder.resolve("store"), RocksSettings.defaults(), (what, cause) -> {});
     raft =

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.config.ClusterNode;
+import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.StateMachine;
@@ -34,7 +35,6 @@ import io.flotilla.proto.state.v1.TopicSettings;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.Event;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -73,9 +73,7 @@ final class RebuildCluster implements AutoCloseable {
   RebuildCluster(Path folder) throws IOException {
     this.folder = folder;
     for (int i = 1; i <= 3; i++) {
-      try (ServerSocket free = new ServerSocket(0)) {
-        addresses.add(new ClusterNode(i, "127.0.0.1", 1, free.getLocalPort()));
-      }
+      addresses.add(new ClusterNode(i, "127.0.0.1", 1, FreePorts.take()));
     }
     addresses.forEach(address -> start(address.id()));
   }

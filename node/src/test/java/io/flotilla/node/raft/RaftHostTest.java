@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.node.config.ClusterNode;
+import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
@@ -15,7 +16,6 @@ import io.flotilla.node.store.WriteBatch;
 import io.flotilla.node.store.rocks.RocksSettings;
 import io.flotilla.node.store.rocks.RocksStore;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.ByteBuffer;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -106,9 +106,7 @@ class RaftHostTest {
 
   private void start(int count) throws IOException {
     for (int i = 1; i <= count; i++) {
-      try (ServerSocket free = new ServerSocket(0)) {
-        addresses.add(new ClusterNode(i, "127.0.0.1", 1, free.getLocalPort()));
-      }
+      addresses.add(new ClusterNode(i, "127.0.0.1", 1, FreePorts.take()));
     }
     addresses.forEach(a -> nodes.add(open(a)));
     addGroup(GROUP);

@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.node.config.ClusterNode;
+import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
@@ -22,7 +23,6 @@ import io.flotilla.node.store.WriteBatch;
 import io.flotilla.node.store.rocks.RocksSettings;
 import io.flotilla.node.store.rocks.RocksStore;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -147,9 +147,7 @@ public final class RaftNodes implements AutoCloseable {
     this.applyTakes = applyTakes;
     this.config = config;
     for (int i = 1; i <= count; i++) {
-      try (ServerSocket free = new ServerSocket(0)) {
-        addresses.add(new ClusterNode(i, "127.0.0.1", 1, free.getLocalPort()));
-      }
+      addresses.add(new ClusterNode(i, "127.0.0.1", 1, FreePorts.take()));
     }
     List<String> founders = addresses.stream().map(a -> peer(a.id(), "aa")).toList();
     for (int i = 1; i <= count; i++) {

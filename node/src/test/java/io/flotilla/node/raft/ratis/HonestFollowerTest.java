@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.node.config.ClusterNode;
+import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
@@ -74,10 +75,7 @@ class HonestFollowerTest {
   @BeforeEach
   void startFollower() throws IOException {
     leaderPort = new ServerSocket(0);
-    int port;
-    try (ServerSocket free = new ServerSocket(0)) {
-      port = free.getLocalPort();
-    }
+    int port = FreePorts.take();
     AddressBook addresses = new AddressBook(List.of());
     addresses.put("2.bb", new ClusterNode(2, "127.0.0.1", 1, leaderPort.getLocalPort()));
     follower =

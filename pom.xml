@@ -50,6 +50,7 @@
     <!-- As io.flotilla.node.trace.SpanNames has it; only tests need the artefact. -->
     <opentelemetry-semconv.version>1.37.0-alpha</opentelemetry-semconv.version>
     <jackson.version>2.22.4</jackson.version>
+    <nimbus.version>10.11.1</nimbus.version>
     <picocli.version>4.7.7</picocli.version>
     <zstd.version>1.5.7-28</zstd.version>
     <lz4.version>1.13.0</lz4.version>
@@ -65,6 +66,7 @@
     <awaitility.version>4.3.0</awaitility.version>
     <assertj.version>3.27.7</assertj.version>
     <byte-buddy.version>1.18.3</byte-buddy.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <archunit.version>1.5.0</archunit.version>
 
     <errorprone.version>2.52.0</errorprone.version>
@@ -187,6 +189,11 @@
         <version>${rocksdb.version}</version>
       </dependency>
       <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>nimbus-jose-jwt</artifactId>
+        <version>${nimbus.version}</version>
+      </dependency>
+      <dependency>
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>${picocli.version}</version>
@@ -235,6 +242,11 @@
         <groupId>net.bytebuddy</groupId>
         <artifactId>byte-buddy</artifactId>
         <version>${byte-buddy.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcpkix-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>

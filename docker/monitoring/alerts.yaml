@@ -107,3 +107,21 @@ groups:
           summary: The disk of node {{ $labels.node }} of {{ $labels.job }} does not keep up.
           description: "Either the share of time that RocksDB held writers back, or the seconds of the slowest hundredth of syncs: {{ $value }}."
           runbook_url: docker/monitoring/ALERTS.md#flotillastorestalled
+
+      - alert: FlotillaSecurityFault
+        expr: max by (job, node) (flotilla_security_faults) > 0
+        for: 10m
+        labels: {severity: warn}
+        annotations:
+          summary: Node {{ $labels.node }} of {{ $labels.job }} has a certificate that ends, or cannot read certificates or keys.
+          description: "{{ $value }} faults; flotilla security status names them."
+          runbook_url: docker/monitoring/ALERTS.md#flotillasecurityfault
+
+      - alert: FlotillaSecurityModesDiffer
+        expr: sum by (job) (flotilla_security_observes) > 0 and min by (job) (flotilla_security_observes) == 0
+        for: 1h
+        labels: {severity: warn}
+        annotations:
+          summary: The nodes of {{ $labels.job }} have different security modes.
+          description: "{{ $value }} nodes only observe. Through them everybody may do everything."
+          runbook_url: docker/monitoring/ALERTS.md#flotillasecuritymodesdiffer

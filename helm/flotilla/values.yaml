@@ -97,7 +97,7 @@ monitoring:
     # By which the operator finds it.
     labels: {}
   rules:
-    # Ten alerts, as a PrometheusRule; needs the Prometheus operator.
+    # Alerts, as a PrometheusRule; needs the Prometheus operator.
     enabled: false
     # By which the operator finds them.
     labels: {}

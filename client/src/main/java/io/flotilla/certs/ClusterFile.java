@@ -5,7 +5,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -35,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The file {@code cluster.pem}: the certificate of a cluster's own CA, and its private key. Every
  * node has it and issues its own certificate. Whoever has it is an administrator of the cluster.
- * Immutable.
+ * While the CA is replaced the file has two, and the first one signs. Immutable.
  */
 public final class ClusterFile {
 
@@ -57,12 +61,15 @@ public final class ClusterFile {
   private static final String METRICS = "flotilla-metrics";
 
   private final List<X509Certificate> authorities;
+  private final List<PrivateKey> keys;
   private final Issuer issuer;
 
-  private ClusterFile(List<X509Certificate> authorities, PrivateKey key) {
+  private ClusterFile(List<X509Certificate> authorities, List<PrivateKey> keys) {
+    this.keys = List.copyOf(keys);
     this.authorities = List.copyOf(authorities);
     X509Certificate own = authorities.get(0);
-    this.issuer = new Issuer(own.getSubjectX500Principal(), new KeyPair(own.getPublicKey(), key));
+    this.issuer =
+        new Issuer(own.getSubjectX500Principal(), new KeyPair(own.getPublicKey(), keys.get(0)));
   }
 
   /** A new CA. */
@@ -74,7 +81,7 @@ public final class ClusterFile {
       String name = "CN=Flotilla cluster " + HexFormat.of().formatHex(id);
       Issuer issuer = new Issuer(new X500Principal(name), keys);
       Instant from = now.minus(Duration.ofDays(1)).truncatedTo(ChronoUnit.SECONDS);
-      return new ClusterFile(List.of(issuer.own(from, VALID)), keys.getPrivate());
+      return new ClusterFile(List.of(issuer.own(from, VALID)), List.of(keys.getPrivate()));
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this Java cannot sign certificates", e);
     }
@@ -86,21 +93,53 @@ public final class ClusterFile {
    * @throws IllegalArgumentException when it is not what {@code flotilla certs init} wrote
    */
   public static ClusterFile read(Path file) throws IOException {
-    String text = Files.readString(file);
     try {
-      List<X509Certificate> authorities = Pem.certificates(text);
-      List<byte[]> keys = Pem.blocks(text, Pem.PRIVATE_KEY);
-      if (authorities.isEmpty() || keys.size() != 1) {
-        throw new IllegalArgumentException(
-            file
-                + " must have a certificate and one PRIVATE KEY, as flotilla certs init writes it");
-      }
-      PrivateKey key =
-          KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(keys.get(0)));
-      return new ClusterFile(authorities, key);
-    } catch (GeneralSecurityException e) {
+      return parse(Files.readString(file));
+    } catch (GeneralSecurityException | IllegalArgumentException e) {
       throw new IllegalArgumentException(file + " cannot be read: " + e.getMessage(), e);
     }
+  }
+
+  static ClusterFile parse(String text) throws GeneralSecurityException {
+    List<X509Certificate> authorities = Pem.certificates(text);
+    List<byte[]> encoded = Pem.blocks(text, Pem.PRIVATE_KEY);
+    if (encoded.isEmpty() || encoded.size() > authorities.size()) {
+      throw new IllegalArgumentException(
+          "it must have a certificate and its PRIVATE KEY, as flotilla certs init writes it");
+    }
+    List<PrivateKey> keys = new ArrayList<>();
+    for (byte[] key : encoded) {
+      keys.add(KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(key)));
+    }
+    return new ClusterFile(authorities, keys);
+  }
+
+  /**
+   * The file after the next of three steps that replace the CA: a new CA is trusted, too; the new
+   * one signs; the old one is no longer trusted. Nodes that are one step apart accept each other.
+   */
+  public ClusterFile rotated(Instant now) {
+    return switch (nextStep()) {
+      case 1 -> {
+        ClusterFile next = create(now);
+        yield new ClusterFile(
+            List.of(authorities.get(0), next.authorities.get(0)),
+            List.of(keys.get(0), next.keys.get(0)));
+      }
+      case 2 ->
+          new ClusterFile(List.of(authorities.get(1), authorities.get(0)), List.of(keys.get(1)));
+      default -> new ClusterFile(List.of(authorities.get(0)), keys);
+    };
+  }
+
+  /** Which step {@link #rotated} takes: 1 to 3. */
+  public int nextStep() {
+    return authorities.size() == 1 ? 1 : keys.size() > 1 ? 2 : 3;
+  }
+
+  /** The CAs that are trusted; the first one signs. */
+  public List<X509Certificate> authorities() {
+    return authorities;
   }
 
   /**
@@ -109,10 +148,9 @@ public final class ClusterFile {
    * @throws IllegalArgumentException when they do not
    */
   public void demandMatch() {
-    byte[] probe = METRICS.getBytes(StandardCharsets.US_ASCII);
     try {
-      if (!isSignature(probe, Issuer.signature(issuer.keys().getPrivate(), probe))) {
-        throw new IllegalArgumentException("its key does not belong to its first certificate");
+      for (int i = 0; i < keys.size(); i++) {
+        CertifiedKey.demandMatch(keys.get(i), authorities.get(i));
       }
     } catch (GeneralSecurityException e) {
       throw new IllegalArgumentException("its key cannot sign", e);
@@ -121,7 +159,11 @@ public final class ClusterFile {
 
   /** Writes it where no file is yet, readable for its owner alone. */
   public void write(Path file) throws IOException {
-    String text = caPem() + Pem.write(Pem.PRIVATE_KEY, issuer.keys().getPrivate().getEncoded());
+    String text =
+        caPem()
+            + keys.stream()
+                .map(key -> Pem.write(Pem.PRIVATE_KEY, key.getEncoded()))
+                .collect(Collectors.joining());
     FileAttribute<?>[] attributes =
         Files.getFileStore(file.toAbsolutePath().getParent()).supportsFileAttributeView("posix")
             ? new FileAttribute<?>[] {
@@ -134,7 +176,25 @@ public final class ClusterFile {
       throw new FileAlreadyExistsException(
           file.toString(), null, "it is there already; a new CA would shut out nodes that have it");
     }
-    Files.writeString(file, text);
+    Files.writeString(file, text, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+  }
+
+  /**
+   * Takes the place of a file in one step. Owner and permissions stay, so a node can still read it.
+   */
+  public void replace(Path file) throws IOException {
+    Path real = file.toRealPath();
+    Path next = real.resolveSibling(real.getFileName() + ".new");
+    Files.deleteIfExists(next);
+    write(next);
+    PosixFileAttributeView view = Files.getFileAttributeView(next, PosixFileAttributeView.class);
+    if (view != null) {
+      PosixFileAttributes before = Files.readAttributes(real, PosixFileAttributes.class);
+      view.setOwner(before.owner());
+      view.setGroup(before.group());
+      view.setPermissions(before.permissions());
+    }
+    Files.move(next, real, StandardCopyOption.ATOMIC_MOVE);
   }
 
   /** The certificates without the key: what clients need to recognise the nodes. */
@@ -217,19 +277,33 @@ public final class ClusterFile {
 
   private boolean isSignature(byte[] content, byte[] signature) throws GeneralSecurityException {
     Signature check = Signature.getInstance(Issuer.SIGNATURE);
-    check.initVerify(issuer.keys().getPublic());
-    check.update(content);
-    return check.verify(signature);
+    for (X509Certificate authority : authorities) {
+      check.initVerify(authority.getPublicKey());
+      check.update(content);
+      if (check.verify(signature)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /**
    * With this token metrics can be read over HTTP, and nothing else can be done. All nodes derive
-   * the same one.
+   * the same one from the newest CA.
    */
   public String metricsToken() {
+    return metricsToken(keys.get(keys.size() - 1));
+  }
+
+  /** Those that are valid: two between the first and the second step of {@link #rotated}. */
+  public List<String> metricsTokens() {
+    return keys.stream().map(ClusterFile::metricsToken).toList();
+  }
+
+  private static String metricsToken(PrivateKey key) {
     try {
       Mac mac = Mac.getInstance("HmacSHA256");
-      mac.init(new SecretKeySpec(issuer.keys().getPrivate().getEncoded(), "HmacSHA256"));
+      mac.init(new SecretKeySpec(key.getEncoded(), "HmacSHA256"));
       return HexFormat.of().formatHex(mac.doFinal(METRICS.getBytes(StandardCharsets.US_ASCII)));
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this Java has no HMAC", e);

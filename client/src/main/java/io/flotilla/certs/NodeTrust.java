@@ -1,11 +1,8 @@
 package io.flotilla.certs;
 
-import java.io.IOException;
 import java.net.Socket;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyStore;
 import java.security.MessageDigest;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateParsingException;
@@ -13,67 +10,69 @@ import java.security.cert.X509Certificate;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
-import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
-import javax.net.ssl.X509TrustManager;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Trusts the nodes of one cluster: whoever has a certificate of its CA with the name {@value
- * #NODE}. Under which address a node was called does not matter, so nodes may move, and may be
- * reached through a tunnel or a load balancer. Thread-safe.
+ * Trusts the nodes of one cluster: whoever has a certificate of its CA with the nodes' name,
+ * usually {@value #NODE}. Under which address a node was called does not matter, so nodes may move,
+ * and may be reached through a tunnel or a load balancer. Clients also trust a certificate of that
+ * CA for the host that they called. Thread-safe.
  */
 public final class NodeTrust extends X509ExtendedTrustManager {
 
-  /** The DNS name that every node's certificate has. */
+  /** The DNS name that nodes' certificates have, unless their CA serves several clusters. */
   public static final String NODE = "node.flotilla";
 
-  private static final int DNS_NAME = 2;
+  /** Kinds of alternative names: RFC 5280, 4.2.1.6. */
+  public static final int DNS_NAME = 2;
 
-  private final X509TrustManager authorities;
+  public static final int URI_NAME = 6;
+
+  private final Supplier<Authorities> authorities;
+  private final String name;
+  private final boolean hosts;
+  private final @Nullable Supplier<Authorities> users;
 
   /**
    * @param authorities certificates of the CA; several while it is being replaced
    */
   public NodeTrust(List<X509Certificate> authorities) {
-    this.authorities = manager(authorities);
+    this(Optional.of(Authorities.of(authorities))::get, NODE);
   }
 
-  /** Trusts the CA whose certificate is in a PEM file, such as {@code ca.pem}. */
-  public static NodeTrust of(Path file) throws IOException {
-    return new NodeTrust(authorities(file));
+  NodeTrust(Supplier<Authorities> authorities, String name) {
+    this(authorities, name, false, null);
   }
 
-  /** The first certificate in a PEM file. */
-  public static X509Certificate authority(Path file) throws IOException {
-    return authorities(file).get(0);
+  private NodeTrust(
+      Supplier<Authorities> authorities,
+      String name,
+      boolean hosts,
+      @Nullable Supplier<Authorities> users) {
+    this.authorities = authorities;
+    this.name = name;
+    this.hosts = hosts;
+    this.users = users;
   }
 
-  private static List<X509Certificate> authorities(Path file) throws IOException {
-    try {
-      List<X509Certificate> authorities = Pem.certificates(Files.readString(file));
-      if (authorities.isEmpty()) {
-        throw new IllegalArgumentException(file + " has no certificate");
-      }
-      return authorities;
-    } catch (GeneralSecurityException e) {
-      throw new IllegalArgumentException(file + " has no readable certificate: " + e, e);
-    }
+  /** For clients: trusts the CAs in a PEM file, which is read again when it changes. */
+  public static NodeTrust of(Path file) {
+    return new NodeTrust(Authorities.in(file), NODE, true, null);
   }
 
-  private static X509TrustManager manager(List<X509Certificate> authorities) {
-    try {
-      KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-      store.load(null, null);
-      for (int i = 0; i < authorities.size(); i++) {
-        store.setCertificateEntry("ca-" + i, authorities.get(i));
-      }
-      TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
-      factory.init(store);
-      return (X509TrustManager) factory.getTrustManagers()[0];
-    } catch (GeneralSecurityException | IOException e) {
-      throw new IllegalStateException("this Java cannot check certificates", e);
-    }
+  /** For a node's client port: also lets in clients with a certificate of these CAs. */
+  public NodeTrust orUsers(Supplier<Authorities> ofUsers) {
+    return new NodeTrust(authorities, name, hosts, ofUsers);
+  }
+
+  /** The CAs of nodes that are trusted now. */
+  public List<X509Certificate> authorities() {
+    return authorities.get().certificates();
   }
 
   /** What people compare to know a CA: {@code sha256:} and 64 hexadecimal digits. */
@@ -95,30 +94,49 @@ public final class NodeTrust extends X509ExtendedTrustManager {
     }
   }
 
-  /** Whether this is a node's certificate; who signed it was checked with the connection. */
-  public static boolean isNode(X509Certificate certificate) throws CertificateParsingException {
-    Collection<List<?>> names = certificate.getSubjectAlternativeNames();
-    return names != null
-        && names.stream()
-            .anyMatch(name -> name.get(0).equals(DNS_NAME) && NODE.equals(name.get(1)));
+  /** The alternative names of one kind in a certificate. */
+  public static List<String> names(X509Certificate certificate, int kind) {
+    try {
+      return Stream.ofNullable(certificate.getSubjectAlternativeNames())
+          .flatMap(Collection::stream)
+          .filter(each -> each.get(0).equals(kind))
+          .map(each -> String.valueOf(each.get(1)))
+          .toList();
+    } catch (CertificateParsingException unreadable) {
+      return List.of();
+    }
   }
 
-  private static void demandNode(X509Certificate[] chain) throws CertificateException {
-    if (!isNode(chain[0])) {
+  /** Whether a client is a node. The name alone does not tell: a CA of users may sign any. */
+  public boolean isNode(X509Certificate[] chain) {
+    return hasName(chain) && authorities.get().signed(chain);
+  }
+
+  private boolean hasName(X509Certificate[] chain) {
+    return names(chain[0], DNS_NAME).contains(name);
+  }
+
+  private void demandNode(X509Certificate[] chain) throws CertificateException {
+    if (!hasName(chain)) {
       throw new CertificateException(
-          "the certificate of " + chain[0].getSubjectX500Principal() + " is not one of a node");
+          "the certificate of "
+              + chain[0].getSubjectX500Principal()
+              + " is not one of a node: it lacks the name "
+              + name);
     }
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    authorities.checkClientTrusted(chain, type);
-    demandNode(chain);
+    if (users == null || !users.get().signed(chain)) {
+      authorities.get().check().checkClientTrusted(chain, type);
+      demandNode(chain);
+    }
   }
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    authorities.checkServerTrusted(chain, type);
+    authorities.get().check().checkServerTrusted(chain, type);
     demandNode(chain);
   }
 
@@ -143,7 +161,14 @@ public final class NodeTrust extends X509ExtendedTrustManager {
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
       throws CertificateException {
-    checkServerTrusted(chain, type);
+    // The JDK compares the host only if the engine asks for that.
+    if (hosts
+        && !hasName(chain)
+        && "HTTPS".equals(engine.getSSLParameters().getEndpointIdentificationAlgorithm())) {
+      authorities.get().check().checkServerTrusted(chain, type, engine);
+    } else {
+      checkServerTrusted(chain, type);
+    }
   }
 
   /** None are named: clients would otherwise hold back certificates of a CA that is new. */

@@ -44,6 +44,15 @@ final class Pem {
     return certificates;
   }
 
+  /** All certificates, and at least one. */
+  static List<X509Certificate> someCertificates(String text) throws GeneralSecurityException {
+    List<X509Certificate> all = certificates(text);
+    if (all.isEmpty()) {
+      throw new IllegalArgumentException("there is no CERTIFICATE in PEM format");
+    }
+    return all;
+  }
+
   static X509Certificate certificate(byte[] encoded) throws GeneralSecurityException {
     return (X509Certificate)
         CertificateFactory.getInstance("X.509")

@@ -52,4 +52,7 @@ public interface Access {
    * @param name of the resource; empty for the cluster
    */
   AccessCheck check(String user, Operation operation, Resource resource, String name);
+
+  /** How each node is secured, and what it would refuse; by node id. */
+  List<SecurityDescription> describeSecurity();
 }

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param features which ones may be used
  * @param stuckMoves which replicas cannot move that should, or are missing, and why, in words;
  *     empty unless replicas were asked for
+ * @param securityWarnings such as a certificate that ends; empty unless replicas were asked for
  */
 public record ClusterDescription(
     String clusterId,
@@ -38,12 +39,14 @@ public record ClusterDescription(
     List<Integer> metadataVoters,
     @Nullable Instant clock,
     FeatureLevels features,
-    List<String> stuckMoves) {
+    List<String> stuckMoves,
+    List<String> securityWarnings) {
 
   public ClusterDescription {
     nodes = List.copyOf(nodes);
     replicas = List.copyOf(replicas);
     stuckMoves = List.copyOf(stuckMoves);
+    securityWarnings = List.copyOf(securityWarnings);
     metadataVoters = List.copyOf(metadataVoters);
   }
 }

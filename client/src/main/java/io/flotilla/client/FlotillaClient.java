@@ -1,12 +1,12 @@
 package io.flotilla.client;
 
+import io.flotilla.certs.NodeTls;
 import io.flotilla.certs.NodeTrust;
+import io.flotilla.certs.TlsKeys;
 import io.flotilla.client.internal.ClientParts;
 import io.flotilla.client.internal.common.Arguments;
 import io.flotilla.client.internal.connection.Address;
 import io.flotilla.client.internal.connection.Credentials;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -28,7 +28,7 @@ public final class FlotillaClient implements AutoCloseable {
 
   private FlotillaClient(Builder builder) {
     this.servers = builder.servers.stream().map(Address::toString).toList();
-    this.credentials = new Credentials(builder.trust, builder.token);
+    this.credentials = new Credentials(builder.trust, builder.keys, builder.token);
     this.parts =
         new ClientParts(
             builder.servers,
@@ -59,6 +59,7 @@ public final class FlotillaClient implements AutoCloseable {
   public Builder sameUser(String otherServers) {
     Builder other = new Builder(otherServers);
     other.trust = credentials.trust();
+    other.keys = credentials.keys();
     other.token = credentials.token();
     return other;
   }
@@ -121,6 +122,7 @@ public final class FlotillaClient implements AutoCloseable {
     private final List<Address> servers;
     private String clientName = "";
     private @Nullable NodeTrust trust;
+    private @Nullable TlsKeys keys;
     private @Nullable Supplier<String> token;
     private Duration requestTimeout = Duration.ofSeconds(30);
     private Duration connectTimeout = ChronoUnit.FOREVER.getDuration();
@@ -140,19 +142,48 @@ public final class FlotillaClient implements AutoCloseable {
     }
 
     /**
-     * Encrypts all connections, and talks to nodes alone that the cluster's own CA has certified.
+     * Encrypts all connections, and talks to nodes alone that the cluster's CA has certified.
      * Default: no encryption.
      *
-     * @param ca a PEM file with the CA's certificate: {@code flotilla certs ca} writes it
+     * @param ca a PEM file with the CA's certificate: {@code flotilla certs ca} writes it. It is
+     *     read again when it changes.
+     * @throws IllegalArgumentException when the file cannot be used
      */
     public Builder trust(Path ca) {
       Arguments.notNull("ca", ca);
-      try {
-        this.trust = NodeTrust.of(ca);
-      } catch (IOException e) {
-        throw new UncheckedIOException("cannot read " + ca, e);
-      }
+      return trust(NodeTrust.of(ca));
+    }
+
+    /** As {@link #trust(Path)}, for who has read the CA already. */
+    public Builder trust(NodeTrust nodes) {
+      Arguments.notNull("nodes", nodes);
+      this.trust = nodes;
       return this;
+    }
+
+    /**
+     * Proves who this client is by a certificate of the nodes' {@code security.user-ca}. Both PEM
+     * files are read again when they change. Needs {@link #trust}. If there is a token, too, the
+     * token counts.
+     *
+     * @param key RSA or ECDSA, in PKCS#8, without a password
+     * @throws IllegalArgumentException when the files cannot be used
+     */
+    public Builder certificate(Path certificate, Path key) {
+      Arguments.notNull("certificate", certificate);
+      Arguments.notNull("key", key);
+      this.keys = TlsKeys.of(certificate, key);
+      return this;
+    }
+
+    /**
+     * Is an administrator by a node's certificate and key, as commands on a node's machine are.
+     *
+     * @param who as the audit log is to name the caller
+     */
+    public Builder administrator(NodeTls node, String who) {
+      this.keys = node.keys();
+      return trust(node.trust()).token(() -> NodeTls.KEY_HOLDER + who);
     }
 
     /**
@@ -204,8 +235,9 @@ public final class FlotillaClient implements AutoCloseable {
     }
 
     public FlotillaClient build() {
-      if (token != null && trust == null) {
-        throw new IllegalStateException("a token needs encryption: call trust(ca), too");
+      if ((token != null || keys != null) && trust == null) {
+        throw new IllegalStateException(
+            "a certificate or a token needs encryption: call trust(ca), too");
       }
       return new FlotillaClient(this);
     }

@@ -13,7 +13,7 @@ public record ServerAttempt(String server, Reached reached, String problem) {
   public enum Reached {
     /** Not even the name could be resolved. */
     NOTHING,
-    /** The name has an address, but nobody accepted a connection there. */
+    /** The name has an address, but nobody who is trusted accepted a connection there. */
     NAME_RESOLVED,
     /** Somebody accepted a connection, but did not speak gRPC, or left before answering. */
     CONNECTED,

@@ -48,7 +48,8 @@ class ClusterFileTest {
   }
 
   private static X509Certificate[] chain(ClusterFile cluster, String... names) {
-    return new NodeKeys(cluster, () -> Set.of(names), Clock.systemUTC()).getCertificateChain("");
+    return new TlsKeys(new IssuedCertificate(() -> cluster, () -> Set.of(names), Clock.systemUTC()))
+        .getCertificateChain("");
   }
 
   @Test
@@ -133,22 +134,24 @@ class ClusterFileTest {
   void aNodeRenewsItsCertificateInTimeAndWhenItMoves() {
     Hands clock = new Hands();
     Set<String> names = new HashSet<>(Set.of("a.example"));
-    NodeKeys keys = new NodeKeys(ClusterFile.create(clock.now), () -> Set.copyOf(names), clock);
-    X509Certificate first = keys.certificate();
+    ClusterFile cluster = ClusterFile.create(clock.now);
+    TlsKeys keys =
+        new TlsKeys(new IssuedCertificate(() -> cluster, () -> Set.copyOf(names), clock));
+    X509Certificate first = keys.chain().get(0);
 
     clock.now = clock.now.plus(Duration.ofDays(19));
-    assertThat(keys.certificate()).isEqualTo(first);
+    assertThat(keys.chain().get(0)).isEqualTo(first);
     clock.now = clock.now.plus(Duration.ofDays(2));
-    X509Certificate second = keys.certificate();
+    X509Certificate second = keys.chain().get(0);
     assertThat(second).isNotEqualTo(first);
     assertThat(second.getNotAfter().toInstant()).isAfter(clock.now.plus(Duration.ofDays(28)));
 
     names.add("10.0.0.7");
     clock.now = clock.now.plus(Duration.ofMinutes(2));
-    X509Certificate third = keys.certificate();
+    X509Certificate third = keys.chain().get(0);
     assertThat(third).isNotEqualTo(second);
     clock.now = clock.now.minus(Duration.ofDays(300)); // Somebody corrected the clock.
-    assertThat(keys.certificate().getNotBefore().toInstant()).isBefore(clock.now);
+    assertThat(keys.chain().get(0).getNotBefore().toInstant()).isBefore(clock.now);
   }
 
   @Test

@@ -53,7 +53,7 @@ record HelpExample(String text) {
     List<String> words = words();
     return switch (words.get(0)) {
       case "up", "node" -> Kind.NODES;
-      case "certs", "user", "acl", "login", "logout" -> Kind.SECURED;
+      case "certs", "security", "user", "acl", "login", "logout" -> Kind.SECURED;
       case "demo" -> Kind.THROW_AWAY;
       case "bench" -> words.get(1).equals("failover") ? Kind.THROW_AWAY : Kind.ANSWERS;
       case "subscribe", "top" -> ends(words) ? Kind.ANSWERS : Kind.GOES_ON;

@@ -25,6 +25,7 @@ import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -186,7 +187,8 @@ class HelpExamplesTest {
     List<HelpExample> examples = new ArrayList<>(examples(Kind.SECURED));
     assertThat(examples).hasSizeGreaterThan(20);
     // A cluster file comes before what is read from it. Whoever has logged in creates no users.
-    List<String> order = List.of("certs init", "certs", "user", "acl", "login", "logout");
+    List<String> order =
+        List.of("certs init", "certs", "security", "user", "acl", "login", "logout");
     examples.sort(Comparator.comparingInt(each -> order.indexOf(each.first(order))));
     SecuredNode node = SecuredNode.start(Files.createDirectory(settings()), environment());
     typed.add(node.process());
@@ -197,6 +199,14 @@ class HelpExamplesTest {
     for (HelpExample example : examples) {
       String first = example.words().get(0);
       if (first.equals("certs")) {
+        if (example.words().contains("rotate")) { // Needs the file of a cluster that runs.
+          for (Path place : List.of(folder, etc)) {
+            Files.copy(
+                node.clusterFile(),
+                place.resolve(ClusterFile.NAME),
+                StandardCopyOption.REPLACE_EXISTING);
+          }
+        }
         Typed certs = type(example.with("/etc/flotilla", etc.toString()).text());
         assertThat(certs.awaitEnd(SOON)).as(certs.said()).isZero();
         continue;

@@ -21,6 +21,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -106,7 +107,7 @@ final class ArchiveRun {
     try {
       ClusterFile cluster = ClusterFile.create(Instant.now());
       cluster.write(file);
-      NodeTls tls = new NodeTls(cluster, Set::of);
+      NodeTls tls = NodeTls.issued(file, Set::of, Clock.systemUTC());
       ask(
           TlsServerCredentials.newBuilder().keyManager(tls.keys()).build(),
           COMMANDS.subList(0, 1),

@@ -4,6 +4,7 @@ import io.flotilla.cli.access.AclCommand;
 import io.flotilla.cli.access.CertsCommand;
 import io.flotilla.cli.access.LoginCommand;
 import io.flotilla.cli.access.LogoutCommand;
+import io.flotilla.cli.access.SecurityCommand;
 import io.flotilla.cli.access.UserCommand;
 import io.flotilla.cli.bench.BenchCommand;
 import io.flotilla.cli.cluster.ClusterCommand;
@@ -106,6 +107,7 @@ final class FlotillaCommand {
             "certs",
             "Makes what nodes need to be encrypted and to know their callers.",
             () -> CertsCommand.table())
+        .with("security", "Shows how the nodes are secured.", () -> SecurityCommand.table())
         .with(
             "top",
             "Shows live what nodes, topics and consumer groups do; q quits.",

@@ -2,7 +2,7 @@ package io.flotilla.console;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
-import io.flotilla.certs.ClusterFile;
+import io.flotilla.certs.NodeTls;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.console.monitor.ClusterMonitor;
@@ -16,10 +16,7 @@ import io.flotilla.console.web.StaticFiles;
 import io.flotilla.console.web.Streams;
 import io.flotilla.sampler.ClusterSample;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -55,7 +52,7 @@ public final class Console implements HttpHandler, AutoCloseable {
   private final Streams streams = new Streams();
   private final ClusterMonitor monitor = new ClusterMonitor(() -> client().admin());
   private final Pages pages = new Pages(monitor);
-  private final @Nullable ClusterFile cluster;
+
   private final Sessions sessions = new Sessions(this::connect, monitor);
 
   /** Of all browsers, where nobody has to log in. */
@@ -67,8 +64,8 @@ public final class Console implements HttpHandler, AutoCloseable {
 
   public Console(ConsoleOptions options) {
     this.options = options;
-    this.cluster = options.clusterFile() == null ? null : read(options.clusterFile());
-    this.everybody = cluster == null ? new Sessions.Session(this::client, monitor) : null;
+
+    this.everybody = options.tls() == null ? new Sessions.Session(this::client, monitor) : null;
     guard =
         new Guard(
             options.hosts().stream()
@@ -85,14 +82,6 @@ public final class Console implements HttpHandler, AutoCloseable {
             new LinkedBlockingQueue<>(WAITING_MAX),
             task -> Streams.daemon(task, "flotilla-console"));
     threads.allowCoreThreadTimeOut(true);
-  }
-
-  private static ClusterFile read(Path file) {
-    try {
-      return ClusterFile.read(file);
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot read " + file, e);
-    }
   }
 
   /** Sees everything, and does what all may do where nobody has to log in. */
@@ -116,11 +105,11 @@ public final class Console implements HttpHandler, AutoCloseable {
             .clientName("console")
             .requestTimeout(CALL_MAX)
             .routeToLeaders(false);
-    ClusterFile secured = cluster;
-    if (secured != null && options.clusterFile() != null) {
-      builder
-          .trust(options.clusterFile())
-          .token(() -> token.isEmpty() ? secured.adminToken("console", Instant.now()) : token);
+    NodeTls tls = options.tls();
+    if (tls != null && token.isEmpty()) {
+      builder.administrator(tls, "console");
+    } else if (tls != null) {
+      builder.trust(tls.trust()).token(() -> token);
     }
     return builder.build();
   }

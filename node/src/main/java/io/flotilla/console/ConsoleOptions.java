@@ -1,6 +1,6 @@
 package io.flotilla.console;
 
-import java.nio.file.Path;
+import io.flotilla.certs.NodeTls;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -13,8 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param server where that node answers clients, as {@code host:port}; asked for when first needed
  * @param hosts names by which browsers may call it, beside localhost and numeric addresses
  * @param actions whether it may change anything
- * @param clusterFile of a cluster that wants to know its callers: browsers have to log in; null:
- *     nobody has to
+ * @param tls of a node that wants to know its callers: browsers have to log in; null: nobody has to
  */
 public record ConsoleOptions(
     int node,
@@ -22,7 +21,7 @@ public record ConsoleOptions(
     Supplier<String> server,
     List<String> hosts,
     boolean actions,
-    @Nullable Path clusterFile) {
+    @Nullable NodeTls tls) {
 
   public ConsoleOptions {
     hosts = List.copyOf(hosts);

@@ -144,8 +144,10 @@ final class Sessions implements AutoCloseable {
     }
     try {
       byte[] decoded = Base64.getDecoder().decode(header.substring(BASIC.length()).strip());
-      String[] parts = new String(decoded, StandardCharsets.UTF_8).split(":", 2);
-      return parts.length == 2 && !parts[1].isBlank() ? parts : null;
+      String both = new String(decoded, StandardCharsets.UTF_8);
+      int colon = both.lastIndexOf(':'); // Names such as oidc:anna have one, tokens do not.
+      String token = both.substring(colon + 1);
+      return colon < 0 || token.isBlank() ? null : new String[] {both.substring(0, colon), token};
     } catch (IllegalArgumentException e) {
       return null;
     }

@@ -56,6 +56,7 @@ public enum Check {
       "LimitsNear",
       false,
       "delete topics, or raise partitions.*, -XX:MaxDirectMemorySize, ulimit -n, pids.max"),
+  SECURITY("Security", false, "do what the message says; more: flotilla security status"),
   GROUP_LAGGING(
       "GroupLagging",
       true,

@@ -38,6 +38,7 @@ public final class Checks {
     findings.add(NodeChecks.clocks(cluster, evidence.clockAhead()));
     findings.add(NodeChecks.versions(cluster));
     findings.add(NodeChecks.limits(cluster));
+    findings.add(NodeChecks.security(cluster));
     findings.add(GroupCheck.lagging(evidence));
     return findings;
   }

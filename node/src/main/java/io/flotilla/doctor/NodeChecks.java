@@ -145,6 +145,13 @@ public final class NodeChecks {
             + (newer ? "; its new features wait for flotilla cluster upgrade" : ""));
   }
 
+  static Finding security(ClusterDescription cluster) {
+    Finding.Collector found =
+        new Finding.Collector(Check.SECURITY).shownBy("flotilla", "security", "status");
+    cluster.securityWarnings().forEach(warning -> found.warn(Words.printable(warning)));
+    return found.orOk("no node warns of its certificates or of an identity provider");
+  }
+
   static Finding limits(ClusterDescription cluster) {
     Finding.Collector found = new Finding.Collector(Check.LIMITS_NEAR);
     for (NodeDescription node : cluster.nodes()) {

@@ -10,6 +10,7 @@ import io.flotilla.node.config.ConfigLoader.Loaded;
 import io.flotilla.node.config.MemoryPlan;
 import io.flotilla.node.config.MemoryPlan.Machine;
 import io.flotilla.node.config.NodeConfig;
+import io.flotilla.node.security.NodeSecurity;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -68,6 +69,8 @@ public final class ConfigCheck {
     Loaded loaded;
     try {
       loaded = ConfigLoader.read(file, environment);
+      new NodeSecurity(loaded.config()).close(); // Reads the certificates.
+
     } catch (ConfigException e) {
       return new Unusable(e.faults());
     }

@@ -1,5 +1,6 @@
 package io.flotilla.node;
 
+import io.flotilla.certs.NodeTls;
 import io.flotilla.console.Console;
 import io.flotilla.console.ConsoleOptions;
 import io.flotilla.node.config.HttpConfig;
@@ -9,7 +10,6 @@ import io.flotilla.node.observe.LeaderChanges;
 import io.flotilla.node.raft.ratis.RatisMetrics;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntSupplier;
@@ -23,11 +23,11 @@ final class Consoles {
   private Consoles() {}
 
   /** The console; null where none is served. */
-  static @Nullable Console of(NodeConfig config, IntSupplier grpcPort) {
+  static @Nullable Console of(NodeConfig config, @Nullable NodeTls tls, IntSupplier grpcPort) {
     HttpConfig http = config.http();
     if (http.port() == 0
         || !http.console().enabled()
-        || (config.security().enforced() && http.console().port() == 0)) {
+        || (config.security().secured() && http.console().port() == 0)) {
       return null;
     }
     String host = config.grpc().host();
@@ -40,16 +40,16 @@ final class Consoles {
             Version.get(),
             () -> self + ":" + grpcPort.getAsInt(),
             names,
-            config.security().enforced() // Rights decide then.
+            config.security().secured() // Rights decide then.
                 || http.console().actions()
                 || thisMachineAlone(http.host()),
-            config.security().enforced() ? Path.of(config.security().clusterFile()) : null));
+            tls));
   }
 
   /** What the other nodes are told, for their consoles. */
   static NodeFacts facts(NodeConfig config, LeaderChanges changes) {
     return new NodeFacts(
-        address(config.http(), config.security().enforced(), config.self().host()),
+        address(config.http(), config.security().secured(), config.self().host()),
         RatisMetrics::elections,
         changes::takenHere);
   }

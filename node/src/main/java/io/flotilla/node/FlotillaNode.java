@@ -1,7 +1,6 @@
 package io.flotilla.node;
 
 import io.flotilla.batch.BatchLimits;
-import io.flotilla.certs.NodeTls;
 import io.flotilla.node.config.MemoryPlan;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.config.PartitionConfig;
@@ -55,6 +54,7 @@ import io.flotilla.node.router.RaftGroupSizes;
 import io.flotilla.node.router.Recovery;
 import io.flotilla.node.router.Registration;
 import io.flotilla.node.router.Router;
+import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.rocks.RocksSettings;
 import io.flotilla.node.trace.Traces;
@@ -109,6 +109,7 @@ public final class FlotillaNode implements AutoCloseable {
   private final NodeMeters meters;
   private final Observatory observatory;
   private final Web web;
+  private final NodeSecurity security;
   private final Traces traces;
   private volatile Stage stage = Stage.FORMING;
 
@@ -131,8 +132,8 @@ public final class FlotillaNode implements AutoCloseable {
     RaftConfig raftConfig = config.raft().withCacheBytes(memory.raftCache());
     PartitionConfig partitionConfig = memory.partitions(config);
     identityFile = new IdentityFile(config.dir());
-    NodeTls tls = NodeSecurity.tls(config);
-    channels = new PeerChannels(config.grpc().messageBytesMax(), tls);
+    security = new NodeSecurity(config);
+    channels = new PeerChannels(config.grpc().messageBytesMax(), security);
     book = new AddressBook(config.nodes());
     DamageControl damage =
         new DamageControl(
@@ -153,7 +154,7 @@ public final class FlotillaNode implements AutoCloseable {
             store,
             this::open,
             new Roles(),
-            tls);
+            security);
     partitions =
         new PartitionSet(
             raft, store, raftConfig, partitionConfig, limits, Time.SYSTEM, images::get);
@@ -215,7 +216,7 @@ public final class FlotillaNode implements AutoCloseable {
             new RequestMeters(meters),
             traces,
             health,
-            tls);
+            security);
     observatory =
         new Observatory(
             meters,
@@ -229,11 +230,12 @@ public final class FlotillaNode implements AutoCloseable {
                 partitions,
                 coordinators,
                 scrubber,
+                security,
                 leaderChanges));
     web =
         new Web(
             config,
-            tls,
+            security,
             grpc::port,
             () -> stage.obstacle(raft, router),
             meters::scrape,
@@ -271,6 +273,7 @@ public final class FlotillaNode implements AutoCloseable {
     long started = System.nanoTime();
     images.listen(partitions::metadataChanged);
     images.listen(coordinators::metadataChanged);
+    security.start();
     diskGuard.start();
     grpc.start();
     web.start();
@@ -346,6 +349,7 @@ public final class FlotillaNode implements AutoCloseable {
     closing.step(observatory::close);
     closing.step(meters::close);
     closing.step(traces::close);
+    closing.step(security::close);
     closing.step(coordinators::close);
     closing.step(partitions::close);
     closing.step(channels::close);

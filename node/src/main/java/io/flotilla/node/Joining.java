@@ -6,6 +6,7 @@ import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.raft.disk.RaftGroupFolders;
 import io.flotilla.node.router.PeerChannels;
+import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.proto.internal.v1.JoinRequest;
 import io.flotilla.proto.internal.v1.JoinResponse;
 import io.flotilla.proto.internal.v1.NodeAddress;
@@ -69,7 +70,7 @@ public final class Joining {
     demandFree("grpc", config.grpc().host(), config.grpc().port());
     demandFree("raft", config.raft().host(), config.raft().port());
     try (PeerChannels channels =
-        new PeerChannels(config.grpc().messageBytesMax(), NodeSecurity.tls(config))) {
+        new PeerChannels(config.grpc().messageBytesMax(), new NodeSecurity(config))) {
       JoinResponse answer = ask(known, channels);
       for (long asked = 1; answer == null && !known.formed(); asked++) {
         if (asked % SAY_EVERY == 1) {

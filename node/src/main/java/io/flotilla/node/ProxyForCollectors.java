@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 
 /**
  * A proxy that Java's options name ({@code https.proxyHost}) is for the world outside: it is asked
- * for the collectors of metrics and traces alone. Nodes reach each other directly, by Ratis, too,
- * whose connections know no other way to be told. Thread-safe.
+ * for the collectors of metrics and traces, and for the keys of an identity provider. Nodes reach
+ * each other directly, by Ratis, too, whose connections know no other way to be told. Thread-safe.
  */
 final class ProxyForCollectors extends ProxySelector {
 
@@ -40,7 +40,11 @@ final class ProxyForCollectors extends ProxySelector {
 
   @Override
   public List<Proxy> select(URI uri) {
-    return collectors.contains(uri.getHost()) ? options.select(uri) : List.of(Proxy.NO_PROXY);
+    // Keys of an identity provider may be on any host. Connections to nodes have no path.
+    boolean document = uri.getPath() != null && !uri.getPath().isEmpty();
+    return document || collectors.contains(uri.getHost())
+        ? options.select(uri)
+        : List.of(Proxy.NO_PROXY);
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.flotilla.console.Console;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.http.ConsoleEndpoint;
 import io.flotilla.node.http.HttpEndpoint;
+import io.flotilla.node.security.NodeSecurity;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -21,18 +22,18 @@ final class Web implements AutoCloseable {
   private final @Nullable ConsoleEndpoint secured;
 
   /**
-   * @param tls null: nobody has to log in
    * @param notReady why the node does not serve; empty = it does
    * @param partitions metrics of the partitions of a topic, or of all
    */
   Web(
       NodeConfig config,
-      @Nullable NodeTls tls,
+      NodeSecurity security,
       IntSupplier grpcPort,
       Supplier<String> notReady,
       Supplier<String> metrics,
       UnaryOperator<String> partitions) {
-    console = Consoles.of(config, grpcPort);
+    NodeTls tls = security.tls();
+    console = Consoles.of(config, tls, grpcPort);
     http =
         new HttpEndpoint(
             config.http(),
@@ -40,7 +41,7 @@ final class Web implements AutoCloseable {
             metrics,
             config.metrics().partitions() ? partitions : null,
             tls == null ? console : null,
-            tls == null ? null : tls.cluster().metricsToken());
+            security);
     secured =
         tls == null || console == null ? null : new ConsoleEndpoint(config.http(), console, tls);
   }

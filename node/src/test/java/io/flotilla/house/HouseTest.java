@@ -28,7 +28,7 @@ import io.flotilla.node.model.Time;
  * 2  raft                                 → raft.election, raft.disk → raft.ratis → raft.group
  * 2  raft and the packages in it          → core, store
  * 1  core.log | core.metadata | core.group → store, batch, model
- * 0  store, model, config, disk, metrics, trace, work, and of the client: io.flotilla.batch, retry
+ * 0  store, model, config, disk, metrics, security, trace, work; of the client: batch, certs, retry
  *
  * The Java client: internal → group → read | publish → admin → connection → common
  * </pre>
@@ -58,6 +58,7 @@ class HouseTest {
   private static final String METRICS = NODE + ".metrics..";
   private static final String HTTP = NODE + ".http..";
   private static final String TRACE = NODE + ".trace..";
+  private static final String SECURITY = NODE + ".security..";
   private static final String WORK = NODE + ".work..";
   private static final String CONSOLE = "io.flotilla.console..";
   private static final String CLIENT = "io.flotilla.client.internal";
@@ -66,7 +67,8 @@ class HouseTest {
   @ArchTest
   static final ArchRule nobodyLooksUpFromTheLowestLayer =
       noClasses()
-          .that(resideInAnyPackage(STORE, BATCH, MODEL, CONFIG, DISK, METRICS, TRACE, WORK))
+          .that(
+              resideInAnyPackage(STORE, BATCH, MODEL, CONFIG, DISK, METRICS, SECURITY, TRACE, WORK))
           .should()
           .dependOnClassesThat(
               resideInAnyPackage(
@@ -192,6 +194,14 @@ class HouseTest {
           .resideOutsideOfPackage(NODE + ".store.rocks..")
           .should()
           .dependOnClassesThat(resideInAPackage("org.rocksdb.."));
+
+  @ArchTest
+  static final ArchRule tokensOfOthersHaveOneDoor =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(SECURITY)
+          .should()
+          .dependOnClassesThat(resideInAPackage("com.nimbusds.."));
 
   @ArchTest
   static final ArchRule metricsHaveOneDoor =

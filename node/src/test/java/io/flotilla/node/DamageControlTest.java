@@ -13,6 +13,7 @@ import io.flotilla.node.raft.disk.RaftGroupFolders;
 import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.router.PeerChannels;
+import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.node.store.rocks.RocksSettings;
@@ -51,7 +52,7 @@ class DamageControlTest {
   @TempDir Path dir;
   private volatile boolean settled = true;
   private final List<Server> others = new ArrayList<>();
-  private final PeerChannels channels = new PeerChannels(MESSAGE_BYTES, null);
+  private final PeerChannels channels = new PeerChannels(MESSAGE_BYTES, NodeSecurity.none());
 
   @AfterEach
   void close() {

@@ -80,6 +80,7 @@ public final class Samples {
         List.of(1, 2, 3),
         null,
         new FeatureLevels(1, 1),
+        List.of(),
         List.of());
   }
 

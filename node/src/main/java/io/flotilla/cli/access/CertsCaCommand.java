@@ -56,8 +56,12 @@ final class CertsCaCommand extends Action {
     return ExitCode.DONE;
   }
 
-  /** The file that was named, or the one that nodes are told of here. */
   static ClusterFile read(@Nullable Path named, Printer printer) throws IOException {
+    return ClusterFile.read(path(named, printer));
+  }
+
+  /** The file that was named, or the one that nodes are told of here. */
+  static Path path(@Nullable Path named, Printer printer) {
     String byDefault =
         printer.terminal().environment().getOrDefault(Logins.CLUSTER_FILE, ClusterFile.NAME);
     Path file = named == null ? Path.of(byDefault) : named;
@@ -67,6 +71,6 @@ final class CertsCaCommand extends Action {
           "there is no such file",
           "name the cluster file: --file FILE; or make one: flotilla certs init");
     }
-    return ClusterFile.read(file);
+    return file;
   }
 }

@@ -23,6 +23,10 @@ public final class CertsCommand {
         .with(
             "metrics-token",
             "Writes the token with which Prometheus reads the metrics of nodes.",
-            () -> new CertsMetricsTokenCommand());
+            () -> new CertsMetricsTokenCommand())
+        .with(
+            "rotate",
+            "Replaces the cluster's CA in three steps, while the nodes run.",
+            () -> new CertsRotateCommand());
   }
 }

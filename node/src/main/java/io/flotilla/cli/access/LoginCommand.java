@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -56,9 +57,39 @@ public final class LoginCommand extends Action {
       names = "--ca",
       paramLabel = "FINGERPRINT",
       description =
-          "By which the cluster is recognised: flotilla certs ca -o json, or an administrator, says"
-              + " it. Without it the command shows the server's, and asks whether it is right.")
+          "By which the cluster is recognised; an administrator sees it in flotilla security status"
+              + " -o wide. Without it the command shows the server's, and asks whether it is"
+              + " right.")
   @Nullable String ca;
+
+  @Option(
+      names = "--ca-file",
+      paramLabel = "FILE",
+      description =
+          "Trusts the CAs in this file instead, as it is at each command. So the login outlives a"
+              + " new CA.")
+  @Nullable Path caFile;
+
+  @Option(
+      names = "--token-file",
+      paramLabel = "FILE",
+      description =
+          "Reads the token from this file at each call: for tokens of OIDC or Kubernetes, which are"
+              + " renewed.")
+  @Nullable Path tokenFile;
+
+  @Option(
+      names = "--certificate",
+      paramLabel = "FILE",
+      description =
+          "Logs in by this certificate of the nodes' security.user-ca instead of a token. PEM.")
+  @Nullable Path certificate;
+
+  @Option(
+      names = "--key",
+      paramLabel = "FILE",
+      description = "Its key. Default: in the certificate's file.")
+  @Nullable Path key;
 
   @Override
   public Shape shape() {
@@ -68,9 +99,27 @@ public final class LoginCommand extends Action {
   @Override
   protected ExitCode run(Printer printer) throws IOException {
     Silence.logs();
+    if (certificate == null ? key != null : tokenFile != null) {
+      throw CliException.usage(
+          "cannot log in to " + server,
+          "a login is by a token or by a certificate",
+          "give either --token-file, or --certificate with --key");
+    }
+    Terminal terminal = printer.terminal();
+    Identity user = keep(caFile == null ? shownCa(terminal) : Files.readString(caFile), terminal);
+    if (caFile != null) {
+      new Logins(terminal.environment()).keepCaFile(server, caFile);
+    }
+    printer.one(
+        new Answer(server, user.name(), user.roles()),
+        answer -> List.of("logged in to " + answer.server() + " as " + answer.user()));
+    return ExitCode.DONE;
+  }
+
+  /** The CA that the server shows, if its fingerprint is right; PEM. */
+  private String shownCa(Terminal terminal) throws IOException {
     X509Certificate authority = ServerAuthority.of(server);
     String fingerprint = NodeTrust.fingerprint(authority);
-    Terminal terminal = printer.terminal();
     if (!isRight(fingerprint, terminal)) {
       throw CliException.usage(
           "cannot log in to " + server,
@@ -82,33 +131,46 @@ public final class LoginCommand extends Action {
               ? "compare that with what an administrator says, and add --ca " + fingerprint
               : "check the address; if it is right, somebody else may answer there");
     }
-    String token = terminal.secret("Token:");
-    Identity user = check(NodeTrust.pem(authority), token);
-    new Logins(terminal.environment()).keep(server, NodeTrust.pem(authority), token);
-    printer.one(
-        new Answer(server, user.name(), user.roles()),
-        answer -> List.of("logged in to " + answer.server() + " as " + answer.user()));
-    return ExitCode.DONE;
+    return NodeTrust.pem(authority);
   }
 
-  /** Whose token it is: an older login stays until a new one is known to work. */
-  private Identity check(String caPem, String token) throws IOException {
+  /** An older login stays until the new one is known to work. */
+  private Identity keep(String pem, Terminal terminal) throws IOException {
+    Logins logins = new Logins(terminal.environment());
+
+    Path shown = certificate;
+    if (shown != null) {
+      Path secret = key == null ? shown : key;
+      Identity user = check(pem, client -> client.certificate(shown, secret));
+      logins.keepCertificate(server, pem, shown, secret);
+      return user;
+    }
+    String token = tokenFile == null ? terminal.secret("Token:") : Files.readString(tokenFile);
+    Identity user = check(pem, client -> client.token(() -> token));
+    if (tokenFile == null) {
+      logins.keep(server, pem, token);
+    } else {
+      logins.keepTokenFile(server, pem, tokenFile);
+    }
+    return user;
+  }
+
+  private Identity check(String caPem, UnaryOperator<FlotillaClient.Builder> proof)
+      throws IOException {
     Path ca = Files.createTempFile("flotilla-ca-", ".pem");
     try {
       Files.writeString(ca, caPem);
       try (FlotillaClient client =
-          FlotillaClient.builder(server)
-              .trust(ca)
-              .token(() -> token)
-              .requestTimeout(CALL_MAX)
-              .build()) {
+          proof.apply(FlotillaClient.builder(server).trust(ca)).requestTimeout(CALL_MAX).build()) {
         return client.access().whoAmI();
       }
-    } catch (FlotillaClientException e) {
+    } catch (FlotillaClientException | IllegalArgumentException e) {
       throw CliException.local(
           "cannot log in to " + server,
           String.valueOf(e.getMessage()),
-          "check the token; an administrator makes a new one: flotilla user token NAME");
+          certificate != null
+              ? "check the files, and that the nodes' security.user-ca signed the certificate"
+              : "check the token; an administrator makes a new one: flotilla user token NAME");
     } finally {
       Files.delete(ca);
     }
@@ -120,7 +182,7 @@ public final class LoginCommand extends Action {
       return fingerprint.equals(ca);
     }
     terminal.note(server + " has the CA " + fingerprint);
-    terminal.note("An administrator sees the same in: flotilla certs ca -o json");
+    terminal.note("An administrator sees the same in: flotilla security status -o wide");
     terminal.note("Type \"yes\" if they are equal:");
     return terminal.answer().equals("yes");
   }

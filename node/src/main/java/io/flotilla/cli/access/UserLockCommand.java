@@ -46,6 +46,13 @@ final class UserLockCommand extends ClusterAction {
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) {
     client.access().lockUser(name, !undo);
+    if (!undo && name.contains(":")) {
+      printer
+          .terminal()
+          .note(
+              "note: others vouch for this user, so its name is not checked; it must be exactly as"
+                  + " flotilla login or the audit log show it");
+    }
     printer.one(
         new Answer(name, !undo),
         answer ->

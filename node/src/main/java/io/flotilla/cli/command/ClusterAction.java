@@ -65,11 +65,15 @@ public abstract class ClusterAction extends Action {
     return connection.timeout(settings());
   }
 
+  /** As whom it connects. */
+  protected FlotillaClient.Builder client(String servers, Printer printer) {
+    return new Logins(printer.terminal().environment()).client(servers);
+  }
+
   private FlotillaClient connect(String servers, Printer printer) {
     Silence.logs();
     try {
-      return new Logins(printer.terminal().environment())
-          .client(servers)
+      return client(servers, printer)
           .clientName("flotilla-cli")
           .requestTimeout(timeout())
           .connectTimeout(CONNECT_TIMEOUT)

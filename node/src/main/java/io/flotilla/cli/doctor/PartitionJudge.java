@@ -88,7 +88,8 @@ final class PartitionJudge {
         all.metadataVoters(),
         all.clock(),
         all.features(),
-        all.stuckMoves());
+        all.stuckMoves(),
+        all.securityWarnings());
   }
 
   /** One call tells of 10,000 replicas; of others it is known whether their nodes answer. */

@@ -134,7 +134,10 @@ public final class Failures {
         asked + ": no server could be reached",
         where,
         problem,
-        remedy(furthest),
+        problem.contains("certificate is not trusted")
+            ? "check that this is the right cluster, and its name; if it has a new CA: flotilla"
+                  + " login HOST:PORT"
+            : remedy(furthest),
         null);
   }
 

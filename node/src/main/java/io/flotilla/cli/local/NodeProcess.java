@@ -50,6 +50,7 @@ public final class NodeProcess {
             .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
     // That is the file of another cluster, for which this user's commands are.
     builder.environment().remove(Logins.CLUSTER_FILE);
+    Logins.NODE_FILES.forEach(builder.environment()::remove);
     Process process = builder.start();
     process.getOutputStream().close();
     NodeProcess node = new NodeProcess(place, cluster.folder(place), log, process);

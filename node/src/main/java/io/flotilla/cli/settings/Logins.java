@@ -1,6 +1,7 @@
 package io.flotilla.cli.settings;
 
 import io.flotilla.certs.ClusterFile;
+import io.flotilla.certs.NodeTls;
 import io.flotilla.certs.NodeTrust;
 import io.flotilla.client.FlotillaClient;
 import java.io.IOException;
@@ -10,8 +11,10 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +28,12 @@ public final class Logins {
   /** As nodes are told of it: commands in a node's container are an administrator's. */
   public static final String CLUSTER_FILE = "FLOTILLA_SECURITY_CLUSTER_FILE";
 
+  /** The same, for nodes with a certificate of another CA: certificate, key and CA. */
+  public static final List<String> NODE_FILES =
+      List.of("FLOTILLA_SECURITY_CERTIFICATE", "FLOTILLA_SECURITY_KEY", "FLOTILLA_SECURITY_CA");
+
+  private static final String CERTIFICATE = "certificate.pem";
+  private static final String KEY = "key.pem";
   private static final String CA = "ca.pem";
   private static final String TOKEN = "token";
 
@@ -35,17 +44,28 @@ public final class Logins {
    * What belongs to a server.
    *
    * @param ca file with the certificate of its cluster's CA
-   * @param token asked for at each call
+   * @param token asked for at each call; null: the certificate says who calls
+   * @param certificate makes a client show one, if there is one
    */
-  public record Login(Path ca, Supplier<String> token) {
+  public record Login(
+      Path ca,
+      @Nullable Supplier<String> token,
+      UnaryOperator<FlotillaClient.Builder> certificate) {
+
+    /** By a token alone. */
+    public Login(Path ca, Supplier<String> token) {
+      this(ca, token, UnaryOperator.identity());
+    }
+
+    /** A client builder that is logged in. */
+    public FlotillaClient.Builder client(String servers) {
+      FlotillaClient.Builder client = FlotillaClient.builder(servers).trust(ca);
+      return certificate.apply(token == null ? client : client.token(token));
+    }
 
     /** By which others recognise the cluster. */
     public String fingerprint() {
-      try {
-        return NodeTrust.fingerprint(NodeTrust.authority(ca));
-      } catch (IOException e) {
-        throw new UncheckedIOException("cannot read " + ca, e);
-      }
+      return NodeTrust.fingerprint(NodeTrust.of(ca).authorities().get(0));
     }
   }
 
@@ -60,9 +80,8 @@ public final class Logins {
 
   /** A client builder that is logged in, if this user can be. */
   public FlotillaClient.Builder client(String servers) {
-    FlotillaClient.Builder client = FlotillaClient.builder(servers);
     Login login = find(servers);
-    return login == null ? client : client.trust(login.ca()).token(login.token());
+    return login == null ? FlotillaClient.builder(servers) : login.client(servers);
   }
 
   /**
@@ -73,7 +92,12 @@ public final class Logins {
     for (String server : servers.split(",", -1)) {
       Path kept = of(server);
       if (Files.exists(kept.resolve(CA))) {
-        return new Login(kept.resolve(CA), () -> read(kept.resolve(TOKEN)));
+        return Files.isSymbolicLink(kept.resolve(KEY))
+            ? new Login(
+                kept.resolve(CA),
+                null,
+                client -> client.certificate(kept.resolve(CERTIFICATE), kept.resolve(KEY)))
+            : new Login(kept.resolve(CA), () -> read(kept.resolve(TOKEN)));
       }
       if (Files.exists(kept.resolve(ClusterFile.NAME))) {
         return administrator(kept.resolve(ClusterFile.NAME));
@@ -86,15 +110,33 @@ public final class Logins {
     if (!named.isEmpty()) {
       return administrator(Path.of(named));
     }
+    List<Path> own =
+        NODE_FILES.stream()
+            .map(name -> environment.getOrDefault(name, ""))
+            .filter(file -> !file.isEmpty())
+            .map(Path::of)
+            .toList();
+    if (own.size() == NODE_FILES.size()) {
+      return new Login(
+          own.get(2),
+          null,
+          client ->
+              client.administrator(NodeTls.of(own.get(0), own.get(1), own.get(2)), userName()));
+    }
     Path here = Path.of(ClusterFile.NAME);
     return Files.exists(here) ? administrator(here) : null;
   }
 
-  private static Login administrator(Path file) {
+  private static String userName() {
+    return System.getProperty("user.name", "unknown");
+  }
+
+  /** That of who has a cluster file. */
+  public static Login administrator(Path file) {
     try {
       ClusterFile cluster = ClusterFile.read(file);
-      String name = System.getProperty("user.name", "unknown");
-      return new Login(file, () -> cluster.adminToken(name, Instant.now()));
+
+      return new Login(file, () -> cluster.adminToken(userName(), Instant.now()));
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read " + file, e);
     }
@@ -116,14 +158,40 @@ public final class Logins {
 
   /** Keeps what a user needs for a server. */
   public void keep(String server, String caPem, String token) throws IOException {
+    write(emptied(server, caPem).resolve(TOKEN), token + "\n");
+  }
+
+  /** Keeps a link to a token's file, which others renew. */
+  public void keepTokenFile(String server, String caPem, Path token) throws IOException {
+    Files.createSymbolicLink(emptied(server, caPem).resolve(TOKEN), token.toAbsolutePath());
+  }
+
+  /** Keeps links to the files of a certificate, which others renew. */
+  public void keepCertificate(String server, String caPem, Path certificate, Path key)
+      throws IOException {
+    Path kept = emptied(server, caPem);
+    Files.createSymbolicLink(kept.resolve(CERTIFICATE), certificate.toAbsolutePath());
+    Files.createSymbolicLink(kept.resolve(KEY), key.toAbsolutePath());
+  }
+
+  /** Replaces the CA of a login by a link to a file, which may get a new one. */
+  public void keepCaFile(String server, Path ca) throws IOException {
+    Files.delete(of(server).resolve(CA));
+    Files.createSymbolicLink(of(server).resolve(CA), ca.toAbsolutePath());
+  }
+
+  private Path emptied(String server, String caPem) throws IOException {
+    forget(server);
     Path kept = Files.createDirectories(of(server));
-    write(kept.resolve(TOKEN), token + "\n");
     write(kept.resolve(CA), caPem);
+    return kept;
   }
 
   /** Forgets that; answers whether there was anything to forget. */
   public boolean forget(String server) throws IOException {
-    Files.deleteIfExists(of(server).resolve(TOKEN));
+    for (String name : List.of(TOKEN, CERTIFICATE, KEY)) {
+      Files.deleteIfExists(of(server).resolve(name));
+    }
     return Files.deleteIfExists(of(server).resolve(CA));
   }
 
@@ -155,7 +223,7 @@ public final class Logins {
     if (!Files.exists(kept.resolve(OPEN)) && !Files.exists(kept.resolve(ClusterFile.NAME))) {
       return;
     }
-    for (String name : new String[] {CA, TOKEN, ClusterFile.NAME, OPEN}) {
+    for (String name : new String[] {CA, TOKEN, CERTIFICATE, KEY, ClusterFile.NAME, OPEN}) {
       Files.deleteIfExists(kept.resolve(name));
     }
     Files.delete(kept);

@@ -214,18 +214,42 @@ public final class ConfigLoader {
         Stream.of("grpc.host", "raft.host")
             .map(key -> s.text(key, self == null ? ClusterNode.ANY_HOST : self.listens()))
             .allMatch(ClusterNode::isLoopback);
-    String mode = s.text("security.mode", file.isEmpty() ? (alone ? "none" : "") : "enforce");
+    String certificate = s.text("security.certificate", d.certificate());
+    boolean open = file.isEmpty() && certificate.isEmpty();
+    String mode = s.text("security.mode", open ? (alone ? "none" : "") : "enforce");
     SecurityConfig.Mode chosen =
         switch (mode) {
           case "none" -> SecurityConfig.Mode.NONE;
+          case "observe" -> SecurityConfig.Mode.OBSERVE;
           case "enforce" -> SecurityConfig.Mode.ENFORCE;
           case "" -> SecurityConfig.Mode.UNSET;
           default -> {
-            s.fault("security.mode must be enforce or none");
+            s.fault("security.mode must be enforce, observe or none");
             yield d.mode();
           }
         };
-    return new SecurityConfig(chosen, file, s.list("security.names"));
+    return new SecurityConfig(
+        chosen,
+        file,
+        s.list("security.names"),
+        certificate,
+        s.text("security.key", d.key()),
+        s.text("security.ca", d.ca()),
+        s.text("security.user-ca", d.userCa()),
+        s.text("security.metrics-token-file", d.metricsTokenFile()),
+        s.text("security.kubernetes-accounts", d.kubernetesAccounts()),
+        s.text("security.kubernetes-url", d.kubernetesUrl()),
+        oidc(s));
+  }
+
+  private static OidcConfig oidc(Settings s) {
+    OidcConfig d = OidcConfig.defaults();
+    return new OidcConfig(
+        s.text("security.oidc.issuer", d.issuer()),
+        s.text("security.oidc.audience", d.audience()),
+        s.text("security.oidc.name-claim", d.nameClaim()),
+        s.text("security.oidc.roles-claim", d.rolesClaim()),
+        s.text("security.oidc.ca", d.ca()));
   }
 
   private static MemoryConfig memory(Settings s) {

@@ -2,29 +2,71 @@ package io.flotilla.node.config;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * Who may connect, and do what. Keys {@code security.*}.
  *
  * @param mode {@code enforce}: all connections are encrypted, callers need a token, and do what
- *     rules allow. {@code none}: everybody who reaches the node may do everything. Default: {@code
- *     enforce} if {@code security.cluster-file} is set; {@code none} if only this machine reaches
- *     the node; else it must be set. Set it to {@code none} on a network that you trust.
+ *     rules allow. {@code observe}: nobody is refused, and {@code flotilla security status} shows
+ *     who would be. {@code none}: everybody who reaches the node may do everything. Default: {@code
+ *     enforce} if {@code security.cluster-file} or {@code security.certificate} is set; {@code
+ *     none} if only this machine reaches the node; else it must be set. Set it to {@code none} on a
+ *     network that you trust.
  * @param clusterFile The file that {@code flotilla certs init} writes, the same on each node. Key
  *     {@code security.cluster-file}. Default: none. Set it to secure the cluster.
  * @param names Names and addresses, separated by commas, under which clients call this node, beside
  *     the name and the addresses of its machine and its host in {@code cluster.nodes}. Default:
  *     none. Set it if clients come through a load balancer, a proxy or published ports; the Java
  *     client and the command line do not need it.
+ * @param certificate PEM file with the node's certificate, then those of intermediate CAs. It must
+ *     be for servers and clients, and have the DNS name {@code node.flotilla} or {@code
+ *     node.NAME.flotilla}. Default: none. Set it instead of {@code security.cluster-file} to use a
+ *     CA of your own.
+ * @param key PEM file with that certificate's key: RSA or ECDSA, PKCS#8, no password. Default:
+ *     none. Set it with {@code security.certificate}.
+ * @param ca PEM file with the CAs that sign the nodes' certificates. Default: none. Set it with
+ *     {@code security.certificate}.
+ * @param userCa PEM file with CAs that sign certificates of users. Such a user is called {@code
+ *     cert:} and the certificate's URI name, or else its common name. Default: none. Set it to let
+ *     programs log in by certificates.
+ * @param metricsTokenFile File with the token for {@code /metrics}, 16 characters at least.
+ *     Default: the token that {@code flotilla certs metrics-token} derives from the cluster file.
+ *     Set it with {@code security.certificate}, or nobody can read metrics.
+ * @param kubernetesAccounts Folder with {@code token} and {@code ca.crt} of the node's own service
+ *     account, by which it reads the API server's keys. Default: none. Set it to let pods log in by
+ *     tokens for the audience {@code flotilla}, as {@code k8s:NAMESPACE/ACCOUNT}.
+ * @param kubernetesUrl Where that API server answers. Default https://kubernetes.default.svc. Set
+ *     it if the node runs outside of Kubernetes.
+ * @param oidc an identity provider
  */
-public record SecurityConfig(Mode mode, String clusterFile, List<String> names) {
+public record SecurityConfig(
+    Mode mode,
+    String clusterFile,
+    List<String> names,
+    String certificate,
+    String key,
+    String ca,
+    String userCa,
+    String metricsTokenFile,
+    String kubernetesAccounts,
+    String kubernetesUrl,
+    OidcConfig oidc) {
 
   /** What holds for all callers. */
   public enum Mode {
     /** Nobody has chosen, and somebody must: no node starts so. */
     UNSET,
     NONE,
-    ENFORCE
+    OBSERVE,
+    ENFORCE;
+
+    /** As the setting has it. */
+    public String word() {
+      return name().toLowerCase(Locale.ROOT);
+    }
   }
 
   public SecurityConfig {
@@ -32,11 +74,28 @@ public record SecurityConfig(Mode mode, String clusterFile, List<String> names) 
   }
 
   public static SecurityConfig defaults() {
-    return new SecurityConfig(Mode.NONE, "", List.of());
+    return of(Mode.NONE, "");
   }
 
-  public boolean enforced() {
-    return mode == Mode.ENFORCE;
+  /** With defaults for all else. */
+  public static SecurityConfig of(Mode mode, String clusterFile) {
+    return new SecurityConfig(
+        mode,
+        clusterFile,
+        List.of(),
+        "",
+        "",
+        "",
+        "",
+        "",
+        "",
+        "https://kubernetes.default.svc",
+        OidcConfig.defaults());
+  }
+
+  /** The node has a certificate, and there are users. */
+  public boolean secured() {
+    return mode == Mode.ENFORCE || mode == Mode.OBSERVE;
   }
 
   /** All faults at once; empty when there are none. */
@@ -49,17 +108,59 @@ public record SecurityConfig(Mode mode, String clusterFile, List<String> names) 
               + " certs init makes the first one. Or set security.mode to none: then everybody on"
               + " the network may do everything");
     }
-    if (!enforced() && !clusterFile.isEmpty()) {
-      faults.add("security.mode is none, but there is a security.cluster-file: remove one of them");
-    }
-    if (enforced() && clusterFile.isEmpty()) {
-      faults.add(
-          "security.mode is enforce, which needs security.cluster-file: make one by flotilla certs"
-              + " init, and copy it to each node");
+    faults.addAll(certificateFaults());
+    faults.addAll(oidc.validate());
+    if (!OidcConfig.isSafeUrl(kubernetesUrl)) {
+      faults.add("security.kubernetes-url must be an https URL");
     }
     names.stream()
         .filter(name -> !name.matches("[A-Za-z0-9._:-]+"))
         .forEach(name -> faults.add("security.names: \"" + name + "\" is no name or address"));
+    return faults;
+  }
+
+  private List<String> certificateFaults() {
+    List<String> faults = new ArrayList<>();
+    if (mode == Mode.NONE) {
+      new TreeMap<>(
+              Map.of(
+                  "cluster-file",
+                  clusterFile,
+                  "certificate",
+                  certificate,
+                  "user-ca",
+                  userCa,
+                  "metrics-token-file",
+                  metricsTokenFile,
+                  "kubernetes-accounts",
+                  kubernetesAccounts,
+                  "oidc.issuer",
+                  oidc.issuer()))
+          .forEach(
+              (name, value) -> {
+                if (!value.isEmpty()) {
+                  faults.add(
+                      "security.mode is none, but there is a security."
+                          + name
+                          + ": remove one of them");
+                }
+              });
+    }
+    if (secured() && clusterFile.isEmpty() && certificate.isEmpty()) {
+      faults.add(
+          "security.mode is "
+              + mode.word()
+              + ", which needs security.cluster-file: make one by flotilla certs init, and copy it"
+              + " to each node. Or set security.certificate");
+    }
+    if (!clusterFile.isEmpty() && !certificate.isEmpty()) {
+      faults.add(
+          "security.certificate takes the place of security.cluster-file: remove one of them");
+    }
+    if (certificate.isEmpty() != key.isEmpty() || certificate.isEmpty() != ca.isEmpty()) {
+      faults.add(
+          "security.certificate, security.key and security.ca belong together: set all three");
+    }
     return faults;
   }
 }

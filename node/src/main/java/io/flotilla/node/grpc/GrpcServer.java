@@ -1,7 +1,6 @@
 package io.flotilla.node.grpc;
 
 import io.flotilla.batch.BatchLimits;
-import io.flotilla.certs.NodeTls;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.controller.Controller;
 import io.flotilla.node.controller.ReplicaBalancer;
@@ -10,6 +9,8 @@ import io.flotilla.node.grpc.access.AccessService;
 import io.flotilla.node.grpc.access.Audit;
 import io.flotilla.node.grpc.access.Authentication;
 import io.flotilla.node.grpc.access.Authorization;
+import io.flotilla.node.grpc.access.ClientPortTls;
+import io.flotilla.node.grpc.access.SecurityReport;
 import io.flotilla.node.grpc.admin.AdminService;
 import io.flotilla.node.grpc.admin.ClusterService;
 import io.flotilla.node.grpc.admin.NodeFacts;
@@ -43,14 +44,12 @@ import io.flotilla.node.model.Time;
 import io.flotilla.node.router.AddressExchange;
 import io.flotilla.node.router.Route;
 import io.flotilla.node.router.Router;
+import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.trace.Traces;
 import io.flotilla.proto.state.v1.TopicSettings;
 import io.grpc.BindableService;
-import io.grpc.InsecureServerCredentials;
 import io.grpc.Server;
-import io.grpc.ServerCredentials;
 import io.grpc.ServerInterceptors;
-import io.grpc.TlsServerCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.ProtoReflectionService;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
@@ -103,9 +102,6 @@ public final class GrpcServer {
   private final Contact contact;
   private volatile boolean leaving;
 
-  /**
-   * @param tls null: {@code security.mode} is none
-   */
   public GrpcServer(
       GrpcConfig config,
       Router router,
@@ -123,7 +119,7 @@ public final class GrpcServer {
       RequestMeters requests,
       Traces traces,
       ServiceHealth health,
-      @Nullable NodeTls tls) {
+      NodeSecurity security) {
     this.health = health;
     this.threads = new CallThreads(config);
     this.streams =
@@ -134,7 +130,7 @@ public final class GrpcServer {
             config.streamSilenceMax());
     this.contact = new Contact(() -> !(router.metadataLeader() instanceof Route.Nowhere), threads);
     Audit audit = new Audit();
-    Authentication callers = new Authentication(tls, router, audit, Clock.systemUTC());
+    Authentication callers = new Authentication(security, router, audit, Clock.systemUTC());
     CallGate gate =
         new CallGate(
             UNARY_DEADLINE,
@@ -142,8 +138,8 @@ public final class GrpcServer {
             () -> leaving,
             contact::isLost,
             callers);
-    Authorization authorization = new Authorization(audit, callers.enforced());
-    if (callers.enforced()) {
+    Authorization authorization = new Authorization(audit, callers.secured());
+    if (callers.secured()) {
       var unused = router.onImage(() -> threads.execute(streams::checkCallers));
     }
     CallMeter meter = new CallMeter(requests);
@@ -155,12 +151,23 @@ public final class GrpcServer {
             router, groups.routes(), committedOffsets, limits, config, threads, streams, traces);
     cleaner =
         new OffsetCleaner(groups.partitions(), groupCalls, groups.offsetRetention(), groups.time());
+    SecurityReport report = new SecurityReport(security, router, streams);
     SelfPicture self =
         new SelfPicture(
-            router, disk, groups.partitions().limits(), facts, replicas::stuck, Time.SYSTEM);
+            router,
+            disk,
+            groups.partitions().limits(),
+            facts,
+            replicas::stuck,
+            report,
+            Time.SYSTEM);
     this.socket =
-        new ClientSocket(config.connectionsMax(), SILENCE_MAX, requests, callers.enforced());
-    NettyServerBuilder builder = builder(config, tls);
+        new ClientSocket(
+            config.connectionsMax(),
+            SILENCE_MAX,
+            requests,
+            callers.secured() && !security.observes());
+    NettyServerBuilder builder = builder(config, security);
     socket.serve(builder);
     AdminService admin =
         new AdminService(router, controller, defaults, topicAutoCreate, threads, streams);
@@ -186,7 +193,7 @@ public final class GrpcServer {
             new GroupConsumerService(
                 context, new OffsetCalls(router, committedOffsets, groupCalls)),
             new GroupAdminService(router, groupCalls, committedOffsets, threads),
-            new AccessService(router, callers, threads, Clock.systemUTC()),
+            new AccessService(router, report, threads, Clock.systemUTC()),
             new CoordinatorService(groups.coordinators(), threads, streams),
             new PeerService(router, identity, self, threads, local, addresses))) {
       var guarded =
@@ -199,7 +206,7 @@ public final class GrpcServer {
     for (BindableService reflection :
         List.of(ProtoReflectionServiceV1.newInstance(), olderReflection())) {
       builder.addService(
-          callers.enforced()
+          callers.secured()
               ? ServerInterceptors.interceptForward(reflection, gate)
               : reflection.bindService());
     }
@@ -212,12 +219,11 @@ public final class GrpcServer {
     return ProtoReflectionService.newInstance();
   }
 
-  private NettyServerBuilder builder(GrpcConfig config, @Nullable NodeTls tls) {
+  private NettyServerBuilder builder(GrpcConfig config, NodeSecurity security) {
     // On the event loop itself runs only the choice of the executor, and the refusal when none has
     // room.
     Executor eventLoop = Runnable::run;
-    return NettyServerBuilder.forAddress(
-            new InetSocketAddress(config.host(), config.port()), credentials(tls))
+    return ClientPortTls.server(new InetSocketAddress(config.host(), config.port()), security)
         .addTransportFilter(new ConnectionAge())
         .executor(eventLoop)
         .callExecutor(threads)
@@ -236,17 +242,6 @@ public final class GrpcServer {
             OpenStreams.connectionGrace(config.connectionAgeMax(), config.connectionGrace())
                 .toMillis(),
             TimeUnit.MILLISECONDS);
-  }
-
-  /** Nodes show their certificate, clients send tokens. */
-  private static ServerCredentials credentials(@Nullable NodeTls tls) {
-    return tls == null
-        ? InsecureServerCredentials.create()
-        : TlsServerCredentials.newBuilder()
-            .keyManager(tls.keys())
-            .trustManager(tls.trust())
-            .clientAuth(TlsServerCredentials.ClientAuth.OPTIONAL)
-            .build();
   }
 
   /** Listens; from now on Hello and health answer. */

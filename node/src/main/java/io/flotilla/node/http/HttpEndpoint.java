@@ -4,13 +4,13 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import io.flotilla.node.config.HttpConfig;
+import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.work.TaskThread;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -51,7 +51,7 @@ public final class HttpEndpoint implements AutoCloseable {
   private final Supplier<String> metrics;
   private final @Nullable UnaryOperator<String> partitions;
   private final @Nullable HttpHandler console;
-  private final @Nullable String metricsToken;
+  private final NodeSecurity security;
   private final Semaphore scrapes = new Semaphore(SCRAPES_MAX);
   private final ExecutorService threads =
       Executors.newFixedThreadPool(
@@ -68,7 +68,7 @@ public final class HttpEndpoint implements AutoCloseable {
    * @param partitions the metrics of a topic's partitions, or of all if it is empty; null = not
    *     told
    * @param console answers what is not asked for above, and ends those exchanges; null = not served
-   * @param metricsToken has to be sent for metrics; null = nothing has to
+   * @param security says who may read metrics
    */
   public HttpEndpoint(
       HttpConfig config,
@@ -76,13 +76,13 @@ public final class HttpEndpoint implements AutoCloseable {
       Supplier<String> metrics,
       @Nullable UnaryOperator<String> partitions,
       @Nullable HttpHandler console,
-      @Nullable String metricsToken) {
+      NodeSecurity security) {
     this.config = config;
     this.notReady = notReady;
     this.metrics = metrics;
     this.partitions = partitions;
     this.console = console;
-    this.metricsToken = metricsToken;
+    this.security = security;
   }
 
   /** Listens, if a port is set. */
@@ -136,13 +136,15 @@ public final class HttpEndpoint implements AutoCloseable {
   }
 
   private void answerMetrics(HttpExchange exchange, Supplier<String> text) throws IOException {
-    if (!mayReadMetrics(exchange.getRequestHeaders().getFirst("Authorization"))) {
+    String header = String.valueOf(exchange.getRequestHeaders().getFirst("Authorization"));
+    if (!security.mayReadMetrics(header, exchange.getRemoteAddress().getHostString())) {
       exchange.getResponseHeaders().set("WWW-Authenticate", "Bearer");
       send(
           exchange,
           HttpURLConnection.HTTP_UNAUTHORIZED,
           TEXT,
-          "metrics need \"Authorization: Bearer TOKEN\"; flotilla certs metrics-token shows it\n");
+          "metrics need \"Authorization: Bearer TOKEN\"; flotilla certs metrics-token shows it,"
+              + " unless the node has a security.metrics-token-file\n");
       return;
     }
     if (!scrapes.tryAcquire()) {
@@ -154,14 +156,6 @@ public final class HttpEndpoint implements AutoCloseable {
     } finally {
       scrapes.release();
     }
-  }
-
-  private boolean mayReadMetrics(@Nullable String header) {
-    return metricsToken == null
-        || (header != null
-            && MessageDigest.isEqual(
-                header.getBytes(StandardCharsets.UTF_8),
-                ("Bearer " + metricsToken).getBytes(StandardCharsets.UTF_8)));
   }
 
   private void answerPartitions(HttpExchange exchange, @Nullable UnaryOperator<String> of)

@@ -26,7 +26,8 @@ public final class Observatory implements AutoCloseable {
               RequestMeters.METRICS,
               GroupMetrics.METRICS,
               RaftMetrics.METRICS,
-              StoreMetrics.METRICS)
+              StoreMetrics.METRICS,
+              SecurityMetrics.METRICS)
           .flatMap(List::stream)
           .toList();
 
@@ -41,6 +42,7 @@ public final class Observatory implements AutoCloseable {
     NodeMetrics.register(meters, of);
     ReplicaMetrics.register(meters, of);
     StoreMetrics.register(meters, of.store());
+    SecurityMetrics.register(meters, of.security());
     raft = new RaftMetrics(meters, of.leaderChanges());
     partitions = new PartitionSeries(of);
     var unused =

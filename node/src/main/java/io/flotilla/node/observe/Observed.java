@@ -7,6 +7,7 @@ import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.grpc.verify.Scrubber;
 import io.flotilla.node.partition.PartitionSet;
 import io.flotilla.node.raft.RaftHost;
+import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.Store;
 import java.util.function.Supplier;
 
@@ -20,4 +21,5 @@ public record Observed(
     PartitionSet partitions,
     CoordinatorSet coordinators,
     Scrubber scrubber,
+    NodeSecurity security,
     LeaderChanges leaderChanges) {}

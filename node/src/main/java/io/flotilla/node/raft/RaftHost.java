@@ -1,6 +1,5 @@
 package io.flotilla.node.raft;
 
-import io.flotilla.certs.NodeTls;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
@@ -9,6 +8,7 @@ import io.flotilla.node.raft.disk.RaftGroupRemovals;
 import io.flotilla.node.raft.disk.RaftLogFiles;
 import io.flotilla.node.raft.disk.SingleCopyRecovery;
 import io.flotilla.node.raft.election.LeaderWatch;
+import io.flotilla.node.raft.election.PeerConnections;
 import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.node.raft.group.OpenRaftGroups;
 import io.flotilla.node.raft.group.PeerNameResolver;
@@ -18,10 +18,12 @@ import io.flotilla.node.raft.group.RaftListener;
 import io.flotilla.node.raft.group.RebuildSource;
 import io.flotilla.node.raft.ratis.ClosedGroupInterceptor;
 import io.flotilla.node.raft.ratis.RaftThreads;
+import io.flotilla.node.raft.ratis.RaftTls;
 import io.flotilla.node.raft.ratis.RatisSettings;
 import io.flotilla.node.raft.ratis.ReplacedRatisClasses;
 import io.flotilla.node.raft.ratis.ServerShutdown;
 import io.flotilla.node.raft.ratis.ServerStart;
+import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.Store;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -74,11 +76,12 @@ public final class RaftHost implements AutoCloseable {
   private final ClosedGroupInterceptor closedGroups = new ClosedGroupInterceptor();
   private final RaftGroupUuids ids = new RaftGroupUuids();
   private final RaftGroupLifecycle lifecycle;
+  private final RaftTls tls;
 
   /**
    * @param addresses where the peers are; may change at any time
    * @param opener opens the pure state machine of a group on the store
-   * @param tls how the nodes know each other; null: in plain text
+   * @param security how the nodes know each other
    */
   public RaftHost(
       RaftConfig config,
@@ -88,9 +91,10 @@ public final class RaftHost implements AutoCloseable {
       Store store,
       LongFunction<StateMachine> opener,
       RaftListener listener,
-      @Nullable NodeTls tls) {
+      NodeSecurity security) {
     ReplacedRatisClasses.check(RaftHost.class.getClassLoader());
     this.peerId = peerId;
+    this.tls = new RaftTls(security);
     this.config = config;
     this.store = store;
     this.listener = listener;
@@ -155,6 +159,7 @@ public final class RaftHost implements AutoCloseable {
   /** Starts the server with the groups of earlier runs, and the checkpoints. */
   public void start() {
     try {
+      tls.start(() -> PeerConnections.replace(server));
       ServerStart.start(server, config);
       server.getGroupIds().forEach(id -> open(RaftGroupIds.fromRatis(id)));
       leaderWatch.start(server);
@@ -359,6 +364,7 @@ public final class RaftHost implements AutoCloseable {
   /** Applies what is committed, and closes all groups; flushing the store is its owner's. */
   @Override
   public void close() {
+    tls.close();
     rebuilds.close();
     checkpoints.close();
     durableIndexes.close();

@@ -1,6 +1,7 @@
 package io.flotilla.node.router;
 
 import io.flotilla.certs.NodeTls;
+import io.flotilla.node.security.NodeSecurity;
 import io.grpc.ChannelCredentials;
 import io.grpc.ConnectivityState;
 import io.grpc.InsecureChannelCredentials;
@@ -25,23 +26,15 @@ public final class PeerChannels implements AutoCloseable {
   private static final int SESSION_LANES = 8;
 
   private final int messageBytesMax;
-  private final ChannelCredentials credentials;
+  private final NodeSecurity security;
+  private final Map<String, PeerEncryption> encryption = new ConcurrentHashMap<>();
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
 
   private volatile boolean closed;
 
-  /**
-   * @param tls how this node shows who it is, and knows the others; null: in plain text
-   */
-  public PeerChannels(int messageBytesMax, @Nullable NodeTls tls) {
+  public PeerChannels(int messageBytesMax, NodeSecurity security) {
     this.messageBytesMax = messageBytesMax;
-    this.credentials =
-        tls == null
-            ? InsecureChannelCredentials.create()
-            : TlsChannelCredentials.newBuilder()
-                .keyManager(tls.keys())
-                .trustManager(tls.trust())
-                .build();
+    this.security = security;
   }
 
   /** The channel to an address; connects when first used. */
@@ -56,7 +49,13 @@ public final class PeerChannels implements AutoCloseable {
   }
 
   private ManagedChannel channel(String key, String host, int port) {
-    ManagedChannel channel = channels.computeIfAbsent(key, missing -> open(host, port));
+    PeerEncryption peer =
+        encryption.computeIfAbsent(
+            host + ":" + port, address -> new PeerEncryption(address, security));
+    NodeTls tls = peer.encrypted() ? security.tls() : null;
+    ManagedChannel channel =
+        channels.computeIfAbsent(
+            tls == null ? key : key + "/tls", missing -> open(host, port, tls, peer));
     if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
       // Who asks again pauses by itself; gRPC's own pause would grow to two minutes, and a node
       // that is back would be called lost for as long.
@@ -65,8 +64,16 @@ public final class PeerChannels implements AutoCloseable {
     return channel;
   }
 
-  private ManagedChannel open(String host, int port) {
+  private ManagedChannel open(String host, int port, @Nullable NodeTls tls, PeerEncryption peer) {
+    ChannelCredentials credentials =
+        tls == null
+            ? InsecureChannelCredentials.create()
+            : TlsChannelCredentials.newBuilder()
+                .keyManager(tls.keys())
+                .trustManager(tls.trust())
+                .build();
     return NettyChannelBuilder.forAddress(host, port, credentials)
+        .intercept(peer)
         .maxInboundMessageSize(messageBytesMax)
         .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
         .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)

@@ -45,6 +45,7 @@ final class ClusterHealthTest {
             List.of(1, 2),
             Instant.EPOCH,
             new FeatureLevels(1, 1),
+            List.of(),
             List.of());
     Map<String, @Nullable String> servers = new HashMap<>();
     servers.put("h:9001", connection);

@@ -85,7 +85,8 @@ final class DiagnosisTest {
             List.of(1, 2),
             Instant.EPOCH,
             new FeatureLevels(1, 1),
-            stuck);
+            stuck,
+            List.of());
     Map<String, @Nullable String> servers = new HashMap<>();
     servers.put("h:9001", null);
     return Diagnosis.of(

@@ -72,6 +72,7 @@ final class PartitionJudgeTest {
             List.of(1, 2, 3),
             Instant.EPOCH,
             new FeatureLevels(1, 1),
+            List.of(),
             List.of());
     PartitionDescription partition =
         new PartitionDescription(2, 5, List.of(1, 2, 3), new Leader(1, "h", 9001, 7));

@@ -32,7 +32,8 @@ class LoginsTest {
   }
 
   private String token(String server) {
-    return Objects.requireNonNull(logins.find(server), server).token().get();
+    return Objects.requireNonNull(Objects.requireNonNull(logins.find(server), server).token())
+        .get();
   }
 
   @Test

@@ -209,6 +209,7 @@ class PagesTest {
             List.of(),
             null,
             new FeatureLevels(1, 1),
+            List.of(),
             List.of());
     Place seen = place.seenIn(cluster);
     assertThat(seen.others())

@@ -87,6 +87,7 @@ final class Seen {
         List.of(1, 2, 3),
         Instant.EPOCH,
         new FeatureLevels(1, 1),
+        List.of(),
         List.of());
   }
 

@@ -277,11 +277,11 @@ class ConfigLoaderTest {
         .hasMessageContaining("security.mode must be set, for other machines reach this node")
         .hasMessageContaining("flotilla certs init")
         .hasMessageContaining("set security.mode to none");
-    assertThat(load(THREE, Map.of("FLOTILLA_SECURITY_MODE", "none")).security().enforced())
+    assertThat(load(THREE, Map.of("FLOTILLA_SECURITY_MODE", "none")).security().secured())
         .isFalse();
 
     Map<String, String> secured = Map.of("FLOTILLA_SECURITY_CLUSTER_FILE", "cluster.pem");
-    assertThat(ConfigLoader.load(three, secured).security().enforced()).isTrue();
+    assertThat(ConfigLoader.load(three, secured).security().secured()).isTrue();
 
     Map<String, String> both = new HashMap<>(secured);
     both.put("FLOTILLA_SECURITY_MODE", "none");
@@ -296,13 +296,13 @@ class ConfigLoaderTest {
         Files.writeString(
             folder.resolve("alone.yaml"),
             "node: {id: 1, dir: d}\ncluster: {nodes: [\"1@127.0.0.1:9095:9097\"]}\n");
-    assertThat(ConfigLoader.load(alone, Map.of()).security().enforced()).isFalse();
+    assertThat(ConfigLoader.load(alone, Map.of()).security().secured()).isFalse();
     assertThatThrownBy(() -> ConfigLoader.load(alone, Map.of("FLOTILLA_GRPC_HOST", "0.0.0.0")))
         .hasMessageContaining("security.mode must be set");
     assertThatThrownBy(() -> ConfigLoader.load(alone, Map.of("FLOTILLA_SECURITY_MODE", "enforce")))
         .hasMessageContaining("needs security.cluster-file");
     assertThatThrownBy(() -> ConfigLoader.load(alone, Map.of("FLOTILLA_SECURITY_MODE", "on")))
-        .hasMessageContaining("security.mode must be enforce or none");
+        .hasMessageContaining("security.mode must be enforce, observe or none");
   }
 
   @Test

@@ -47,6 +47,7 @@ class ConfigurationReferenceTest {
           GroupsConfig.class,
           MetricsConfig.class,
           SecurityConfig.class,
+          OidcConfig.class,
           TracingConfig.class);
 
   private static final String TABLE =
@@ -130,19 +131,19 @@ class ConfigurationReferenceTest {
 
   private static String body(Map<String, StringBuilder> sections) {
     return """
-        A node reads its settings from a YAML file (`flotilla node --config FILE`). The key
-        `raft.port` and a section `raft:` with the key `port` are the same. An environment variable
-        wins over the file; an empty one counts as not set. `flotilla node --config FILE --check`
-        checks a configuration without starting the node. Unknown keys are refused.
+    A node reads its settings from a YAML file (`flotilla node --config FILE`). The key
+    `raft.port` and a section `raft:` with the key `port` are the same. An environment variable
+    wins over the file; an empty one counts as not set. `flotilla node --config FILE --check`
+    checks a configuration without starting the node. Unknown keys are refused.
 
-        Settings are read when a node starts. To change one, restart the nodes
-        [one at a time](../operations/README.md#restart-or-upgrade).
+    Settings are read when a node starts. To change one, restart the nodes
+    [one at a time](../operations/README.md#restart-or-upgrade).
 
-        `node.dir` is required, and `node.id` with `cluster.nodes`, or `cluster.join`. Most others
-        never need a change. Sizes are written `64KiB`, `16MiB` or `1GiB`; durations `500ms`,
-        `10s`, `5m`, `12h` or `7d`.
+    `node.dir` is required, and `node.id` with `cluster.nodes`, or `cluster.join`. Most others
+    never need a change. Sizes are written `64KiB`, `16MiB` or `1GiB`; durations `500ms`,
+    `10s`, `5m`, `12h` or `7d`.
 
-        """
+    """
         + sections.entrySet().stream()
             .map(section -> "## " + section.getKey() + TABLE + section.getValue())
             .collect(Collectors.joining("\n"));

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.certs.ClusterFile;
-import io.flotilla.certs.NodeKeys;
 import io.flotilla.certs.NodeTls;
+import io.flotilla.certs.TlsKeys;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.proto.internal.v1.HelloRequest;
@@ -61,8 +61,9 @@ class CertificateTest {
   @BeforeAll
   static void start() throws Exception {
     nodes = SecuredNodes.of(1, folder);
-    own = new NodeTls(nodes.cluster, Set::of);
-    foreign = new NodeTls(ClusterFile.create(Instant.now()), Set::of);
+    own = NodeTls.issued(nodes.file, Set::of, Clock.systemUTC());
+    ClusterFile.create(Instant.now()).write(folder.resolve("foreign.pem"));
+    foreign = NodeTls.issued(folder.resolve("foreign.pem"), Set::of, Clock.systemUTC());
   }
 
   @AfterAll
@@ -133,15 +134,16 @@ class CertificateTest {
   @Test
   void nobodyNoticesThatACertificateIsRenewed() throws Exception {
     Set<Set<String>> names = ConcurrentHashMap.newKeySet();
-    NodeKeys keys =
-        new NodeKeys(
-            nodes.cluster,
-            () -> {
-              Set<String> next = Set.of("node-" + names.size());
-              names.add(next);
-              return next;
-            },
-            new Hurrying());
+    TlsKeys keys =
+        NodeTls.issued(
+                nodes.file,
+                () -> {
+                  Set<String> next = Set.of("node-" + names.size());
+                  names.add(next);
+                  return next;
+                },
+                new Hurrying())
+            .keys();
     Server server =
         Grpc.newServerBuilderForPort(0, TlsServerCredentials.newBuilder().keyManager(keys).build())
             .addService(new HealthStatusManager().getHealthService())

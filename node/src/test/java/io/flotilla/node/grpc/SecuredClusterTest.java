@@ -18,13 +18,22 @@ import io.flotilla.client.Subscriber;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
+import io.flotilla.proto.v1.AccessServiceGrpc;
+import io.flotilla.proto.v1.AlterUserRequest;
 import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.FetchRequest;
+import io.flotilla.proto.v1.WhoAmIRequest;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -266,6 +275,38 @@ class SecuredClusterTest {
               .hasMessageContaining("ship may not alter the cluster");
         }
       }
+    }
+  }
+
+  /** A thief sends the request, and ends it only after the stolen token was deleted. */
+  @Test
+  void aDeletedTokenMakesNoNewOneByACallThatWasHeldOpen() throws Exception {
+    try (FlotillaClient root = nodes.admin()) {
+      String token = root.access().createUser("robbed", List.of(), List.of());
+      var stub = SecuredNodes.with(token, AccessServiceGrpc.newBlockingStub(nodes.channel(1)));
+      WhoAmIRequest who = WhoAmIRequest.getDefaultInstance();
+      await().ignoreExceptions().until(() -> stub.whoAmI(who).getName().equals("robbed"));
+      CompletableFuture<Status> end = new CompletableFuture<>();
+      var call =
+          stub.getChannel().newCall(AccessServiceGrpc.getAlterUserMethod(), CallOptions.DEFAULT);
+      call.start(
+          new ClientCall.Listener<>() {
+            @Override
+            public void onClose(Status status, Metadata trailers) {
+              end.complete(status);
+            }
+          },
+          new Metadata());
+      call.request(1);
+      call.sendMessage(
+          AlterUserRequest.newBuilder().setName("robbed").setCreateToken(true).build());
+      assertThat(stub.whoAmI(who).getName()).as("the call before has arrived").isEqualTo("robbed");
+
+      root.access().deleteToken("robbed", token.substring(4, 14));
+      await().untilAsserted(() -> assertThatThrownBy(() -> stub.whoAmI(who)));
+      call.halfClose();
+
+      assertThat(end.get(1, TimeUnit.MINUTES).getCode()).isEqualTo(Status.Code.UNAUTHENTICATED);
     }
   }
 }

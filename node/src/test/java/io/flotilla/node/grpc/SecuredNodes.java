@@ -1,7 +1,12 @@
 package io.flotilla.node.grpc;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.flotilla.certs.ClusterFile;
 import io.flotilla.certs.NodeTrust;
+import io.flotilla.cli.Main;
+import io.flotilla.cli.output.Terminal;
+import io.flotilla.cli.settings.Logins;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.node.FlotillaNode;
 import io.flotilla.node.config.ClusterNode;
@@ -13,15 +18,20 @@ import io.grpc.Metadata;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
 /** Some real nodes in this process that know each other, and ask everybody else for a token. */
@@ -43,27 +53,22 @@ final class SecuredNodes implements AutoCloseable {
   }
 
   static SecuredNodes of(int size, Path folder) throws Exception {
+    return of(size, folder, id -> Map.of());
+  }
+
+  /**
+   * @param settings of each node, beside the cluster file or instead of it; an empty one is not set
+   */
+  static SecuredNodes of(int size, Path folder, IntFunction<Map<String, String>> settings)
+      throws Exception {
     ClusterFile cluster = ClusterFile.create(Instant.now());
     Path file = folder.resolve(ClusterFile.NAME);
     cluster.write(file);
     SecuredNodes all = new SecuredNodes(file, cluster, LocalCluster.addresses(size));
-    String members =
-        all.addresses.stream().map(ClusterNode::toString).collect(Collectors.joining(","));
+
     List<CompletableFuture<Void>> starting = new ArrayList<>();
     for (ClusterNode address : all.addresses) {
-      Map<String, String> environment =
-          Map.of(
-              "FLOTILLA_NODE_ID", Integer.toString(address.id()),
-              "FLOTILLA_NODE_DIR", folder.resolve("node-" + address.id()).toString(),
-              "FLOTILLA_CLUSTER_NODES", members,
-              "FLOTILLA_RAFT_STOP_WAIT_MAX", "0s",
-              "FLOTILLA_SECURITY_CLUSTER_FILE", file.toString());
-      FlotillaNode node =
-          new FlotillaNode(
-              ConfigLoader.load(Files.createTempFile(folder, "node", ".yaml"), environment),
-              (what, cause) -> {
-                throw new AssertionError(what, cause);
-              });
+      FlotillaNode node = all.node(address.id(), settings.apply(address.id()));
       all.nodes.add(node);
       starting.add(LocalCluster.begin(node));
       all.channels.add(
@@ -74,6 +79,60 @@ final class SecuredNodes implements AutoCloseable {
     CompletableFuture.allOf(starting.toArray(CompletableFuture<?>[]::new))
         .get(60, TimeUnit.SECONDS);
     return all;
+  }
+
+  private FlotillaNode node(int id, Map<String, String> settings) {
+    Map<String, String> environment =
+        new HashMap<>(
+            Map.of(
+                "FLOTILLA_NODE_ID", Integer.toString(id),
+                "FLOTILLA_NODE_DIR", file.resolveSibling("node-" + id).toString(),
+                "FLOTILLA_CLUSTER_NODES",
+                    addresses.stream().map(ClusterNode::toString).collect(Collectors.joining(",")),
+                "FLOTILLA_RAFT_STOP_WAIT_MAX", "0s",
+                "FLOTILLA_SECURITY_CLUSTER_FILE", file.toString()));
+    settings.forEach(
+        (key, value) ->
+            environment.put(
+                "FLOTILLA_" + key.toUpperCase(Locale.ROOT).replaceAll("[.-]", "_"), value));
+    return new FlotillaNode(
+        ConfigLoader.read(null, environment).config(),
+        (what, cause) -> {
+          throw new AssertionError(what, cause);
+        });
+  }
+
+  /** Stops a node, and starts it with other settings; returns when it serves. */
+  void restart(int id, Map<String, String> settings) throws Exception {
+    nodes.get(id - 1).close();
+    nodes.set(id - 1, node(id, settings));
+    LocalCluster.begin(nodes.get(id - 1)).get(60, TimeUnit.SECONDS);
+  }
+
+  /**
+   * The command line, with the cluster file at hand unless the variables say otherwise; returns
+   * what it said.
+   */
+  String flotilla(int exitCode, Map<String, String> variables, String... words) {
+    Map<String, String> environment =
+        new HashMap<>(
+            Map.of(
+                "FLOTILLA_SERVER",
+                servers(),
+                "XDG_CONFIG_HOME",
+                file.resolveSibling("home").toString(),
+                Logins.CLUSTER_FILE,
+                file.toString()));
+    environment.putAll(variables);
+    ByteArrayOutputStream said = new ByteArrayOutputStream();
+    int code =
+        Main.run(words, new Terminal(InputStream.nullInputStream(), said, said, "", environment));
+    assertThat(code).as("%s: %s", List.of(words), said).isEqualTo(exitCode);
+    return said.toString(StandardCharsets.UTF_8);
+  }
+
+  String flotilla(String... words) {
+    return flotilla(0, Map.of(), words);
   }
 
   /** Another connection to a node; the caller closes it. */

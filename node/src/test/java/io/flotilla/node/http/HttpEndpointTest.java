@@ -9,6 +9,7 @@ import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.HttpConfig;
 import io.flotilla.node.metrics.Metric;
 import io.flotilla.node.metrics.NodeMeters;
+import io.flotilla.node.security.NodeSecurity;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -47,7 +48,7 @@ class HttpEndpointTest {
             meters::scrape,
             null,
             null,
-            null);
+            NodeSecurity.none());
     endpoint.start();
   }
 
@@ -128,7 +129,7 @@ class HttpEndpointTest {
             meters::scrape,
             topic -> topic + "!",
             null,
-            null);
+            NodeSecurity.none());
     endpoint.start();
 
     assertThat(call("GET", "/metrics/partitions").body()).isEqualTo("!");
@@ -151,7 +152,7 @@ class HttpEndpointTest {
             },
             null,
             null,
-            null);
+            NodeSecurity.none());
     endpoint.start();
     List<CompletableFuture<HttpResponse<String>>> hanging = List.of(scrape(), scrape());
     begun.await();
@@ -180,7 +181,7 @@ class HttpEndpointTest {
             meters::scrape,
             null,
             null,
-            null)) {
+            NodeSecurity.none())) {
       assertThatThrownBy(second::start)
           .isInstanceOf(UncheckedIOException.class)
           .hasMessageContaining("http.port " + port);
@@ -190,7 +191,13 @@ class HttpEndpointTest {
   @Test
   void withoutAPortNothingListens() {
     try (HttpEndpoint none =
-        new HttpEndpoint(HttpConfig.defaults(), notReady::get, meters::scrape, null, null, null)) {
+        new HttpEndpoint(
+            HttpConfig.defaults(),
+            notReady::get,
+            meters::scrape,
+            null,
+            null,
+            NodeSecurity.none())) {
       none.start();
     }
     assertThat(new HttpConfig("", 70_000, ConsoleConfig.defaults()).validate()).hasSize(2);

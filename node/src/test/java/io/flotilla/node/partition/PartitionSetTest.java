@@ -25,6 +25,7 @@ import io.flotilla.node.model.Time;
 import io.flotilla.node.model.TrustedTime;
 import io.flotilla.node.raft.RaftConfigs;
 import io.flotilla.node.raft.RaftHost;
+import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.rocks.RocksSettings;
@@ -77,7 +78,7 @@ class PartitionSetTest {
             store,
             group -> new PartitionGroupMachine(group, store, LogListener.late(() -> partitions)),
             RaftConfigs.QUIET,
-            null);
+            NodeSecurity.none());
     partitions =
         new PartitionSet(
             raft,

@@ -27,6 +27,7 @@ import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftListener;
 import io.flotilla.node.raft.group.RebuildSource;
+import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.rocks.RocksSettings;
 import io.flotilla.node.store.rocks.RocksStore;
@@ -101,7 +102,7 @@ final class RebuildCluster implements AutoCloseable {
               store,
               this::machine,
               this,
-              null);
+              NodeSecurity.none());
       partitions =
           new PartitionSet(
               raft,

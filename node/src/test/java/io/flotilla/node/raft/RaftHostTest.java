@@ -10,6 +10,7 @@ import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.raft.group.AddressBook;
+import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.WriteBatch;
@@ -81,7 +82,7 @@ class RaftHostTest {
               store,
               Counter::new,
               RaftConfigs.QUIET,
-              null);
+              NodeSecurity.none());
       host.start();
     }
 

@@ -15,6 +15,7 @@ import io.flotilla.node.raft.disk.RaftGroupFolders;
 import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RebuildSource;
+import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.RowBlock;
 import io.flotilla.node.store.Snapshot;
 import io.flotilla.node.store.Store;
@@ -90,7 +91,7 @@ public final class RaftNodes implements AutoCloseable {
               store,
               group -> new Counter(group, applyTakes),
               RaftConfigs.QUIET,
-              null);
+              NodeSecurity.none());
       host.rebuildFrom(source);
       host.start();
     }

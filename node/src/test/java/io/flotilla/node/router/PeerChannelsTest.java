@@ -3,6 +3,7 @@ package io.flotilla.node.router;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.node.security.NodeSecurity;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -30,7 +31,7 @@ class PeerChannelsTest {
   @ValueSource(booleans = {false, true})
   void aLostNodeIsSoughtWheneverSomebodyAsksForIt(boolean session) throws Exception {
     try (ServerSocket lost = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
-        PeerChannels channels = new PeerChannels(MESSAGE_BYTES_MAX, null)) {
+        PeerChannels channels = new PeerChannels(MESSAGE_BYTES_MAX, NodeSecurity.none())) {
       AtomicInteger attempts = new AtomicInteger();
       new Thread(() -> hangUp(lost, attempts)).start();
       String host = lost.getInetAddress().getHostAddress();

@@ -4,6 +4,7 @@ import io.flotilla.client.Access;
 import io.flotilla.client.AccessCheck;
 import io.flotilla.client.AccessRule;
 import io.flotilla.client.Identity;
+import io.flotilla.client.SecurityDescription;
 import io.flotilla.client.UserDescription;
 import io.flotilla.client.internal.connection.UnaryCalls;
 import io.flotilla.client.internal.connection.UnaryCalls.Repeat;
@@ -16,8 +17,10 @@ import io.flotilla.proto.v1.CheckAccessRequest;
 import io.flotilla.proto.v1.CheckAccessResponse;
 import io.flotilla.proto.v1.CreateUserRequest;
 import io.flotilla.proto.v1.DeleteUserRequest;
+import io.flotilla.proto.v1.DescribeSecurityRequest;
 import io.flotilla.proto.v1.ListUsersRequest;
 import io.flotilla.proto.v1.ListUsersResponse;
+import io.flotilla.proto.v1.NodeProtection;
 import io.flotilla.proto.v1.User;
 import io.flotilla.proto.v1.WhoAmIRequest;
 import io.flotilla.proto.v1.WhoAmIResponse;
@@ -118,6 +121,34 @@ public record AccessCalls(UnaryCalls unary, Duration timeout) implements Access 
             .build();
     CheckAccessResponse answer = call(s -> s.checkAccess(request), Repeat.READ);
     return new AccessCheck(answer.getAllowed(), answer.getBecause());
+  }
+
+  @Override
+  public List<SecurityDescription> describeSecurity() {
+    return call(s -> s.describeSecurity(DescribeSecurityRequest.getDefaultInstance()), Repeat.READ)
+        .getNodesList()
+        .stream()
+        .map(AccessCalls::security)
+        .toList();
+  }
+
+  private static SecurityDescription security(NodeProtection node) {
+    long until = node.getCertificateUntilUnixMs();
+    return new SecurityDescription(
+        node.getNodeId(),
+        node.getMode(),
+        until == 0 ? null : Instant.ofEpochMilli(until),
+        node.getAuthoritiesList(),
+        node.getWarningsList(),
+        node.getRefusalsList().stream()
+            .map(
+                one ->
+                    new SecurityDescription.WouldRefuse(
+                        one.getUser(),
+                        one.getAddress(),
+                        one.getMessage(),
+                        Instant.ofEpochMilli(one.getLastUnixMs())))
+            .toList());
   }
 
   private static UserDescription user(User user) {

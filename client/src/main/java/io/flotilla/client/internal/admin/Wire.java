@@ -130,7 +130,8 @@ public final class Wire {
         answer.getMetadataVotersList(),
         answer.getClockUnixMs() == 0 ? null : Instant.ofEpochMilli(answer.getClockUnixMs()),
         new FeatureLevels(answer.getFeatureLevel(), answer.getKnownFeatureLevel()),
-        answer.getStuckMovesList());
+        answer.getStuckMovesList(),
+        answer.getSecurityWarningsList());
   }
 
   static ClusterRecovery recovery(RecoverClusterResponse answer) {

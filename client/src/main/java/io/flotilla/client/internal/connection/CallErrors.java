@@ -18,6 +18,7 @@ import java.net.NoRouteToHostException;
 import java.net.UnknownHostException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.UnresolvedAddressException;
+import java.security.cert.CertificateException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -134,6 +135,11 @@ public final class CallErrors {
   }
 
   private static String text(Status status) {
+    for (Throwable c = status.getCause(); c != null; c = c.getCause()) {
+      if (c instanceof CertificateException) {
+        return "the server's certificate is not trusted: " + c.getMessage();
+      }
+    }
     String description = status.getDescription();
     StringBuilder text =
         new StringBuilder(description == null ? status.getCode().name() : description);
@@ -153,6 +159,10 @@ public final class CallErrors {
       }
       // Of the transport's own kinds only: refused, no route, connect timed out.
       if (c instanceof ConnectException || c instanceof NoRouteToHostException) {
+        return Reached.NAME_RESOLVED;
+      }
+      // Nothing was sent to a server that is not trusted.
+      if (c instanceof CertificateException) {
         return Reached.NAME_RESOLVED;
       }
       // Another protocol, as HTTP/1.1 is.

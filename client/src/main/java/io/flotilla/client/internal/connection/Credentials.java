@@ -1,6 +1,7 @@
 package io.flotilla.client.internal.connection;
 
 import io.flotilla.certs.NodeTrust;
+import io.flotilla.certs.TlsKeys;
 import io.grpc.CallCredentials;
 import io.grpc.CallOptions;
 import io.grpc.ChannelCredentials;
@@ -16,17 +17,21 @@ import org.jspecify.annotations.Nullable;
  * Whom a client trusts, and who it is. Immutable.
  *
  * @param trust recognises the nodes; null: connections are not encrypted
+ * @param keys the certificate that the client shows; null: none
  * @param token asked for each call; null: none is sent
  */
-public record Credentials(@Nullable NodeTrust trust, @Nullable Supplier<String> token) {
+public record Credentials(
+    @Nullable NodeTrust trust, @Nullable TlsKeys keys, @Nullable Supplier<String> token) {
 
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
   ChannelCredentials ofConnection() {
-    return trust == null
-        ? InsecureChannelCredentials.create()
-        : TlsChannelCredentials.newBuilder().trustManager(trust).build();
+    if (trust == null) {
+      return InsecureChannelCredentials.create();
+    }
+    TlsChannelCredentials.Builder tls = TlsChannelCredentials.newBuilder().trustManager(trust);
+    return (keys == null ? tls : tls.keyManager(keys)).build();
   }
 
   CallOptions with(CallOptions options) {

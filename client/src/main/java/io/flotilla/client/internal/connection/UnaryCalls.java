@@ -129,7 +129,10 @@ public final class UnaryCalls {
             : repeat == Repeat.READ && last.retryable() ? Kind.RETRY : last.kind();
     String text =
         nobody
-            ? "no server could be reached: " + attempts.keySet()
+            ? "no server could be reached: "
+                + attempts.keySet()
+                + "; the last one: "
+                + last.message()
             : "no answer within " + Deadlines.text(timeout) + "; the last one: " + last.message();
     return last.toException(kind, text, new ArrayList<>(attempts.values()));
   }

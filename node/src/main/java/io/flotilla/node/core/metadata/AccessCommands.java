@@ -25,16 +25,27 @@ record AccessCommands(MetadataState state) {
     AccessState before = state.access().rows().get(who);
     boolean user = NAME.matcher(who).matches();
     if (command.getDelete()) {
+      if (AccessImage.isExternal(who) && state.access().isLocked(who)) {
+        throw FlotillaException.invalid(
+            who
+                + " is locked out, and would be let in again: others vouch for it. If that is"
+                + " meant, first run flotilla user lock --undo");
+      }
       if (before != null) { // Else it was done before.
         state.putAccess(who, null, batch);
         state.raiseRevision(batch);
       }
       return;
     }
-    boolean shared = !command.getCreate() && (isRole(who) || who.equals(AccessImage.EVERYBODY));
+    boolean shared =
+        !command.getCreate()
+            && (AccessImage.isExternal(who) || isRole(who) || who.equals(AccessImage.EVERYBODY));
     if (!user && !shared) {
       throw FlotillaException.invalid(
-          "\"" + who + "\" must be a user's name, [a-zA-Z0-9._-]{1,100}, role:NAME, or *");
+          "\""
+              + who
+              + "\" must be a user's name, [a-zA-Z0-9._-]{1,100}, role:NAME, or *; users with"
+              + " oidc:, k8s: or cert: need not be created");
     }
     if (command.getCreate()) {
       if (before != null && before.getTokensList().containsAll(command.getAddTokensList())) {
@@ -54,8 +65,10 @@ record AccessCommands(MetadataState state) {
                 : AccessState.newBuilder().setWho(who).setCreatedUnixMs(nowMs).build(),
             command);
     check(next, user);
-    if (!next.equals(before)) {
-      boolean empty = !user && next.getRulesCount() == 0;
+    // Such a row is there only while it says something.
+    boolean empty =
+        !user && next.toBuilder().clearWho().clearCreatedUnixMs().build().getSerializedSize() == 0;
+    if (empty ? before != null : !next.equals(before)) {
       state.putAccess(who, empty ? null : next, batch);
       state.raiseRevision(batch);
     }
@@ -67,7 +80,7 @@ record AccessCommands(MetadataState state) {
     if (role.equals(AccessImage.ADMIN) || role.equals(AccessImage.VIEWER)) {
       throw FlotillaException.invalid("the role " + role + " cannot be changed");
     }
-    return NAME.matcher(role).matches();
+    return NAME.matcher(role).matches() || AccessImage.isExternal(role);
   }
 
   private static void demandThere(@Nullable AccessState row, String who) {
@@ -100,7 +113,14 @@ record AccessCommands(MetadataState state) {
   }
 
   private void check(AccessState next, boolean user) {
-    if (!user && (next.getRolesCount() > 0 || next.getTokensCount() > 0 || next.getLocked())) {
+    boolean external = AccessImage.isExternal(next.getWho());
+    if (external && next.getTokensCount() > 0) {
+      throw FlotillaException.invalid(
+          next.getWho() + " cannot have tokens of this cluster: others vouch for it");
+    }
+    if (!user
+        && !external
+        && (next.getRolesCount() > 0 || next.getTokensCount() > 0 || next.getLocked())) {
       throw FlotillaException.invalid(
           next.getWho() + " has rules only: roles, tokens and locks are for users");
     }

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,9 @@ public record AccessImage(SortedMap<String, AccessState> rows, Map<String, Strin
   static final String EVERYBODY = "*";
 
   static final String ROLE = "role:";
+
+  private static final Pattern EXTERNAL =
+      Pattern.compile("(oidc|k8s|cert):[^\\x00-\\x1f\\x7f-\\x9f]{1,255}");
 
   private static final String ANY = "*";
 
@@ -94,9 +98,29 @@ public record AccessImage(SortedMap<String, AccessState> rows, Map<String, Strin
         .orElse(null);
   }
 
-  /** All that decides what a user may do: its own row, and those of its roles and of everybody. */
-  public List<AccessState> rights(String user) {
+  /** Whether this is the name of a user or role for which others vouch. It needs no row. */
+  public static boolean isExternal(String name) {
+    return EXTERNAL.matcher(name).matches();
+  }
+
+  /** Whether a user was locked out. */
+  public boolean isLocked(String user) {
+    return rows.getOrDefault(user, AccessState.getDefaultInstance()).getLocked();
+  }
+
+  /**
+   * All that decides what a user may do: its own row, and those of its roles and of everybody.
+   *
+   * @param roles that came with the proof of an external user
+   */
+  public List<AccessState> rights(String user, List<String> roles) {
     AccessState own = rows.get(user);
+    if (isExternal(user)) {
+      own =
+          (own == null ? AccessState.newBuilder().setWho(user) : own.toBuilder())
+              .addAllRoles(roles)
+              .build();
+    }
     if (own == null) {
       return List.of();
     }
@@ -120,8 +144,9 @@ public record AccessImage(SortedMap<String, AccessState> rows, Map<String, Strin
    *
    * @param name of the resource, or a pattern with *, which stands for all that it can match
    */
-  public Decision decide(String user, Operation operation, Resource resource, String name) {
-    List<AccessState> rights = rights(user);
+  public static Decision decide(
+      List<AccessState> rights, Operation operation, Resource resource, String name) {
+
     if (rights.isEmpty()) {
       return new Decision(false, "", null);
     }

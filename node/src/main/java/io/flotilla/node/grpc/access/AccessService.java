@@ -23,6 +23,8 @@ import io.flotilla.proto.v1.CreateUserRequest;
 import io.flotilla.proto.v1.CreateUserResponse;
 import io.flotilla.proto.v1.DeleteUserRequest;
 import io.flotilla.proto.v1.DeleteUserResponse;
+import io.flotilla.proto.v1.DescribeSecurityRequest;
+import io.flotilla.proto.v1.DescribeSecurityResponse;
 import io.flotilla.proto.v1.ListUsersRequest;
 import io.flotilla.proto.v1.ListUsersResponse;
 import io.flotilla.proto.v1.User;
@@ -32,6 +34,7 @@ import io.flotilla.proto.v1.WhoAmIResponse;
 import io.grpc.stub.StreamObserver;
 import java.security.SecureRandom;
 import java.time.Clock;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
@@ -43,14 +46,14 @@ import java.util.concurrent.Executor;
 public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase {
 
   private final Router router;
-  private final Authentication callers;
+  private final SecurityReport report;
   private final Executor executor;
   private final Clock clock;
   private final SecureRandom random = new SecureRandom();
 
-  public AccessService(Router router, Authentication callers, Executor executor, Clock clock) {
+  public AccessService(Router router, SecurityReport report, Executor executor, Clock clock) {
     this.router = router;
-    this.callers = callers;
+    this.report = report;
     this.executor = executor;
     this.clock = clock;
   }
@@ -131,14 +134,14 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
   }
 
   private void demandEnforced() {
-    if (!callers.enforced()) {
+    if (report.security().tls() == null) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_SECURITY_OFF,
           "this cluster has no users: security.mode is none");
     }
   }
 
-  private AccessState demandRow(String name) {
+  private void demandRow(String name) {
     AccessState row = router.wholeImage().access().rows().get(name);
     if (row == null) {
       router.refresh();
@@ -148,7 +151,6 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_USER_NOT_FOUND, "there is no user \"" + name + "\"");
     }
-    return row;
   }
 
   @Override
@@ -192,16 +194,17 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
   public void checkAccess(
       CheckAccessRequest request, StreamObserver<CheckAccessResponse> observer) {
     demandEnforced();
-    AccessState row = demandRow(request.getName());
+    if (!AccessImage.isExternal(request.getName())) {
+      demandRow(request.getName());
+    }
+    AccessImage access = router.wholeImage().access();
+    boolean locked = access.isLocked(request.getName());
     AccessImage.Decision decision =
-        router
-            .image()
-            .access()
-            .decide(
-                request.getName(),
-                request.getOperation(),
-                request.getResource(),
-                request.getResourceName());
+        AccessImage.decide(
+            access.rights(request.getName(), List.of()),
+            request.getOperation(),
+            request.getResource(),
+            request.getResourceName());
     String because =
         decision.rule() != null
             ? "a rule of "
@@ -211,9 +214,16 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
             : decision.allowed() ? "the user has " + decision.who() : "no rule allows it";
     observer.onNext(
         CheckAccessResponse.newBuilder()
-            .setAllowed(decision.allowed() && !row.getLocked())
-            .setBecause(row.getLocked() ? "the user is locked" : because)
+            .setAllowed(decision.allowed() && !locked)
+            .setBecause(locked ? "the user is locked" : because)
             .build());
     observer.onCompleted();
+  }
+
+  @Override
+  public void describeSecurity(
+      DescribeSecurityRequest request, StreamObserver<DescribeSecurityResponse> observer) {
+    CallScope scope = CallScope.current();
+    UnaryAnswer.answer(observer, report.all(scope), scope, executor);
   }
 }

@@ -5,26 +5,36 @@ import io.flotilla.certs.NodeTls;
 import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.grpc.call.CallGate;
 import io.flotilla.node.grpc.call.Caller;
-import io.flotilla.node.grpc.call.ConnectionAge;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.Router;
+import io.flotilla.node.security.IdentityProviders;
+import io.flotilla.node.security.NodeSecurity;
+import io.flotilla.node.security.Observations;
+import io.flotilla.node.security.Proof;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.AccessToken;
+import io.flotilla.proto.v1.AccessServiceGrpc;
+import io.grpc.Grpc;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out who calls: another node by its certificate, everybody else by a token. Where {@code
+ * Finds out who calls: another node by its certificate, everybody else by a token or a certificate.
+ * A node that observes serves unknown callers, too, except about users and rules. Where {@code
  * security.mode} is none, nobody is asked. Runs on flotilla-call; thread-safe.
  */
 public final class Authentication implements BiFunction<ServerCall<?, ?>, Metadata, Caller> {
@@ -34,12 +44,15 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
 
   private static final String BEARER = "bearer ";
 
+  /** Nodes that are still open call these services. They are no programs to be moved. */
+  private static final String BETWEEN_NODES = "flotilla.internal.";
+
   /** A token may be newer than what this node has heard; it asks no more often than this. */
   private static final Duration REFRESH_EVERY = Duration.ofSeconds(1);
 
   private static final int UNKNOWN_MAX = 10_000;
 
-  private final @Nullable NodeTls tls;
+  private final NodeSecurity security;
   private final Router router;
   private final Audit audit;
   private final Clock clock;
@@ -57,72 +70,123 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
 
   private final AtomicLong refreshed = new AtomicLong(System.nanoTime() - REFRESH_EVERY.toNanos());
 
-  /**
-   * @param tls null: {@code security.mode} is none
-   */
-  public Authentication(@Nullable NodeTls tls, Router router, Audit audit, Clock clock) {
-    this.tls = tls;
+  public Authentication(NodeSecurity security, Router router, Audit audit, Clock clock) {
+    this.security = security;
     this.router = router;
     this.audit = audit;
     this.clock = clock;
   }
 
-  /** Callers have to show who they are. */
-  public boolean enforced() {
-    return tls != null;
+  /** There are users: {@code security.mode} is not none. */
+  public boolean secured() {
+    return security.tls() != null;
   }
 
   @Override
   public Caller apply(ServerCall<?, ?> call, Metadata headers) {
+    NodeTls tls = security.tls();
     if (tls == null) {
       return Caller.ANYBODY;
     }
     String header = headers.get(AUTHORIZATION);
-    if (header == null && ConnectionAge.isNode(call)) {
+    if (header == null && ClientCertificates.isNode(call)) {
       return Caller.NODE;
     }
-    String host = CallGate.host(call);
-    String method = Objects.requireNonNull(call.getMethodDescriptor().getBareMethodName());
     try {
-      return caller(tls.cluster(), header, host, method);
+      return caller(tls, call, header);
     } catch (FlotillaException refusal) { // Or this node could not find out.
-      audit.refused("", host, method, refusal);
+      if (!isEnforced(call)) {
+        return Caller.anonymous(refusal, record(call, Observations.ANONYMOUS));
+      }
+      record(call, "").accept(refusal);
       throw refusal;
     }
   }
 
-  private Caller caller(ClusterFile cluster, @Nullable String header, String host, String method) {
+  private boolean isEnforced(ServerCall<?, ?> call) {
+    return !security.observes()
+        || AccessServiceGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName());
+  }
+
+  /** Where a call's refusals are written down. */
+  private Consumer<FlotillaException> record(ServerCall<?, ?> call, String user) {
+    String host = CallGate.host(call);
+    MethodDescriptor<?, ?> method = call.getMethodDescriptor();
+    if (isEnforced(call)) {
+      return refusal ->
+          audit.refused(user, host, Objects.requireNonNull(method.getBareMethodName()), refusal);
+    }
+    if (method.getFullMethodName().startsWith(BETWEEN_NODES)) {
+      return refusal -> {};
+    }
+    return refusal -> security.observations().add(user, host, String.valueOf(refusal.getMessage()));
+  }
+
+  private Caller caller(NodeTls tls, ServerCall<?, ?> call, @Nullable String header) {
+    if (call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION) == null) {
+      throw Proof.refusal("the connection is not encrypted: use TLS, and send a token");
+    }
     if (header == null) {
-      throw Caller.unauthenticated("the call has no header \"authorization: Bearer TOKEN\"");
+      String certified = ClientCertificates.user(call);
+      if (certified == null) {
+        throw Proof.refusal("the call has no header \"authorization: Bearer TOKEN\"");
+      }
+      return user(call, external(new Proof(certified, List.of(), "", null)));
     }
     if (!header.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
-      throw Caller.unauthenticated("the header authorization must be \"Bearer TOKEN\"");
+      throw Proof.refusal("the header authorization must be \"Bearer TOKEN\"");
     }
     String token = header.substring(BEARER.length()).strip();
-    if (token.startsWith(ClusterFile.ADMIN_TOKEN)) {
-      String administrator = cluster.adminOf(token, clock.instant());
-      if (administrator == null) {
-        throw Caller.unauthenticated(
-            "the administrator's token is older than ten minutes, or of another cluster; clocks"
-                + " may differ by five minutes at most");
-      }
-      return Caller.administrator("file:" + administrator);
+    if (token.startsWith(NodeTls.KEY_HOLDER) && ClientCertificates.isNode(call)) {
+      return Caller.administrator("file:" + token.substring(NodeTls.KEY_HOLDER.length()));
     }
+    if (token.startsWith(ClusterFile.ADMIN_TOKEN)) {
+      return administrator(tls.cluster(), token);
+    }
+    return user(
+        call,
+        IdentityProviders.isJwt(token)
+            ? external(security.providers().verify(token))
+            : local(token));
+  }
+
+  private Caller user(ServerCall<?, ?> call, Proof proof) {
+    return Caller.user(
+        proof, isEnforced(call), () -> router.image().access(), record(call, proof.name()));
+  }
+
+  private Caller administrator(@Nullable Supplier<ClusterFile> cluster, String token) {
+    String name = cluster == null ? null : cluster.get().adminOf(token, clock.instant());
+    if (name == null) {
+      throw Proof.refusal(
+          "the administrator's token is older than ten minutes, or of another cluster; clocks may"
+              + " differ by five minutes at most");
+    }
+    return Caller.administrator("file:" + name);
+  }
+
+  private Proof external(Proof proof) {
+    if (!AccessImage.isExternal(proof.name())) {
+      throw Proof.refusal(
+          "the name in a token or certificate must have 1 to 255 printable characters");
+    }
+    if (router.wholeImage().access().isLocked(proof.name())) {
+      throw Proof.refusal(proof.name() + " is locked out");
+    }
+    return proof;
+  }
+
+  private Proof local(String token) {
     String id = UserTokens.id(token);
     if (id == null) {
-      throw Caller.unauthenticated("this is no token of Flotilla, or only a part of one");
+      throw Proof.refusal("this is no token of Flotilla, or only a part of one");
     }
     AccessState user = bearer(id);
     AccessToken stored = user == null ? null : AccessImage.token(user, id);
     if (user == null || stored == null || !UserTokens.matches(stored, token)) {
-      throw Caller.unauthenticated("the token is not valid: it was deleted, or its user is locked");
+      throw Proof.refusal("the token is not valid: it was deleted, or its user is locked");
     }
-    String name = user.getWho();
-    return Caller.user(
-        name,
-        id,
-        () -> router.image().access(),
-        refusal -> audit.refused(name, host, method, refusal));
+    return new Proof(user.getWho(), List.of(), id, null);
   }
 
   /** Whose token it is. Before this node has caught up, it may not know who was locked out. */

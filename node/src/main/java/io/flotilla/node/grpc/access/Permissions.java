@@ -138,6 +138,10 @@ final class Permissions {
         AccessServiceGrpc.getCheckAccessMethod(),
         (caller, r) -> caller.demand(OPERATION_DESCRIBE, RESOURCE_CLUSTER, ""));
 
+    need(
+        AccessServiceGrpc.getDescribeSecurityMethod(),
+        (caller, r) -> caller.demand(OPERATION_DESCRIBE, RESOURCE_CLUSTER, ""));
+
     nodes(PeerServiceGrpc.getServiceDescriptor());
     nodes(CoordinatorServiceGrpc.getServiceDescriptor());
   }
@@ -149,6 +153,9 @@ final class Permissions {
     BiConsumer<Caller, Object> need = NEEDS.get(method.getFullMethodName());
     if (need == null) {
       throw new IllegalStateException(method.getFullMethodName() + " is not in the table");
+    }
+    if (method.getType().clientSendsOneMessage()) {
+      caller.demandValid();
     }
     need.accept(caller, request);
   }

@@ -247,6 +247,11 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
     List<Replica> all =
         told.values().stream().flatMap(t -> t.answer().getReplicasList().stream()).toList();
     told.values().forEach(t -> picture.addAllStuckMoves(t.answer().getStuckMovesList()));
+    told.forEach(
+        (id, t) ->
+            t.answer()
+                .getSecurityWarningsList()
+                .forEach(warning -> picture.addSecurityWarnings("node " + id + ": " + warning)));
     return picture.addAllReplicas(Replicas.all(image, all)).setClockUnixMs(self.clockMs()).build();
   }
 

@@ -13,8 +13,11 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.AddressExchange;
 import io.flotilla.node.router.Recovery;
 import io.flotilla.node.router.Router;
+import io.flotilla.node.security.Proof;
 import io.flotilla.proto.internal.v1.DescribeGroupsRequest;
 import io.flotilla.proto.internal.v1.DescribeGroupsResponse;
+import io.flotilla.proto.internal.v1.DescribeProtectionRequest;
+import io.flotilla.proto.internal.v1.DescribeProtectionResponse;
 import io.flotilla.proto.internal.v1.DescribeReplicasRequest;
 import io.flotilla.proto.internal.v1.DescribeReplicasResponse;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
@@ -96,6 +99,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
             .addAllFounders(known.founders())
             .setTimeUnixMs(self.clockMs())
             .setDisk(self.disk())
+            .setSecurityMode(self.security().security().mode().word())
             .setSettled(router.readiness().isSettled())
             .setLeaving(router.departure().begun())
             .setStopping(router.departure().isDecided())
@@ -171,6 +175,9 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
     if (command.getCommandCase() == MetadataCommand.CommandCase.COMMAND_NOT_SET) {
       throw FlotillaException.invalid("command is empty, or of a kind this node does not know");
     }
+    if (command.hasAlterAccess() && CallScope.current().caller().isAnonymous()) {
+      throw Proof.refusal("only nodes with a certificate may change users and rules");
+    }
     if (command.hasRegisterNode() && command.getRegisterNode().getJoinsAbove() == 0) {
       addresses.demandMember(command.getRegisterNode().getNodeId());
     }
@@ -206,6 +213,14 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
   public void describeReplicas(
       DescribeReplicasRequest request, StreamObserver<DescribeReplicasResponse> observer) {
     observer.onNext(self.replicas());
+    observer.onCompleted();
+  }
+
+  @Override
+  public void describeProtection(
+      DescribeProtectionRequest request, StreamObserver<DescribeProtectionResponse> observer) {
+    observer.onNext(
+        DescribeProtectionResponse.newBuilder().setNode(self.security().here()).build());
     observer.onCompleted();
   }
 

@@ -3,6 +3,7 @@ package io.flotilla.node.grpc.admin;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.disk.DiskStatus;
+import io.flotilla.node.grpc.access.SecurityReport;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.DescribeReplicasResponse;
@@ -19,6 +20,7 @@ public final class SelfPicture {
   private final PartitionConfig limits;
   private final NodeFacts facts;
   private final Supplier<List<String>> stuckMoves;
+  private final SecurityReport security;
   private final Time time;
 
   /**
@@ -31,7 +33,9 @@ public final class SelfPicture {
       PartitionConfig limits,
       NodeFacts facts,
       Supplier<List<String>> stuckMoves,
+      SecurityReport security,
       Time time) {
+    this.security = security;
     this.router = router;
     this.stuckMoves = stuckMoves;
     this.disk = disk;
@@ -45,6 +49,7 @@ public final class SelfPicture {
         DescribeReplicasResponse.newBuilder()
             .addAllStuckMoves(stuckMoves.get())
             .addAllReplicas(Replicas.here(router.image(), router.nodeId(), router.replicas()))
+            .addAllSecurityWarnings(security.security().warnings())
             .setDisk(disk())
             .setGroupMax(limits.groupsMax())
             .setReplicaMax(limits.maxPerNode())
@@ -57,6 +62,10 @@ public final class SelfPicture {
           .setOpenFilesMax(unix.getMaxFileDescriptorCount());
     }
     return picture.setTimeUnixMs(clockMs()).build();
+  }
+
+  SecurityReport security() {
+    return security;
   }
 
   NodeDisk disk() {

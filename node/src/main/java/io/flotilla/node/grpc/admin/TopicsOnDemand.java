@@ -56,8 +56,8 @@ public final class TopicsOnDemand {
       if (router.image().topics().containsKey(topic)) {
         return THERE;
       }
-      scope.caller().demand(Operation.OPERATION_CREATE, Resource.RESOURCE_TOPIC, topic);
     }
+    scope.caller().demand(Operation.OPERATION_CREATE, Resource.RESOURCE_TOPIC, topic);
     if (wasDeleted(topic)) {
       return CompletableFuture.failedFuture(
           new FlotillaException(

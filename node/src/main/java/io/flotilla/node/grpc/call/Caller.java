@@ -3,11 +3,15 @@ package io.flotilla.node.grpc.call;
 import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.TopicName;
+import io.flotilla.node.security.Observations;
+import io.flotilla.node.security.Proof;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.types.v1.AccessRule;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
@@ -37,8 +41,14 @@ public final class Caller {
   /** On one stream. Who uses more is checked anew each time, and has to open it anew in time. */
   private static final int REMEMBERED_MAX = 10_000;
 
+  /** How long a call may go on after its token has ended: a stream has to end in order. */
+  static final Duration ENDED_GRACE = Duration.ofSeconds(10);
+
+  private static final int TOLERATED_MAX = 100;
+
   private enum Kind {
     USER,
+    ANONYMOUS,
     ADMINISTRATOR,
     NODE
   }
@@ -57,24 +67,30 @@ public final class Caller {
 
   private final String name;
   private final Kind kind;
-  private final String tokenId;
+  private final Proof proof;
+  private final boolean enforced;
   private final Supplier<AccessImage> access;
   private final Consumer<FlotillaException> refused;
+
+  /** Would have been refused, where the node only observes. */
+  private final Map<Need, FlotillaException> tolerated = new ConcurrentHashMap<>();
+
   private volatile Known known;
 
   private Caller(String name, Kind kind) {
-    this(name, kind, "", () -> AccessImage.EMPTY, refusal -> {});
+    this(new Proof(name, List.of(), "", null), kind, true, () -> AccessImage.EMPTY, refusal -> {});
   }
 
   private Caller(
-      String name,
+      Proof proof,
       Kind kind,
-      String tokenId,
+      boolean enforced,
       Supplier<AccessImage> access,
       Consumer<FlotillaException> refused) {
-    this.name = name;
+    this.name = proof.name();
     this.kind = kind;
-    this.tokenId = tokenId;
+    this.proof = proof;
+    this.enforced = enforced;
     this.access = access;
     this.refused = refused;
     this.known = new Known(NOTHING, true, ConcurrentHashMap.newKeySet(), false);
@@ -86,16 +102,55 @@ public final class Caller {
   }
 
   /**
-   * A user that has shown a valid token.
+   * A user that has shown a valid token or certificate.
    *
+   * @param enforced false: refusals are told, and the caller is served all the same
    * @param refused told of each refusal, for the audit log
    */
   public static Caller user(
-      String name,
-      String tokenId,
+      Proof proof,
+      boolean enforced,
       Supplier<AccessImage> access,
       Consumer<FlotillaException> refused) {
-    return new Caller(name, Kind.USER, tokenId, access, refused);
+    return new Caller(proof, Kind.USER, enforced, access, refused);
+  }
+
+  /** Who is not known, and is served only because the node observes. */
+  public static Caller anonymous(FlotillaException why, Consumer<FlotillaException> refused) {
+    // Where the node could not find out yet, a stream is opened anew soon.
+    Instant until =
+        why.reason() == ErrorReason.ERROR_REASON_UNAUTHENTICATED
+            ? null
+            : Instant.now().plus(ENDED_GRACE);
+    Caller caller =
+        new Caller(
+            new Proof(Observations.ANONYMOUS, List.of(), "", until),
+            Kind.ANONYMOUS,
+            false,
+            () -> AccessImage.EMPTY,
+            refused);
+    caller.tolerated.put(
+        new Need(Operation.OPERATION_ALL, Resource.RESOURCE_CLUSTER, ""), caller.told(why));
+    return caller;
+  }
+
+  public boolean isAnonymous() {
+    return kind == Kind.ANONYMOUS;
+  }
+
+  /** When its token ends; null: not by itself. */
+  @Nullable Instant until() {
+    return proof.until();
+  }
+
+  /** Tells again what would be refused, for a stream that is still open. */
+  void tellTolerated() {
+    tolerated.forEach(
+        (need, why) -> {
+          if (isAnonymous() || ask(need) != null) {
+            refused.accept(why);
+          }
+        });
   }
 
   public String name() {
@@ -115,19 +170,40 @@ public final class Caller {
       throw FlotillaException.invalid("names have at most " + TopicName.CHARS_MAX + " characters");
     }
     Need need = new Need(operation, resource, of);
-    FlotillaException refusal = now().allowed.contains(need) ? null : ask(need);
+    demandValid();
+    FlotillaException refusal =
+        now().allowed.contains(need) || tolerated.containsKey(need) ? null : ask(need);
     if (refusal != null) {
-      throw told(refusal);
+      refused.accept(refusal);
+      if (enforced) {
+        throw refusal;
+      }
+      if (tolerated.size() < TOLERATED_MAX) {
+        tolerated.put(need, refusal);
+      }
     }
+  }
+
+  /** Refuses a user whose token has ended or was deleted since the call began, or who is locked. */
+  public void demandValid() {
+    Instant until = proof.until();
+    boolean ended = until != null && Instant.now().minus(ENDED_GRACE).isAfter(until);
+    if (enforced && kind == Kind.USER && (ended || !now().valid)) {
+      throw told(invalid());
+    }
+  }
+
+  private FlotillaException invalid() {
+    return Proof.refusal("the token of " + name + " is no longer valid");
   }
 
   /** Why something is refused; null: it is allowed, which is remembered. */
   private synchronized @Nullable FlotillaException ask(Need need) { // guards known
     Known now = now();
     if (!now.valid) {
-      return unauthenticated("the token of " + name + " is no longer valid");
+      return invalid();
     }
-    AccessImage.Decision decision = now.at.decide(name, need.operation, need.resource, need.name);
+    AccessImage.Decision decision = decide(now.at, need);
     if (!decision.allowed()) {
       return denied(need, decision);
     }
@@ -139,14 +215,19 @@ public final class Caller {
     return null;
   }
 
+  private AccessImage.Decision decide(AccessImage image, Need need) {
+    return AccessImage.decide(
+        image.rights(name, proof.roles()), need.operation, need.resource, need.name);
+  }
+
   private FlotillaException told(FlotillaException refusal) {
     refused.accept(refusal);
     return refusal;
   }
 
-  /** Refuses all but the other nodes of the cluster. */
+  /** Refuses all but the other nodes of the cluster. Nodes without a certificate are anonymous. */
   public void demandNode() {
-    if (kind != Kind.NODE && !equals(ANYBODY)) {
+    if (kind != Kind.NODE && !equals(ANYBODY) && !isAnonymous()) {
       throw told(
           new FlotillaException(
               ErrorReason.ERROR_REASON_PERMISSION_DENIED, "this service is for nodes alone"));
@@ -155,7 +236,9 @@ public final class Caller {
 
   /** Whether the caller may do something; nothing is refused, and nobody is told. */
   public boolean may(Operation operation, Resource resource, String of) {
-    return kind != Kind.USER || access.get().decide(name, operation, resource, of).allowed();
+    return kind != Kind.USER
+        || !enforced
+        || decide(access.get(), new Need(operation, resource, of)).allowed();
   }
 
   /** The token is still valid, and all that was allowed still is. */
@@ -166,7 +249,7 @@ public final class Caller {
 
   /** What decides what the caller may do. Equal as long as nothing of it changes. */
   public List<AccessState> rights() {
-    return kind == Kind.USER ? access.get().rights(name) : List.of();
+    return kind == Kind.USER ? access.get().rights(name, proof.roles()) : List.of();
   }
 
   @SuppressWarnings("ReferenceEquality") // An image that is shared has not changed.
@@ -182,11 +265,15 @@ public final class Caller {
     if (image == before.at) {
       return before;
     }
-    AccessState owner = image.bearer(tokenId);
-    boolean valid = kind != Kind.USER || (owner != null && owner.getWho().equals(name));
+    AccessState owner = image.bearer(proof.tokenId());
+    boolean valid =
+        kind != Kind.USER
+            || (proof.tokenId().isEmpty()
+                ? !image.isLocked(name)
+                : owner != null && owner.getWho().equals(name));
     Set<Need> still = ConcurrentHashMap.newKeySet();
     for (Need need : before.allowed) {
-      if (valid && image.decide(name, need.operation, need.resource, need.name).allowed()) {
+      if (valid && decide(image, need).allowed()) {
         still.add(need);
       }
     }
@@ -194,11 +281,6 @@ public final class Caller {
     Known now = new Known(image, valid, still, lost);
     known = now;
     return now;
-  }
-
-  /** The caller is not known, or no longer. */
-  public static FlotillaException unauthenticated(String message) {
-    return new FlotillaException(ErrorReason.ERROR_REASON_UNAUTHENTICATED, message);
   }
 
   private FlotillaException denied(Need need, AccessImage.Decision decision) {
@@ -209,7 +291,12 @@ public final class Caller {
     String argument = need.name.isEmpty() ? resource : resource + ":" + need.name;
     String why =
         rule == null
-            ? "; to allow it: flotilla acl allow " + name + " " + operation + " " + argument
+            ? "; to allow it: flotilla acl allow "
+                + quoted(name)
+                + " "
+                + operation
+                + " "
+                + quoted(argument)
             : "; a rule of " + decision.who() + " denies " + text(rule);
     return new FlotillaException(
         ErrorReason.ERROR_REASON_PERMISSION_DENIED,
@@ -217,6 +304,11 @@ public final class Caller {
         Map.of("user", name, "operation", operation, "resource", resource, "name", need.name),
         null,
         null);
+  }
+
+  /** For a shell: callers choose these words, and administrators paste the command. */
+  private static String quoted(String word) {
+    return word.matches("[\\w.:/@-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
   }
 
   /** A rule in the words of the command line. */

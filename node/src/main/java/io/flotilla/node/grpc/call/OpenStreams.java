@@ -5,6 +5,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.GoAway;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -25,6 +26,9 @@ public final class OpenStreams {
 
   private static final GoAway LOST =
       message("what the caller may do has changed: open a new stream", END_MAX);
+
+  private static final GoAway TOKEN_ENDS =
+      message("the token ends: open a new stream with a new one", Caller.ENDED_GRACE.dividedBy(2));
 
   /** What happens when a stream is old, and whose it is. */
   private record Open(Alarm old, Caller caller) {}
@@ -60,9 +64,17 @@ public final class OpenStreams {
   public void add(Leaving stream) {
     double spread = 1 + AGE_SPREAD * (1 + ThreadLocalRandom.current().nextDouble());
     long leftMs = (long) (ageMax.toMillis() * spread) - CallScope.connectedFor().toMillis();
-    Runnable old = () -> stream.goAway(message("the stream is old: open a new one", grace));
-    Alarm alarm = CallThreads.after(Math.max(0, leftMs), executor, old);
     Caller caller = CallScope.current().caller();
+    Instant until = caller.until();
+    long tokenMs =
+        until == null ? Long.MAX_VALUE : until.toEpochMilli() - System.currentTimeMillis();
+    GoAway old =
+        tokenMs < leftMs + grace.toMillis()
+            ? TOKEN_ENDS
+            : message("the stream is old: open a new one", grace);
+    Alarm alarm =
+        CallThreads.after(
+            Math.max(0, Math.min(leftMs, tokenMs)), executor, () -> stream.goAway(old));
     streams.put(stream, new Open(alarm, caller));
     if (!caller.holds()) { // Since the stream was asked for.
       stream.goAway(LOST);
@@ -94,6 +106,11 @@ public final class OpenStreams {
             stream.goAway(LOST);
           }
         });
+  }
+
+  /** Records again which of them would be refused, where the node only observes. */
+  public void tellTolerated() {
+    streams.values().forEach(open -> open.caller.tellTolerated());
   }
 
   /** Tells all of them. */

@@ -4,6 +4,8 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
@@ -21,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * <p>The client of a peer is hidden, so its method is called by reflection; if a later Ratis has
  * none, nothing is done but to say so. Stateless.
  */
-final class PeerConnections {
+public final class PeerConnections {
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerConnections.class);
 
@@ -38,6 +40,21 @@ final class PeerConnections {
       } catch (IOException e) {
         LOG.debug("the server is being closed", e);
       }
+    }
+  }
+
+  /** Connects anew to all peers. Blocks for seconds, while the old connections end side by side. */
+  public static void replace(RaftServer server) {
+    if (server.getServerRpc() instanceof RaftServerRpcWithProxy<?, ?> rpc) {
+      Executor ownThread = task -> new Thread(task, "flotilla-raft-reconnect").start();
+      CompletableFuture.allOf(
+              peers(server).stream()
+                  .map(
+                      peer ->
+                          CompletableFuture.runAsync(
+                              () -> rpc.getProxies().resetProxy(peer.getId()), ownThread))
+                  .toArray(CompletableFuture<?>[]::new))
+          .join();
     }
   }
 

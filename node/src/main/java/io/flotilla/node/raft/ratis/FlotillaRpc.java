@@ -5,8 +5,10 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.conf.Parameters;
+import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
+import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
@@ -38,8 +40,18 @@ public final class FlotillaRpc implements RpcType {
   }
 
   private static final class Factory extends GrpcFactory {
+    private final Parameters parameters;
+
     Factory(Parameters parameters) {
       super(parameters);
+      this.parameters = parameters;
+    }
+
+    @Override
+    public GrpcServices newRaftServerRpc(RaftServer server) {
+      return parameters
+          .getNonNull(RaftTls.class.getName(), RaftTls.class)
+          .services(server, GrpcConfigKeys.Server.servicesCustomizer(parameters));
     }
 
     @Override

@@ -1,6 +1,5 @@
 package io.flotilla.node.raft.ratis;
 
-import io.flotilla.certs.NodeTls;
 import io.flotilla.node.config.RaftConfig;
 import java.io.File;
 import java.time.Duration;
@@ -12,13 +11,11 @@ import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
-import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.thirdparty.io.grpc.ServerTransportFilter;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Every Ratis setting that matters, set explicitly, because its defaults suit a demonstration: they
@@ -182,7 +179,6 @@ public final class RatisSettings {
    * @param isOpen whether a group is open here, for certain
    * @param flushed the index up to which a group's log is on disk; negative when it is not open
    * @param connections told of those that begin and end
-   * @param tls both sides show their certificate; null: in plain text
    */
   public static Parameters port(
       String peerId,
@@ -190,11 +186,9 @@ public final class RatisSettings {
       Predicate<RaftGroupId> isOpen,
       ToLongFunction<RaftGroupId> flushed,
       ServerTransportFilter connections,
-      @Nullable NodeTls tls) {
+      RaftTls tls) {
     Parameters parameters = new Parameters();
-    if (tls != null) {
-      GrpcConfigKeys.TLS.setConf(parameters, new GrpcTlsConfig(tls.keys(), tls.trust(), true));
-    }
+    parameters.put(RaftTls.class.getName(), tls, RaftTls.class);
     GrpcConfigKeys.Server.setServicesCustomizer(
         parameters,
         (builder, types) ->

@@ -69,7 +69,9 @@ class AccessCommandsTest {
   }
 
   private boolean may(String user, Operation operation, Resource resource, String name) {
-    return metadata.image().access().decide(user, operation, resource, name).allowed();
+    return AccessImage.decide(
+            metadata.image().access().rights(user, List.of()), operation, resource, name)
+        .allowed();
   }
 
   @Test

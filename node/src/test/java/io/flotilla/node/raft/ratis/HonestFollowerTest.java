@@ -12,6 +12,7 @@ import io.flotilla.node.raft.RaftConfigs;
 import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.node.raft.group.RaftGroupIds;
+import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.MemoryStore;
 import io.flotilla.node.store.WriteBatch;
 import java.io.IOException;
@@ -87,7 +88,7 @@ class HonestFollowerTest {
             new MemoryStore(),
             Ignoring::new,
             RaftConfigs.QUIET,
-            null);
+            NodeSecurity.none());
     follower.start();
     follower.addGroup(GROUP, List.of("1.aa", "2.bb"));
     channel =

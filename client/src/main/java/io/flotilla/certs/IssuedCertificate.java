@@ -1,10 +1,7 @@
 package io.flotilla.certs;
 
-import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
-import java.security.Principal;
-import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
 import java.time.Clock;
 import java.time.Duration;
@@ -12,17 +9,14 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
-import javax.net.ssl.SSLEngine;
-import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A node's certificate and its key, which exist in memory only. It issues itself a new certificate
- * when the old one is two thirds over, or when the node has other names or addresses: connections
- * ask at each handshake, so nothing has to be restarted. All are for the same key, because a
- * handshake asks for key and certificate one after the other. Thread-safe.
+ * when the old one is two thirds over, when the node has other names or addresses, or when another
+ * CA signs. Thread-safe.
  */
-public final class NodeKeys extends X509ExtendedKeyManager {
+final class IssuedCertificate implements Supplier<CertifiedKey> {
 
   /** How long a certificate is valid. */
   static final Duration VALID = Duration.ofDays(30);
@@ -33,10 +27,8 @@ public final class NodeKeys extends X509ExtendedKeyManager {
   private static final Duration EARLIER = Duration.ofDays(1);
 
   private static final Duration NAMES_EVERY = Duration.ofMinutes(1);
-  private static final String ALIAS = "node";
-  private static final String ALGORITHM = "EC";
 
-  private final ClusterFile cluster;
+  private final Supplier<ClusterFile> cluster;
   private final Supplier<Set<String>> names;
   private final Clock clock;
   private final KeyPair keys;
@@ -49,7 +41,7 @@ public final class NodeKeys extends X509ExtendedKeyManager {
   /**
    * @param names DNS names and addresses under which this node is called now
    */
-  public NodeKeys(ClusterFile cluster, Supplier<Set<String>> names, Clock clock) {
+  IssuedCertificate(Supplier<ClusterFile> cluster, Supplier<Set<String>> names, Clock clock) {
     this.cluster = cluster;
     this.names = names;
     this.clock = clock;
@@ -62,7 +54,8 @@ public final class NodeKeys extends X509ExtendedKeyManager {
 
   private synchronized Issued issued() { // guards issued
     Instant now = clock.instant();
-    Issued known = issued;
+    Issued known =
+        issued != null && issued.chain.contains(cluster.get().authorities().get(0)) ? issued : null;
     if (known != null && fits(known.looked, now, NAMES_EVERY)) {
       return known;
     }
@@ -82,62 +75,11 @@ public final class NodeKeys extends X509ExtendedKeyManager {
 
   private Issued issue(Set<String> called, Instant now) {
     return new Issued(
-        cluster.issue(keys.getPublic(), called, now.minus(EARLIER), VALID), called, now, now);
-  }
-
-  /** The certificate in use now. */
-  public X509Certificate certificate() {
-    return issued().chain.get(0);
+        cluster.get().issue(keys.getPublic(), called, now.minus(EARLIER), VALID), called, now, now);
   }
 
   @Override
-  public PrivateKey getPrivateKey(String alias) {
-    return keys.getPrivate();
-  }
-
-  @Override
-  public X509Certificate[] getCertificateChain(String alias) {
-    return issued().chain.toArray(X509Certificate[]::new);
-  }
-
-  private static @Nullable String alias(String... types) {
-    for (String type : types) {
-      if (type.startsWith(ALGORITHM)) {
-        return ALIAS;
-      }
-    }
-    return null;
-  }
-
-  @Override
-  public String[] getClientAliases(String type, Principal[] issuers) {
-    return new String[] {ALIAS};
-  }
-
-  @Override
-  public String[] getServerAliases(String type, Principal[] issuers) {
-    return new String[] {ALIAS};
-  }
-
-  @Override
-  public @Nullable String chooseClientAlias(String[] types, Principal[] issuers, Socket socket) {
-    return alias(types);
-  }
-
-  @Override
-  public @Nullable String chooseServerAlias(String type, Principal[] issuers, Socket socket) {
-    return alias(type);
-  }
-
-  @Override
-  public @Nullable String chooseEngineClientAlias(
-      String[] types, Principal[] issuers, SSLEngine engine) {
-    return alias(types);
-  }
-
-  @Override
-  public @Nullable String chooseEngineServerAlias(
-      String type, Principal[] issuers, SSLEngine engine) {
-    return alias(type);
+  public CertifiedKey get() {
+    return new CertifiedKey(keys.getPrivate(), issued().chain);
   }
 }

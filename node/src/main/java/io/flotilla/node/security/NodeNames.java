@@ -1,47 +1,32 @@
-package io.flotilla.node;
+package io.flotilla.node.security;
 
-import io.flotilla.certs.ClusterFile;
-import io.flotilla.certs.NodeTls;
-import io.flotilla.node.config.ConfigException;
 import io.flotilla.node.config.NodeConfig;
-import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
 import java.net.UnknownHostException;
-import java.nio.file.Path;
-import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a node's certificate from its configuration, with the names and addresses under which the
- * node may be called. Addresses are looked up again and again, since a machine may get others.
- * Stateless.
+ * The names and addresses under which a node may be called, for its certificate. Addresses are
+ * looked up again and again, since a machine may get others. Stateless.
  */
-final class NodeSecurity {
+final class NodeNames {
 
-  private static final Logger LOG = LoggerFactory.getLogger(NodeSecurity.class);
+  private static final Logger LOG = LoggerFactory.getLogger(NodeNames.class);
 
-  private NodeSecurity() {}
+  private NodeNames() {}
 
-  /** With what the node encrypts its connections; null where {@code security.mode} is none. */
-  static @Nullable NodeTls tls(NodeConfig config) {
-    if (!config.security().enforced()) {
-      return null;
+  static Supplier<Set<String>> of(NodeConfig config) {
+    if (config.security().clusterFile().isEmpty()) {
+      return Set::of; // It issues no certificate.
     }
-    try {
-      ClusterFile cluster = ClusterFile.read(Path.of(config.security().clusterFile()));
-      cluster.demandMatch();
-      String machine = machine();
-      return new NodeTls(cluster, () -> of(config, machine));
-    } catch (IOException | IllegalArgumentException e) {
-      throw new ConfigException(
-          "security.cluster-file", List.of("security.cluster-file cannot be used: " + e));
-    }
+    String machine = machine();
+    return () -> of(config, machine);
   }
 
   /** Asked once: where DNS does not answer, this takes long, and connections would wait for it. */

@@ -1,0 +1,202 @@
+package io.flotilla.cli.access;
+
+import io.flotilla.cli.command.DurationConverter;
+import io.flotilla.cli.command.Examples;
+import io.flotilla.cli.command.LookAction;
+import io.flotilla.cli.output.Doc;
+import io.flotilla.cli.output.Printer;
+import io.flotilla.cli.output.Shape;
+import io.flotilla.cli.output.Table;
+import io.flotilla.cli.output.Text;
+import io.flotilla.client.AccessRule;
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.FlotillaClientException;
+import io.flotilla.client.SecurityDescription;
+import io.flotilla.client.SecurityDescription.WouldRefuse;
+import io.flotilla.client.UserDescription;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.types.v1.Resource;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code flotilla security status}. */
+@Command(
+    footer = {
+      "",
+      "Nodes with security.mode observe serve everybody, and record whom they would refuse.",
+      "When that is nobody, and you know all administrators, restart them in turn with enforce."
+    })
+@Examples(
+    value = {"flotilla security status", "flotilla security status --since 5m -o json"},
+    seeAlso = {"flotilla user create", "flotilla acl allow"})
+final class SecurityStatusCommand extends LookAction {
+
+  private static final String OBSERVE = "observe";
+  private static final int FINGERPRINT_CHARS = 19;
+
+  /** The answer. */
+  @Doc("How the cluster is secured.")
+  record Answer(
+      @Doc("Its nodes.") List<Node> nodes,
+      @Doc("Users and roles that may change users and rules.") List<String> administrators,
+      @Doc("What nodes that observe would have refused, the latest first.")
+          List<Refused> wouldRefuse) {}
+
+  @Doc("How a node is secured.")
+  record Node(
+      @Doc("Its id.") int node,
+      @Doc("none, observe or enforce; empty when it does not answer.") String mode,
+      @Doc("When its certificate ends.") @Nullable Instant certificateUntil,
+      @Doc("Fingerprints of the CAs that it trusts.") List<String> authorities,
+      @Doc("What to look at.") List<String> warnings) {}
+
+  @Doc("Calls that would be refused.")
+  record Refused(
+      @Doc("Who called; anonymous when that is not known.") String user,
+      @Doc("From where.") String address,
+      @Doc("Why, and what would allow them.") String message,
+      @Doc("When that was seen last.") Instant last) {}
+
+  @Option(
+      names = "--since",
+      paramLabel = "DURATION",
+      converter = DurationConverter.class,
+      description = "Leaves out refusals that were last seen longer ago. Default: 1d.")
+  Duration since = Duration.ofDays(1);
+
+  @Override
+  public Shape shape() {
+    return Shape.one(Answer.class);
+  }
+
+  @Override
+  protected String intent() {
+    return "describe the cluster's security";
+  }
+
+  @Override
+  protected void look(FlotillaClient client, Printer printer) {
+    Instant from = Instant.now().minus(since);
+    List<SecurityDescription> nodes = client.access().describeSecurity();
+    Map<List<String>, Refused> refused = new LinkedHashMap<>();
+    nodes.stream()
+        .flatMap(node -> node.refusals().stream())
+        .filter(one -> !one.last().isBefore(from))
+        .sorted(Comparator.comparing(WouldRefuse::last).reversed())
+        .forEach(
+            one ->
+                refused.putIfAbsent(
+                    List.of(one.user(), one.address(), one.message()),
+                    new Refused(one.user(), one.address(), one.message(), one.last())));
+    printer.one(
+        new Answer(
+            nodes.stream().map(SecurityStatusCommand::node).toList(),
+            administrators(client),
+            List.copyOf(refused.values())),
+        answer -> text(answer, printer.wide()));
+  }
+
+  private static Node node(SecurityDescription node) {
+    return new Node(
+        node.nodeId(), node.mode(), node.certificateUntil(), node.authorities(), node.warnings());
+  }
+
+  private static List<String> administrators(FlotillaClient client) {
+    try {
+      return client.access().listUsers().stream()
+          .filter(
+              user ->
+                  user.roles().contains("admin")
+                      || user.rules().stream().anyMatch(SecurityStatusCommand::givesRights))
+          .map(UserDescription::name)
+          .toList();
+    } catch (FlotillaClientException e) {
+      if (e.reason() == ErrorReason.ERROR_REASON_SECURITY_OFF) {
+        return List.of("*");
+      }
+      throw e;
+    }
+  }
+
+  private static boolean givesRights(AccessRule rule) {
+    return !rule.deny()
+        && rule.resource() == Resource.RESOURCE_CLUSTER
+        && (rule.operation() == Operation.OPERATION_ALTER
+            || rule.operation() == Operation.OPERATION_ALL);
+  }
+
+  private List<String> text(Answer answer, boolean wide) {
+    List<String> lines =
+        new ArrayList<>(
+            new Table<Node>()
+                .number("NODE", Node::node)
+                .text("MODE", node -> node.mode().isEmpty() ? "no answer" : node.mode())
+                .text(
+                    "CERTIFICATE UNTIL",
+                    node ->
+                        node.certificateUntil() == null
+                            ? Text.NONE
+                            : Text.time(node.certificateUntil(), utc()))
+                .text("CA", node -> authorities(node, wide))
+                .render(answer.nodes(), wide));
+    lines.add("");
+    answer
+        .nodes()
+        .forEach(
+            node ->
+                node.warnings()
+                    .forEach(warning -> lines.add("node " + node.node() + ": " + warning)));
+    lines.add(
+        "administrators: "
+            + (answer.administrators().contains("*")
+                ? "everybody"
+                : Stream.concat(
+                        answer.administrators().stream(),
+                        Stream.of("whoever has a node's key file"))
+                    .collect(Collectors.joining(", "))));
+    if (answer.nodes().stream().anyMatch(node -> node.mode().equals(OBSERVE))) {
+      lines.add("");
+      answer.nodes().stream()
+          .filter(node -> !Set.of(OBSERVE, "enforce").contains(node.mode()))
+          .forEach(
+              node ->
+                  lines.add("incomplete: the callers of node " + node.node() + " are not known"));
+      lines.add(
+          "would have been refused since "
+              + Text.time(Instant.now().minus(since), utc())
+              + ", or since each node's start"
+              + (answer.wouldRefuse().isEmpty() ? ": nobody" : ":"));
+    }
+    for (Refused one : answer.wouldRefuse()) {
+      lines.add(
+          "  "
+              + one.user()
+              + " from "
+              + one.address()
+              + ", last at "
+              + Text.time(one.last(), utc()));
+      lines.add("    " + one.message());
+    }
+    return lines.stream().map(Text::printable).toList();
+  }
+
+  private static String authorities(Node node, boolean wide) {
+    return node.authorities().isEmpty()
+        ? Text.NONE
+        : node.authorities().stream()
+            .map(ca -> wide ? ca : ca.substring(0, FINGERPRINT_CHARS))
+            .collect(Collectors.joining(", "));
+  }
+}

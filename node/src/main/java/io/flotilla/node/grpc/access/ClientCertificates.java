@@ -1,0 +1,87 @@
+package io.flotilla.node.grpc.access;
+
+import io.flotilla.certs.Authorities;
+import io.flotilla.certs.NodeTls;
+import io.flotilla.certs.NodeTrust;
+import io.flotilla.node.security.NodeSecurity;
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.grpc.ServerCall;
+import io.grpc.ServerTransportFilter;
+import java.security.cert.Certificate;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Supplier;
+import javax.naming.InvalidNameException;
+import javax.naming.ldap.LdapName;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Notes for each connection whose certificate it has shown: a node's, a user's, or none. Runs on
+ * event loops; thread-safe.
+ */
+final class ClientCertificates extends ServerTransportFilter {
+
+  private static final Attributes.Key<Boolean> NODE = Attributes.Key.create("flotilla-node");
+  private static final Attributes.Key<String> USER = Attributes.Key.create("flotilla-user");
+
+  private final NodeSecurity security;
+
+  ClientCertificates(NodeSecurity security) {
+    this.security = security;
+  }
+
+  static boolean isNode(ServerCall<?, ?> call) {
+    return call.getAttributes().get(NODE) != null;
+  }
+
+  /** The user's name; null: the connection has no user's certificate. */
+  static @Nullable String user(ServerCall<?, ?> call) {
+    return call.getAttributes().get(USER);
+  }
+
+  @Override
+  public Attributes transportReady(Attributes attributes) {
+    X509Certificate[] chain = chain(attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+    NodeTls tls = security.tls();
+    if (tls == null || chain.length == 0) {
+      return attributes;
+    }
+    if (tls.trust().isNode(chain)) {
+      return attributes.toBuilder().set(NODE, true).build();
+    }
+    Supplier<Authorities> users = security.userCa();
+    return users != null && users.get().signed(chain)
+        ? attributes.toBuilder().set(USER, "cert:" + name(chain[0])).build()
+        : attributes;
+  }
+
+  private static X509Certificate[] chain(@Nullable SSLSession session) {
+    try {
+      Certificate[] shown = session == null ? new Certificate[0] : session.getPeerCertificates();
+      return Arrays.copyOf(shown, shown.length, X509Certificate[].class);
+    } catch (SSLPeerUnverifiedException none) {
+      return new X509Certificate[0];
+    }
+  }
+
+  /** The URI name, as with SPIFFE; else the common name; else empty. */
+  private static String name(X509Certificate certificate) {
+    List<String> uris = NodeTrust.names(certificate, NodeTrust.URI_NAME);
+    if (!uris.isEmpty()) {
+      return uris.get(0);
+    }
+    try {
+      return new LdapName(certificate.getSubjectX500Principal().getName())
+          .getRdns().stream()
+              .filter(part -> part.getType().equals("CN"))
+              .map(part -> part.getValue().toString())
+              .reduce("", (outer, inner) -> inner);
+    } catch (InvalidNameException e) {
+      throw new IllegalStateException("Java wrote a name that it cannot read", e);
+    }
+  }
+}

@@ -1,0 +1,51 @@
+package io.flotilla.node.observe;
+
+import io.flotilla.certs.NodeTls;
+import io.flotilla.node.metrics.Metric;
+import io.flotilla.node.metrics.NodeMeters;
+import io.flotilla.node.security.NodeSecurity;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** How a node is secured, and for how long. Stateless. */
+final class SecurityMetrics {
+
+  private static final Metric OBSERVES =
+      Metric.gauge(
+          "flotilla_security_observes",
+          "1 while security.mode is observe, in which nobody is refused, else 0.");
+  private static final Metric FAULTS =
+      Metric.gauge(
+          "flotilla_security_faults",
+          "Files of security.* that cannot be used, certificates in the last tenth of their life,"
+              + " and identity providers that do not answer.");
+  private static final Metric EXPIRY =
+      Metric.gauge(
+          "flotilla_certificate_expiry_seconds",
+          "Time until this node's certificate ends, or that of a CA above it; infinite where"
+              + " security.mode is none.");
+
+  static final List<Metric> METRICS = List.of(OBSERVES, FAULTS, EXPIRY);
+
+  private SecurityMetrics() {}
+
+  static void register(NodeMeters meters, NodeSecurity security) {
+    meters.gauge(OBSERVES, () -> security.observes() ? 1 : 0);
+    meters.gauge(FAULTS, () -> security.faults().size());
+    meters.gauge(EXPIRY, () -> secondsLeft(security.tls()));
+  }
+
+  private static double secondsLeft(@Nullable NodeTls tls) {
+    return Stream.ofNullable(tls)
+        .flatMap(files -> files.keys().chain().stream())
+        .mapToDouble(
+            each ->
+                (double)
+                    Duration.between(Instant.now(), each.getNotAfter().toInstant()).toSeconds())
+        .min()
+        .orElse(Double.POSITIVE_INFINITY);
+  }
+}

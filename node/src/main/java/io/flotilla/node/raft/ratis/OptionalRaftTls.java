@@ -1,0 +1,48 @@
+package io.flotilla.node.raft.ratis;
+
+import java.util.List;
+import org.apache.ratis.thirdparty.io.grpc.netty.GrpcHttp2ConnectionHandler;
+import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiationEvent;
+import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
+import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiators;
+import org.apache.ratis.thirdparty.io.netty.buffer.ByteBuf;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
+import org.apache.ratis.thirdparty.io.netty.handler.codec.ByteToMessageDecoder;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
+import org.apache.ratis.thirdparty.io.netty.util.AsciiString;
+
+/**
+ * Takes connections with and without TLS on the Raft port, for a node that observes. The client
+ * port has the same class for its own copy of gRPC and Netty. gRPC has no public way to do that.
+ * Runs on event loops.
+ */
+record OptionalRaftTls(SslContext tls) implements ProtocolNegotiator {
+
+  /** The first byte of TLS: RFC 8446, 5.1. */
+  private static final int HANDSHAKE = 0x16;
+
+  @Override
+  public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+    return new ByteToMessageDecoder() {
+      @Override
+      protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+        ProtocolNegotiator chosen =
+            in.getByte(in.readerIndex()) == HANDSHAKE
+                ? InternalProtocolNegotiators.serverTls(tls)
+                : InternalProtocolNegotiators.serverPlaintext();
+        context.pipeline().addAfter(context.name(), null, chosen.newHandler(grpc));
+        context.fireUserEventTriggered(InternalProtocolNegotiationEvent.getDefault());
+        context.pipeline().remove(this);
+      }
+    };
+  }
+
+  @Override
+  public AsciiString scheme() {
+    return AsciiString.of("https");
+  }
+
+  @Override
+  public void close() {}
+}

@@ -1,0 +1,94 @@
+package io.flotilla.node.raft.ratis;
+
+import io.flotilla.certs.NodeTls;
+import io.flotilla.node.security.NodeSecurity;
+import io.flotilla.node.security.PeerModes;
+import io.flotilla.node.work.TaskThread;
+import java.time.Duration;
+import org.apache.ratis.grpc.GrpcTlsConfig;
+import org.apache.ratis.grpc.GrpcUtil;
+import org.apache.ratis.grpc.server.GrpcServices;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Encrypts what nodes send each other on the Raft port; both sides show their certificate. A node
+ * that observes also takes plain text. It sends plain text as long as some node is open, and then
+ * connects anew with TLS, on the thread {@code flotilla-raft-tls}. So a node that enforces never
+ * has to take plain text. Thread-safe.
+ */
+public final class RaftTls implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(RaftTls.class);
+  private static final Duration LOOK_EVERY = Duration.ofMillis(200);
+
+  private final @Nullable SslContext incoming;
+  private final @Nullable SslContext outgoing;
+
+  /** Null unless this node observes. */
+  private final @Nullable PeerModes peers;
+
+  /** Ratis keeps it, and reads from it how to connect whenever it makes the client of a peer. */
+  private final GrpcServicesImpl.Builder builder = GrpcServicesImpl.newBuilder();
+
+  private final TaskThread thread =
+      new TaskThread("flotilla-raft-tls", "Raft connections were not changed");
+  private boolean plain; // Confined to the thread, once it runs.
+
+  public RaftTls(NodeSecurity security) {
+    NodeTls tls = security.tls();
+    GrpcTlsConfig config = tls == null ? null : new GrpcTlsConfig(tls.keys(), tls.trust(), true);
+    incoming = GrpcUtil.buildSslContextForServer(config);
+    outgoing = GrpcUtil.buildSslContextForClient(config);
+    peers = security.observes() ? security.peerModes() : null;
+  }
+
+  GrpcServices services(RaftServer server, GrpcServices.Customizer port) {
+    return builder
+        .setServer(server)
+        .setServerSslContextForServer(incoming)
+        .setServerSslContextForClient(outgoing)
+        .setCustomizer(
+            (netty, types) ->
+                port.customize(
+                    peers == null || incoming == null
+                        ? netty
+                        : netty.protocolNegotiator(new OptionalRaftTls(incoming)),
+                    types))
+        .build();
+  }
+
+  /**
+   * Before the server starts.
+   *
+   * @param reconnect replaces the clients of all peers
+   */
+  public void start(Runnable reconnect) {
+    PeerModes nodes = peers;
+    if (nodes != null) {
+      choose(nodes.needPlainText(), () -> {});
+      thread.repeat(LOOK_EVERY, LOOK_EVERY, () -> choose(nodes.needPlainText(), reconnect));
+    }
+  }
+
+  private void choose(boolean someOpen, Runnable reconnect) {
+    if (someOpen != plain) {
+      plain = someOpen;
+      LOG.info(
+          plain
+              ? "Raft is sent in plain text: some node has security.mode none"
+              : "Raft is encrypted from now on");
+      builder.setServerSslContextForClient(plain ? null : outgoing);
+      reconnect.run();
+    }
+  }
+
+  @Override
+  public void close() {
+    thread.close();
+  }
+}

@@ -1,0 +1,213 @@
+package io.flotilla.node.security;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JOSEObjectType;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.jwk.source.ImmutableJWKSet;
+import com.nimbusds.jose.proc.BadJOSEException;
+import com.nimbusds.jose.proc.DefaultJOSEObjectTypeVerifier;
+import com.nimbusds.jose.proc.JWSVerificationKeySelector;
+import com.nimbusds.jose.proc.SecurityContext;
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.SignedJWT;
+import com.nimbusds.jwt.proc.DefaultJWTClaimsVerifier;
+import com.nimbusds.jwt.proc.DefaultJWTProcessor;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.work.TaskThread;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks the tokens (JWT, RFC 7519) of one identity provider. Keys come from the address in the
+ * node's settings, never from a token. The thread {@code flotilla-keys} reads them every five
+ * minutes, and when a token names a new one. While the provider is down, the last keys stay.
+ * Thread-safe.
+ */
+final class IdentityProvider implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(IdentityProvider.class);
+  private static final Duration READ_EVERY = Duration.ofMinutes(5);
+
+  /** Callers cannot make the node ask more often. */
+  private static final Duration ASK_EVERY = Duration.ofSeconds(5);
+
+  private static final Duration WAIT_MAX = Duration.ofSeconds(2);
+  private static final int CLOCK_SKEW_SECONDS = 60;
+  private static final int VERIFIED_MAX = 10_000;
+
+  /** Signatures by public keys alone: with HMAC, who knows the public key could sign. */
+  private static final Set<JWSAlgorithm> ALGORITHMS =
+      Set.of(
+          JWSAlgorithm.RS256,
+          JWSAlgorithm.RS384,
+          JWSAlgorithm.RS512,
+          JWSAlgorithm.PS256,
+          JWSAlgorithm.PS384,
+          JWSAlgorithm.PS512,
+          JWSAlgorithm.ES256,
+          JWSAlgorithm.ES384,
+          JWSAlgorithm.ES512);
+
+  /** Keys, and the tokens that they have verified, by hash: a signature takes a millisecond. */
+  private record Known(ProviderKeys keys, Cache<HashCode, Proof> verified) {}
+
+  private final String url;
+  private final Callable<ProviderKeys> source;
+  private final String audience;
+  private final BiFunction<Map<String, Object>, Instant, Proof> user;
+  private final TaskThread thread = new TaskThread("flotilla-keys", "keys were not read");
+  private final AtomicLong askedNanos = new AtomicLong(System.nanoTime() - ASK_EVERY.toNanos());
+  private volatile @Nullable Known known;
+  private volatile String fault = "";
+
+  /** When the last read began that succeeded. */
+  private volatile long readNanos = System.nanoTime();
+
+  /** When tokens were first seen whose key is not known, by hash. */
+  private final Cache<HashCode, Long> firstSeenNanos =
+      CacheBuilder.newBuilder()
+          .maximumSize(VERIFIED_MAX)
+          .expireAfterWrite(Duration.ofMinutes(1))
+          .build();
+
+  /**
+   * @param user says who has a token with these claims, and until when
+   */
+  IdentityProvider(
+      String url,
+      Callable<ProviderKeys> source,
+      String audience,
+      BiFunction<Map<String, Object>, Instant, Proof> user) {
+    this.url = url;
+    this.source = source;
+    this.audience = audience;
+    this.user = user;
+  }
+
+  void start() {
+    thread.repeat(Duration.ZERO, READ_EVERY, this::read);
+  }
+
+  private void read() {
+    try {
+      long began = System.nanoTime();
+      ProviderKeys keys = source.call();
+      Known before = known;
+      if (before == null || !before.keys.equals(keys)) {
+        known = new Known(keys, CacheBuilder.newBuilder().maximumSize(VERIFIED_MAX).build());
+      }
+      readNanos = began;
+      fault = "";
+    } catch (Exception e) {
+      String why = "the keys of " + url + " cannot be read: " + e;
+      if (!why.equals(fault)) {
+        LOG.warn("{}", why);
+      }
+      fault = why;
+    }
+  }
+
+  /** Why the keys were not read the last time; empty when they were. */
+  String fault() {
+    return fault;
+  }
+
+  /** As its tokens name it; null until it has answered. */
+  @Nullable String issuer() {
+    Known now = known;
+    return now == null ? null : now.keys.issuer();
+  }
+
+  /** Whose token it is; refuses one that is not valid. */
+  Proof verify(SignedJWT token) {
+
+    HashCode hash = Hashing.sha256().hashUnencodedChars(token.getParsedString());
+    Known now = keysFor(token.getHeader().getKeyID(), hash);
+    Proof proof = now.verified.getIfPresent(hash);
+    if (proof == null || !Instant.now().isBefore(proof.until())) {
+      JWTClaimsSet claims = claims(token, now.keys);
+      proof =
+          user.apply(
+              claims.getClaims(),
+              claims.getExpirationTime().toInstant().plusSeconds(CLOCK_SKEW_SECONDS));
+      now.verified.put(hash, proof);
+    }
+    return proof;
+  }
+
+  /** Keys that have this one, or that were read after the token was first seen. */
+  private Known keysFor(@Nullable String keyId, HashCode token) {
+    Known now = known;
+    if (now != null && (keyId == null || now.keys.keys().getKeyByKeyId(keyId) != null)) {
+      return now;
+    }
+    long seen = firstSeenNanos.asMap().computeIfAbsent(token, hash -> System.nanoTime());
+    if (readNanos - seen < 0) {
+      ask();
+    }
+    boolean fresh = readNanos - seen >= 0;
+    now = known;
+    if (!fresh || now == null) {
+      throw FlotillaException.throttled(
+          "this node does not know the key that signed the token yet"
+              + (fault.isEmpty() ? "" : ": it cannot read the keys of the identity provider"),
+          Duration.ofSeconds(1));
+    }
+    return now;
+  }
+
+  /** Only the caller who makes the node ask waits for the answer. */
+  private void ask() {
+    long last = askedNanos.get();
+    long now = System.nanoTime();
+    if (now - last > ASK_EVERY.toNanos() && askedNanos.compareAndSet(last, now)) {
+      // A read that has not begun by then is dropped, so none pile up behind a slow one.
+      CompletableFuture.runAsync(this::read, thread)
+          .completeOnTimeout(null, WAIT_MAX.toMillis(), TimeUnit.MILLISECONDS)
+          .join();
+    }
+  }
+
+  private JWTClaimsSet claims(SignedJWT token, ProviderKeys keys) {
+    DefaultJWTClaimsVerifier<SecurityContext> claims =
+        new DefaultJWTClaimsVerifier<>(
+            audience, new JWTClaimsSet.Builder().issuer(keys.issuer()).build(), null);
+    claims.setMaxClockSkew(CLOCK_SKEW_SECONDS);
+    DefaultJWTProcessor<SecurityContext> processor = new DefaultJWTProcessor<>();
+    processor.setJWSTypeVerifier(
+        new DefaultJOSEObjectTypeVerifier<>(
+            JOSEObjectType.JWT, new JOSEObjectType("at+jwt"), null));
+    processor.setJWSKeySelector(
+        new JWSVerificationKeySelector<>(ALGORITHMS, new ImmutableJWKSet<>(keys.keys())));
+    processor.setJWTClaimsSetVerifier(claims);
+    try {
+      JWTClaimsSet valid = processor.process(token, null);
+      if (valid.getExpirationTime() == null) {
+        throw new BadJOSEException("it has no claim exp");
+      }
+      return valid;
+    } catch (BadJOSEException | JOSEException e) {
+      // The reason may quote the token's header, which can be long.
+      throw Proof.refusal("the token is not valid: %.200s".formatted(e.getMessage()));
+    }
+  }
+
+  @Override
+  public void close() {
+    thread.close();
+  }
+}

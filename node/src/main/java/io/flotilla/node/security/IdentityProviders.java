@@ -1,0 +1,119 @@
+package io.flotilla.node.security;
+
+import com.nimbusds.jwt.SignedJWT;
+import io.flotilla.node.config.OidcConfig;
+import io.flotilla.node.config.SecurityConfig;
+import java.text.ParseException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Those who vouch for callers by tokens: a provider of OpenID Connect, and Kubernetes. Each puts
+ * its own prefix before names and roles, so nobody from outside can become one of the cluster's own
+ * users. Thread-safe.
+ */
+public final class IdentityProviders implements AutoCloseable {
+
+  private static final String OIDC = "oidc:";
+  private static final Pattern ACCOUNT = Pattern.compile("system:serviceaccount:([^:/]+):([^:/]+)");
+
+  private final List<IdentityProvider> providers = new ArrayList<>();
+
+  IdentityProviders(SecurityConfig config) {
+    OidcConfig oidc = config.oidc();
+    if (!oidc.issuer().isEmpty()) {
+      providers.add(
+          new IdentityProvider(
+              oidc.issuer(),
+              () -> ProviderKeys.ofOidc(oidc),
+              oidc.audience(),
+              (claims, until) -> user(oidc, claims, until)));
+    }
+    if (!config.kubernetesAccounts().isEmpty()) {
+      providers.add(
+          new IdentityProvider(
+              config.kubernetesUrl(),
+              () -> ProviderKeys.ofKubernetes(config),
+              "flotilla",
+              IdentityProviders::account));
+    }
+  }
+
+  private static Proof user(OidcConfig config, Map<String, Object> claims, Instant until) {
+    if (!(claim(claims, config.nameClaim()) instanceof String name)) {
+      throw Proof.refusal("the token has no claim " + config.nameClaim());
+    }
+    Object roles = config.rolesClaim().isEmpty() ? null : claim(claims, config.rolesClaim());
+    Stream<?> each = roles instanceof List<?> list ? list.stream() : Stream.ofNullable(roles);
+    return new Proof(OIDC + name, each.map(role -> OIDC + role).toList(), "", until);
+  }
+
+  /** A name with dots is a claim of its own, as with Auth0, or a path, as with Keycloak. */
+  private static @Nullable Object claim(Map<?, ?> claims, String name) {
+    int dot = name.indexOf('.');
+    return !claims.containsKey(name)
+            && dot > 0
+            && claims.get(name.substring(0, dot)) instanceof Map<?, ?> inner
+        ? claim(inner, name.substring(dot + 1))
+        : claims.get(name);
+  }
+
+  private static Proof account(Map<String, Object> claims, Instant until) {
+    Matcher account = ACCOUNT.matcher(String.valueOf(claims.get("sub")));
+    if (!account.matches()) {
+      throw Proof.refusal("the token is not one of a service account");
+    }
+    return new Proof("k8s:" + account.group(1) + "/" + account.group(2), List.of(), "", until);
+  }
+
+  void start() {
+    providers.forEach(IdentityProvider::start);
+  }
+
+  List<String> faults() {
+    return providers.stream().map(IdentityProvider::fault).toList();
+  }
+
+  /** Whether a token looks like a JWT: JSON in Base64. */
+  public static boolean isJwt(String token) {
+    return token.startsWith("ey");
+  }
+
+  /** Whose token it is; refuses one that is not valid. May wait two seconds for a new key. */
+  public Proof verify(String token) {
+    if (providers.isEmpty()) {
+      throw Proof.refusal(
+          "this node takes no JWT: it has neither security.oidc.issuer nor"
+              + " security.kubernetes-accounts");
+    }
+    SignedJWT parsed;
+    String issuer;
+    try {
+      parsed = SignedJWT.parse(token);
+      issuer = String.valueOf(parsed.getJWTClaimsSet().getIssuer());
+    } catch (ParseException | RuntimeException e) {
+      throw Proof.refusal("the token is no signed JWT, or only a part of one");
+    }
+    return providers.stream()
+        .filter(provider -> issuer.equals(provider.issuer()))
+        .findFirst()
+        .or(() -> providers.stream().filter(provider -> provider.issuer() == null).findFirst())
+        .orElseThrow(
+            () ->
+                Proof.refusal(
+                    "the token is of an issuer that this node does not know: compare its iss with"
+                        + " security.oidc.issuer"))
+        .verify(parsed);
+  }
+
+  @Override
+  public void close() {
+    providers.forEach(IdentityProvider::close);
+  }
+}

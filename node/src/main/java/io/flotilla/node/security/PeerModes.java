@@ -1,0 +1,30 @@
+package io.flotilla.node.security;
+
+import io.flotilla.node.config.SecurityConfig.Mode;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** The {@code security.mode} of the other nodes, as a node that observes has heard. Thread-safe. */
+public final class PeerModes {
+
+  /** A node that is gone for good must not keep the others from encrypting. */
+  private static final Duration SILENT_MAX = Duration.ofSeconds(30);
+
+  private record Heard(Mode mode, long nanos) {}
+
+  private final Map<String, Heard> byAddress = new ConcurrentHashMap<>();
+
+  /** The node at an address has answered. */
+  public void heard(String address, Mode mode) {
+    byAddress.put(address, new Heard(mode, System.nanoTime()));
+  }
+
+  /** Some node is open, and none enforces: one that comes back open must not cut those off. */
+  public boolean needPlainText() {
+    byAddress.values().removeIf(heard -> System.nanoTime() - heard.nanos > SILENT_MAX.toNanos());
+    List<Mode> modes = byAddress.values().stream().map(Heard::mode).toList();
+    return modes.contains(Mode.NONE) && !modes.contains(Mode.ENFORCE);
+  }
+}

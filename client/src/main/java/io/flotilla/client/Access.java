@@ -40,10 +40,17 @@ public interface Access {
    */
   void changeRules(String who, List<AccessRule> add, List<AccessRule> remove);
 
+  /**
+   * Changes the limits that are set in {@code change}; 0 removes one. Holds for open streams, too.
+   *
+   * @param who a user; {@code role:NAME} or {@code *}: each user of the role, or each user
+   */
+  void changeQuota(String who, Quota change);
+
   /** Deletes a user with its tokens and rules. */
   void deleteUser(String user);
 
-  /** All users, and roles with rules, by name. */
+  /** All users, and roles with rules or a quota, by name. */
   List<UserDescription> listUsers();
 
   /**

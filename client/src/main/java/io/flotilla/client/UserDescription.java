@@ -4,13 +4,14 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * A user, or a role with rules.
+ * A user, or a role with rules or a quota.
  *
  * @param name a user's name, {@code role:NAME}, or {@code *} for everybody
  * @param roles that it has
  * @param locked it is locked out
  * @param tokens that are valid
  * @param rules of its own
+ * @param quota of its own
  * @param created when
  */
 public record UserDescription(
@@ -19,6 +20,7 @@ public record UserDescription(
     boolean locked,
     List<Token> tokens,
     List<AccessRule> rules,
+    Quota quota,
     Instant created) {
 
   public UserDescription {

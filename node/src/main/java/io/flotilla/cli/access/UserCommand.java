@@ -18,7 +18,9 @@ public final class UserCommand {
             "create",
             "Creates a user with what it may do, and shows its token.",
             () -> new UserCreateCommand())
-        .with("list", "Lists users with their roles and tokens.", () -> new UserListCommand())
+        .with(
+            "list", "Lists users with their roles, tokens and quotas.", () -> new UserListCommand())
+        .with("alter", "Changes the roles or the quota of a user.", () -> new UserAlterCommand())
         .with(
             "token",
             "Makes another token for a user, or deletes one.",

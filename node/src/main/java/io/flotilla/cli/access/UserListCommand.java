@@ -8,6 +8,7 @@ import io.flotilla.cli.output.Shape;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.Quota;
 import io.flotilla.client.UserDescription;
 import java.time.Instant;
 import java.util.List;
@@ -21,14 +22,15 @@ import picocli.CommandLine.Command;
 final class UserListCommand extends LookAction {
 
   /** One user. */
-  @Doc("A user.")
+  @Doc("A user; or role:NAME or *, if it has a quota.")
   record Row(
       @Doc("Its name.") String name,
       @Doc("Its roles.") List<String> roles,
       @Doc("It is locked out.") boolean locked,
       @Doc("Ids of its tokens; each stands in the token behind flt_.") List<String> tokens,
       @Doc("How many rules it has of its own.") int rules,
-      @Doc("When it was created.") Instant created) {}
+      @Doc("When it was created.") Instant created,
+      @Doc("Its own quota.") QuotaRow quota) {}
 
   @Override
   public Shape shape() {
@@ -44,7 +46,7 @@ final class UserListCommand extends LookAction {
   protected void look(FlotillaClient client, Printer printer) {
     List<Row> rows =
         client.access().listUsers().stream()
-            .filter(user -> !user.name().matches("role:.*|\\*"))
+            .filter(user -> !user.name().matches("role:.*|\\*") || !user.quota().equals(Quota.NONE))
             .map(
                 user ->
                     new Row(
@@ -53,7 +55,8 @@ final class UserListCommand extends LookAction {
                         user.locked(),
                         user.tokens().stream().map(UserDescription.Token::id).toList(),
                         user.rules().size(),
-                        user.created()))
+                        user.created(),
+                        QuotaRow.of(user.quota())))
             .toList();
     Table<Row> table =
         new Table<Row>()
@@ -62,6 +65,7 @@ final class UserListCommand extends LookAction {
             .number("RULES", Row::rules)
             .text("TOKENS", row -> orNone(row.tokens()))
             .text("LOCKED", row -> row.locked() ? "yes" : "no")
+            .text("QUOTA", row -> orNone(row.quota().words()))
             .wideText("CREATED", row -> Text.time(row.created(), utc()));
     printer.list(rows, table, "no users. Next: flotilla user create NAME --publish TOPIC");
   }

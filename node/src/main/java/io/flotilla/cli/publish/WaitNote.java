@@ -5,6 +5,7 @@ import io.flotilla.cli.output.Text;
 import io.flotilla.client.Admin;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.NodeDescription;
+import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -66,7 +67,9 @@ final class WaitNote implements AutoCloseable {
           ? "flotilla doctor says what is wrong"
           : "these nodes do not answer: " + silent;
     } catch (FlotillaClientException e) {
-      return String.valueOf(e.getMessage());
+      return e.reason() == ErrorReason.ERROR_REASON_PERMISSION_DENIED
+          ? "a quota may delay it; an administrator sees quotas by flotilla user list"
+          : String.valueOf(e.getMessage());
     }
   }
 

@@ -37,6 +37,7 @@ import io.flotilla.node.grpc.group.LocalOffsets;
 import io.flotilla.node.grpc.group.OffsetCalls;
 import io.flotilla.node.grpc.group.OffsetCleaner;
 import io.flotilla.node.grpc.publish.ProducerService;
+import io.flotilla.node.grpc.quota.Quotas;
 import io.flotilla.node.grpc.read.ConsumerService;
 import io.flotilla.node.metrics.RequestMeters;
 import io.flotilla.node.model.NodeIdentity;
@@ -142,6 +143,7 @@ public final class GrpcServer {
     if (callers.secured()) {
       var unused = router.onImage(() -> threads.execute(streams::checkCallers));
     }
+    Quotas quotas = new Quotas(() -> router.image().access(), requests);
     CallMeter meter = new CallMeter(requests);
     GroupCalls groupCalls = new GroupCalls(router, groups.routes(), threads);
     LocalOffsets local = new LocalOffsets(router, threads, Time.SYSTEM);
@@ -199,7 +201,7 @@ public final class GrpcServer {
       var guarded =
           Parsing.guarded(
               ServerInterceptors.interceptForward(
-                  service, meter, gate, new FaultBarrier(), authorization));
+                  service, meter, gate, new FaultBarrier(), quotas, authorization));
       health.add(guarded.getServiceDescriptor().getName());
       builder.addService(guarded);
     }

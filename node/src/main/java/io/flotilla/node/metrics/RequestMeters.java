@@ -39,9 +39,16 @@ public final class RequestMeters {
       Metric.gauge(
           "flotilla_connections_active",
           "Connections open to the port for clients, other nodes' among them.");
+  static final Metric QUOTAS =
+      Metric.counter(
+          "flotilla_quota_exceeded_total",
+          "Calls that a quota refused, and messages that went beyond a rate. Reasons are"
+              + " publish-rate, read-rate, request-rate and streams; the log names the users.",
+          "reason");
 
   /** Everything that is registered here. */
-  public static final List<Metric> METRICS = List.of(REQUESTS, SECONDS, STREAMS, CONNECTIONS);
+  public static final List<Metric> METRICS =
+      List.of(REQUESTS, SECONDS, STREAMS, CONNECTIONS, QUOTAS);
 
   private static final int PAIRS_MAX = 500;
 
@@ -71,6 +78,11 @@ public final class RequestMeters {
   /** A batch of a stream was answered. */
   public void batchAnswered(String reason) {
     batches.ended(reason);
+  }
+
+  /** Registers the counter of one kind of quota. */
+  public LongAdder quotaExceeded(String quota) {
+    return meters.counter(QUOTAS, quota);
   }
 
   /** How many are open. */

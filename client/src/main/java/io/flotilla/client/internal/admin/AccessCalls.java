@@ -4,6 +4,7 @@ import io.flotilla.client.Access;
 import io.flotilla.client.AccessCheck;
 import io.flotilla.client.AccessRule;
 import io.flotilla.client.Identity;
+import io.flotilla.client.Quota;
 import io.flotilla.client.SecurityDescription;
 import io.flotilla.client.UserDescription;
 import io.flotilla.client.internal.connection.UnaryCalls;
@@ -28,7 +29,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** {@link Access} over unary calls in the caller's thread. Safe for many threads. */
 public record AccessCalls(UnaryCalls unary, Duration timeout) implements Access {
@@ -83,6 +86,17 @@ public record AccessCalls(UnaryCalls unary, Duration timeout) implements Access 
             .setName(who)
             .addAllAddRules(wire(add))
             .addAllRemoveRules(wire(remove)));
+  }
+
+  @Override
+  public void changeQuota(String who, Quota change) {
+    AlterUserRequest.Builder request = AlterUserRequest.newBuilder().setName(who);
+    var quota = request.getQuotaBuilder();
+    Optional.ofNullable(change.publishRate()).ifPresent(quota::setPublishRate);
+    Optional.ofNullable(change.readRate()).ifPresent(quota::setReadRate);
+    Optional.ofNullable(change.requestRate()).ifPresent(quota::setRequestRate);
+    Optional.ofNullable(change.streams()).ifPresent(quota::setStreams);
+    alter(request);
   }
 
   private void alter(AlterUserRequest.Builder change) {
@@ -168,7 +182,16 @@ public record AccessCalls(UnaryCalls unary, Duration timeout) implements Access 
                     new AccessRule(
                         rule.getOperation(), rule.getResource(), rule.getName(), rule.getDeny()))
             .toList(),
+        new Quota(
+            limit(user.getQuota().getPublishRate()),
+            limit(user.getQuota().getReadRate()),
+            limit(user.getQuota().getRequestRate()),
+            limit(user.getQuota().getStreams())),
         Instant.ofEpochMilli(user.getCreatedUnixMs()));
+  }
+
+  private static @Nullable Long limit(long stored) {
+    return stored == 0 ? null : stored;
   }
 
   private static List<io.flotilla.proto.types.v1.AccessRule> wire(List<AccessRule> rules) {

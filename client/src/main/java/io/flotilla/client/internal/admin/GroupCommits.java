@@ -10,6 +10,7 @@ import io.flotilla.client.internal.connection.CallError;
 import io.flotilla.client.internal.connection.CallErrors;
 import io.flotilla.client.internal.connection.ClusterConnection;
 import io.flotilla.client.internal.connection.ServerRoute;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.CommitOffsetsResponse;
 import io.flotilla.proto.v1.CommitResult;
@@ -151,7 +152,9 @@ public final class GroupCommits {
         done.completeExceptionally(why.toException());
         return;
       }
-      cluster.topology().avoid(route);
+      if (!why.is(ErrorReason.ERROR_REASON_QUOTA)) {
+        cluster.topology().avoid(route);
+      }
       later(why);
     }
 

@@ -54,6 +54,7 @@ final class PublishConnection
   private long windowBatches;
   private long windowBytes;
   private long usedBytes;
+  private long throttledNanos = createdNanos;
 
   PublishConnection(ServerRoute route, PublishSession session, Sender sender) {
     this.route = route;
@@ -111,7 +112,8 @@ final class PublishConnection
    * The request that has waited longest for an answer.
    *
    * @param queue whose batch it is; null when it is the opening, or there is none
-   * @param nanos for how long; 0 when there is none
+   * @param nanos for how long, at most since the node last said that a quota delays it; 0 when
+   *     there is none
    */
   record Unanswered(@Nullable PartitionQueue queue, long nanos) {}
 
@@ -124,7 +126,7 @@ final class PublishConnection
       return new Unanswered(null, now - createdNanos);
     }
     Sent oldest = inFlight.values().iterator().next();
-    return new Unanswered(oldest.queue(), now - oldest.nanos());
+    return new Unanswered(oldest.queue(), Math.min(now - oldest.nanos(), now - throttledNanos));
   }
 
   void cancel(String why) {
@@ -188,6 +190,9 @@ final class PublishConnection
   private synchronized void window(Window window) {
     windowBatches = window.getBatches();
     windowBytes = window.getBytes();
+    if (window.getThrottled()) {
+      throttledNanos = System.nanoTime();
+    }
   }
 
   /** Wakes queues that wait as long as there is room, or all when they have to go elsewhere. */

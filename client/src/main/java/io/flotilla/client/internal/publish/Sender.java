@@ -13,6 +13,7 @@ import io.flotilla.client.internal.connection.ClusterConnection;
 import io.flotilla.client.internal.connection.ServerRoute;
 import io.flotilla.client.internal.connection.Timer;
 import io.flotilla.client.internal.connection.Topology;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.OpenProducerRequest;
 import io.flotilla.proto.v1.OpenProducerResponse;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
@@ -275,7 +276,8 @@ final class Sender implements AutoCloseable {
         synchronized (Sender.this) {
           inRow = ++failures;
         }
-        if (!error.is(io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_THROTTLED)) {
+        if (!error.is(ErrorReason.ERROR_REASON_THROTTLED)
+            && !error.is(ErrorReason.ERROR_REASON_QUOTA)) {
           topology.avoid(route);
         }
         later(Sender.this::openProducer, Backoff.pauseMs(inRow, error.retryAfterMs()));

@@ -7,18 +7,22 @@ import io.flotilla.proto.state.v1.AlterAccess;
 import io.flotilla.proto.types.v1.AccessRule;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.types.v1.Quota;
 import io.flotilla.proto.types.v1.Resource;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Users, their tokens and rules. Confined to the thread that applies. */
+/** Users, their tokens, rules and quotas. Confined to the thread that applies. */
 record AccessCommands(MetadataState state) {
 
   private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9._-]{1,100}");
   private static final Pattern RESOURCE =
       Pattern.compile("[a-zA-Z0-9._-]{0,200}\\*|[a-zA-Z0-9._-]{1,200}");
+
+  /** Bytes a second. Whoever asks for less has most likely left out the unit. */
+  private static final long BYTE_RATE_MIN = 1_000;
 
   void alter(AlterAccess command, long nowMs, WriteBatch batch) {
     String who = command.getWho();
@@ -109,6 +113,12 @@ record AccessCommands(MetadataState state) {
         .filter(token -> !command.getRemoveTokensList().contains(token.getId()))
         .filter(token -> !command.getAddTokensList().contains(token))
         .forEach(next::addTokens);
+    Quota quota = before.getQuota().toBuilder().mergeFrom(command.getQuota()).build();
+    if (quota.getAllFields().values().stream().allMatch(limit -> limit.equals(0L))) {
+      next.clearQuota();
+    } else {
+      next.setQuota(quota);
+    }
     return next.addAllTokens(command.getAddTokensList()).build();
   }
 
@@ -122,7 +132,7 @@ record AccessCommands(MetadataState state) {
         && !external
         && (next.getRolesCount() > 0 || next.getTokensCount() > 0 || next.getLocked())) {
       throw FlotillaException.invalid(
-          next.getWho() + " has rules only: roles, tokens and locks are for users");
+          next.getWho() + " has rules and quotas only: roles, tokens and locks are for users");
     }
     atMost("tokens of a user", next.getTokensCount(), MetadataLimits.TOKENS_PER_USER_MAX);
     atMost("roles of a user", next.getRolesCount(), MetadataLimits.ROLES_PER_USER_MAX);
@@ -134,11 +144,21 @@ record AccessCommands(MetadataState state) {
                   "role \"" + role + "\" must match [a-zA-Z0-9._-]{1,100}");
             });
     next.getRulesList().forEach(AccessCommands::check);
+    checkLimit("the publish rate in bytes", next.getQuota().getPublishRate(), BYTE_RATE_MIN);
+    checkLimit("the read rate in bytes", next.getQuota().getReadRate(), BYTE_RATE_MIN);
+    checkLimit("the request rate", next.getQuota().getRequestRate(), 1);
+    checkLimit("the number of streams", next.getQuota().getStreams(), 1);
     AccessState before = state.access().rows().get(next.getWho());
     int others = state.access().rules() - (before == null ? 0 : before.getRulesCount());
     atMost("rules", others + next.getRulesCount(), MetadataLimits.ACCESS_RULES_MAX);
     int users = state.access().rows().size() + (before == null ? 1 : 0);
     atMost("users", users, MetadataLimits.USERS_MAX);
+  }
+
+  private static void checkLimit(String what, long limit, long min) {
+    if (limit != 0 && limit < min) {
+      throw FlotillaException.invalid(what + " must be at least " + min + ", not " + limit);
+    }
   }
 
   private static void atMost(String what, int count, int max) {

@@ -31,7 +31,7 @@ public record AccessImage(SortedMap<String, AccessState> rows, Map<String, Strin
   public static final String VIEWER = "viewer";
 
   /** The rules of this row hold for all users. */
-  static final String EVERYBODY = "*";
+  public static final String EVERYBODY = "*";
 
   static final String ROLE = "role:";
 

@@ -89,6 +89,7 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
             .addAllRemoveRules(request.getRemoveRulesList())
             .addAllAddRoles(request.getAddRolesList())
             .addAllRemoveRoles(request.getRemoveRolesList())
+            .setQuota(request.getQuota())
             .addAllRemoveTokens(request.getDeleteTokensList());
     AlterUserResponse.Builder answer = AlterUserResponse.newBuilder();
     if (request.hasLocked()) {
@@ -179,6 +180,7 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
             .addAllRoles(row.getRolesList())
             .setLocked(row.getLocked())
             .addAllRules(row.getRulesList())
+            .setQuota(row.getQuota())
             .setCreatedUnixMs(row.getCreatedUnixMs());
     row.getTokensList()
         .forEach(

@@ -7,6 +7,7 @@ import io.flotilla.node.grpc.call.Caller;
 import io.flotilla.node.grpc.call.EventTraces;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.StreamWriter;
+import io.flotilla.node.grpc.call.Throttle;
 import io.flotilla.node.grpc.read.EventChunk;
 import io.flotilla.node.grpc.read.TopicReader;
 import io.flotilla.node.model.FlotillaException;
@@ -45,6 +46,7 @@ final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartiti
   private final Executor serial;
   private final ServerCallStreamObserver<ConsumeResponse> observer;
   private final StreamWriter<ConsumeResponse> writer;
+  private final Throttle throttle;
   private final CallScope scope = CallScope.current();
   private final OpenStreams.Leaving leaving = this::goAway;
   private @Nullable JoinGroup join;
@@ -65,6 +67,7 @@ final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartiti
     this.serial = context.threads().serial(this::fail);
     this.observer = observer;
     this.writer = new StreamWriter<>(observer);
+    this.throttle = new Throttle(serial, this::pump);
   }
 
   StreamObserver<ConsumeRequest> begin() {
@@ -250,7 +253,7 @@ final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartiti
     }
     // Once full it is filled up again from half on, not event by event.
     full = mine.unacked() >= unackedMax || (full && mine.unacked() > unackedMax / 2);
-    for (int i = 0; i < CHUNKS_A_TURN && writer.ready() && !full; i++) {
+    for (int i = 0; i < CHUNKS_A_TURN && writer.ready() && !full && throttle.allows(); i++) {
       Holdings.Taken taken = mine.next(TopicReader.READ_BYTES, unackedMax - mine.unacked());
       if (taken == null) {
         break;
@@ -259,7 +262,7 @@ final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartiti
       full = mine.unacked() >= unackedMax;
     }
     boolean more = !full && mine.mayHaveMore();
-    if (more && writer.ready()) {
+    if (more && writer.ready() && throttle.allows()) {
       serial.execute(this::pump);
     }
   }

@@ -10,6 +10,7 @@ import io.flotilla.node.grpc.call.ErrorCatalogue;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.grpc.call.StreamWriter;
+import io.flotilla.node.grpc.call.Throttle;
 import io.flotilla.node.metrics.RequestMeters;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.Router;
@@ -27,6 +28,7 @@ import io.flotilla.proto.v1.PublishStreamResponse;
 import io.flotilla.proto.v1.Reject;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.Executor;
@@ -46,6 +48,7 @@ import org.jspecify.annotations.Nullable;
 final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
 
   private static final int ASKED_MAX = 4;
+  private static final Duration TELL_THROTTLED_EVERY = Duration.ofSeconds(1);
 
   private final GrpcConfig config;
   private final PublishWindows windows;
@@ -56,6 +59,7 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
   private final Executor serial;
   private final ServerCallStreamObserver<PublishStreamResponse> observer;
   private final StreamWriter<PublishStreamResponse> writer;
+  private final Throttle throttle;
   private final AnswerLanes lanes;
   private final BatchRouting routing;
   private final Deque<PublishBatch> received = new ArrayDeque<>();
@@ -67,6 +71,7 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
   private boolean opening;
   private boolean halfClosed;
   private int asked;
+  private long toldThrottledNanos = System.nanoTime();
 
   PublishStreamCall(
       Router router,
@@ -86,6 +91,7 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
     this.serial = threads.serial(this::fail);
     this.observer = observer;
     this.writer = new StreamWriter<>(observer);
+    this.throttle = new Throttle(serial, this::proceed);
     this.lanes =
         new AnswerLanes(config.publishWindowBatches(), config.publishWindowBytes(), this::answer);
     this.routing =
@@ -224,7 +230,23 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
       end();
       writer.complete();
     } else if (session != null && !halfClosed && mayAsk()) {
-      ask(ASKED_MAX - asked);
+      if (throttle.allows()) {
+        ask(ASKED_MAX - asked);
+      } else {
+        tellThrottled();
+      }
+    }
+  }
+
+  /** Or else the client would think that this node hangs, and send its batches to another one. */
+  private void tellThrottled() {
+    long now = System.nanoTime();
+    if (now - toldThrottledNanos >= TELL_THROTTLED_EVERY.toNanos()) {
+      toldThrottledNanos = now;
+      writer.send(
+          PublishStreamResponse.newBuilder()
+              .setWindow(windows.current().toBuilder().setThrottled(true))
+              .build());
     }
   }
 

@@ -9,6 +9,7 @@ import io.flotilla.node.grpc.call.CallThreads.Alarm;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.grpc.call.StreamWriter;
+import io.flotilla.node.grpc.call.Throttle;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.Router;
@@ -54,6 +55,7 @@ final class FetchStreamCall implements StreamObserver<FetchStreamRequest> {
   private final Executor serial;
   private final ServerCallStreamObserver<FetchStreamResponse> observer;
   private final StreamWriter<FetchStreamResponse> writer;
+  private final Throttle throttle;
   private final Fetches fetches;
   private final OpenStreams.Leaving leaving = this::goAway;
   private Runnable unregister = () -> {};
@@ -80,6 +82,7 @@ final class FetchStreamCall implements StreamObserver<FetchStreamRequest> {
     this.serial = threads.serial(this::fail);
     this.observer = observer;
     this.writer = new StreamWriter<>(observer);
+    this.throttle = new Throttle(serial, this::pump);
     this.fetches =
         new Fetches(router, scope.direct(), Fetches.READ_BYTES, serial, this::pump, this::failed);
   }
@@ -179,7 +182,9 @@ final class FetchStreamCall implements StreamObserver<FetchStreamRequest> {
 
   private void pump() {
     writer.drain();
-    for (int i = 0; i < RESPONSES_A_TURN && credit > 0 && writer.ready(); i++) {
+    for (int i = 0;
+        i < RESPONSES_A_TURN && credit > 0 && writer.ready() && throttle.allows();
+        i++) {
       FetchStreamResponse response = fetches.next((int) Math.min(credit, Fetches.READ_BYTES));
       if (response == null) {
         break;
@@ -194,7 +199,7 @@ final class FetchStreamCall implements StreamObserver<FetchStreamRequest> {
 
   private void rest() {
     boolean more = credit > 0 && fetches.mayHaveMore();
-    if (more && writer.ready()) {
+    if (more && writer.ready() && throttle.allows()) {
       serial.execute(this::pump);
     }
     if (!asked && !halfClosed && !writer.behind()) {

@@ -8,6 +8,7 @@ import io.flotilla.node.grpc.call.EventTraces;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.grpc.call.StreamWriter;
+import io.flotilla.node.grpc.call.Throttle;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.Traces;
@@ -43,6 +44,7 @@ final class SubscribeCall {
   private final Executor serial;
   private final ServerCallStreamObserver<SubscribeResponse> observer;
   private final StreamWriter<SubscribeResponse> writer;
+  private final Throttle throttle;
   private final CallScope scope = CallScope.current();
   private final TopicInfo topic;
   private final List<Integer> partitions;
@@ -75,6 +77,7 @@ final class SubscribeCall {
     this.serial = threads.serial(this::fail);
     this.observer = observer;
     this.writer = new StreamWriter<>(observer);
+    this.throttle = new Throttle(serial, this::pump);
     this.chunkBytes = TopicReader.READ_BYTES;
     this.reader =
         new TopicReader(
@@ -181,7 +184,7 @@ final class SubscribeCall {
     }
     writer.drain();
     readAdded();
-    for (int i = 0; i < CHUNKS_A_TURN && writer.ready(); i++) {
+    for (int i = 0; i < CHUNKS_A_TURN && writer.ready() && throttle.allows(); i++) {
       EventChunk chunk = reader.next(chunkBytes, left());
       if (chunk.isEmpty()) {
         break;
@@ -207,7 +210,7 @@ final class SubscribeCall {
       return;
     }
     boolean more = reader.mayHaveMore();
-    if (more && writer.ready()) {
+    if (more && writer.ready() && throttle.allows()) {
       serial.execute(this::pump);
     } else if (!more) {
       tellCaughtUp();

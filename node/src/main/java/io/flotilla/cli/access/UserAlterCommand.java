@@ -1,0 +1,118 @@
+package io.flotilla.cli.access;
+
+import io.flotilla.cli.command.ClusterAction;
+import io.flotilla.cli.command.Examples;
+import io.flotilla.cli.error.CliException;
+import io.flotilla.cli.error.ExitCode;
+import io.flotilla.cli.output.Doc;
+import io.flotilla.cli.output.Printer;
+import io.flotilla.cli.output.Shape;
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.Quota;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code flotilla user alter WHO}. */
+@Command(
+    footer = {
+      "",
+      "A quota holds for each user on each node. The user's own limit comes first, then",
+      "the highest of its roles, then that of '*'. Streams over a rate are slowed down;",
+      "other calls are refused with QUOTA, and can be retried."
+    })
+@Examples(
+    value = {
+      "flotilla user alter billing --publish-rate 10MB",
+      "flotilla user alter '*' --read-rate 50MB --request-rate 1000",
+      "flotilla user alter billing --add-role viewer --publish-rate none"
+    },
+    seeAlso = {"flotilla user list", "flotilla acl allow"})
+final class UserAlterCommand extends ClusterAction {
+
+  /** The answer. */
+  @Doc("What was changed.")
+  record Answer(@Doc("The user, role:NAME, or *.") String name) {}
+
+  @Parameters(
+      paramLabel = "WHO",
+      description = "A user; for quotas also role:NAME, or '*' for everybody.")
+  String who = "";
+
+  @Option(
+      names = "--add-role",
+      paramLabel = "ROLE",
+      description = "Gives the user this role. Can be repeated.")
+  List<String> add = new ArrayList<>();
+
+  @Option(
+      names = "--remove-role",
+      paramLabel = "ROLE",
+      description = "Takes this role away. Can be repeated.")
+  List<String> remove = new ArrayList<>();
+
+  @Option(
+      names = "--publish-rate",
+      paramLabel = "SIZE",
+      converter = QuotaRow.Size.class,
+      description =
+          "Bytes it may publish a second, such as 10MB or 512KiB; none removes the limit.")
+  @Nullable Long publishRate;
+
+  @Option(
+      names = "--read-rate",
+      paramLabel = "SIZE",
+      converter = QuotaRow.Size.class,
+      description = "Bytes it may read a second, or none.")
+  @Nullable Long readRate;
+
+  @Option(
+      names = "--request-rate",
+      paramLabel = "N",
+      converter = QuotaRow.Count.class,
+      description = "Calls it may make a second, or none. A stream counts once.")
+  @Nullable Long requestRate;
+
+  @Option(
+      names = "--streams",
+      paramLabel = "N",
+      converter = QuotaRow.Count.class,
+      description = "Streams it may have open, or none.")
+  @Nullable Long streams;
+
+  @Override
+  public Shape shape() {
+    return Shape.one(Answer.class);
+  }
+
+  @Override
+  protected String intent() {
+    return "alter user \"" + who + "\"";
+  }
+
+  @Override
+  protected ExitCode run(FlotillaClient client, Printer printer) {
+    Quota quota = new Quota(publishRate, readRate, requestRate, streams);
+    boolean limits = !quota.equals(Quota.NONE);
+    boolean roles = !add.isEmpty() || !remove.isEmpty();
+    if (!limits && !roles) {
+      throw CliException.usage(
+          "cannot " + intent(),
+          "nothing is to be changed",
+          "flotilla user alter '" + who + "' --publish-rate 10MB");
+    }
+    if (limits) {
+      client.access().changeQuota(who, quota);
+    }
+    if (roles) { // Last: an administrator may give up its own role.
+      client.access().changeRoles(who, add, remove);
+    }
+    printer.one(
+        new Answer(who),
+        answer -> List.of("altered " + answer.name() + ". To see it: flotilla user list"));
+    return ExitCode.DONE;
+  }
+}

@@ -1,0 +1,90 @@
+package io.flotilla.node.grpc.quota;
+
+import com.google.protobuf.MessageLite;
+import io.flotilla.node.core.metadata.AccessImage;
+import io.flotilla.node.grpc.call.Caller;
+import io.flotilla.node.grpc.call.Throttle;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import java.util.function.Supplier;
+
+/**
+ * Counts the bytes that one call publishes or reads, and knows how long the call has to wait for
+ * them. Follows changes of the quota. Thread-safe.
+ */
+final class ByteRate {
+
+  private final Limit limit;
+  private final Caller caller;
+  private final TokenBucket bucket;
+  private final Supplier<AccessImage> access;
+  private final Usage usage;
+  private AccessImage seen;
+  private long rate;
+  private long ticket;
+
+  ByteRate(Limit limit, Caller caller, Usage usage, Supplier<AccessImage> access) {
+    this.limit = limit;
+    this.caller = caller;
+    this.bucket = limit == Limit.PUBLISH_RATE ? usage.published : usage.read;
+    this.access = access;
+    this.usage = usage;
+    this.seen = access.get();
+    this.rate = limit.of(caller.name(), caller.rights());
+    this.ticket = rate == 0 ? 0 : bucket.take(0, rate); // A new call does not get around a debt.
+  }
+
+  /** Starts the call, and counts its requests or its responses. */
+  <Q, A> ServerCall.Listener<Q> start(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    Context context = Context.current().withValue(Throttle.DELAY_MS, this::delayMs);
+    if (limit == Limit.PUBLISH_RATE) {
+      return new SimpleForwardingServerCallListener<>(
+          Contexts.interceptCall(context, call, headers, next)) {
+        @Override
+        public void onMessage(Q request) {
+          count(request);
+          super.onMessage(request);
+        }
+      };
+    }
+    ServerCall<Q, A> counted =
+        new SimpleForwardingServerCall<>(call) {
+          @Override
+          public void sendMessage(A response) {
+            count(response);
+            super.sendMessage(response);
+          }
+        };
+    return Contexts.interceptCall(context, counted, headers, next);
+  }
+
+  private synchronized void count(Object message) { // guards seen, rate and ticket
+    boolean waits = delayMs() > 0;
+    if (rate == 0) {
+      return;
+    }
+    int bytes = ((MessageLite) message).getSerializedSize();
+    long last = bucket.take(bytes, rate);
+    // What passes while a stream waits, such as a message against silence, must not cost its turn.
+    ticket = waits ? ticket + bytes : last;
+    if (delayMs() > 0) {
+      usage.exceeded(limit);
+    }
+  }
+
+  @SuppressWarnings("ReferenceEquality") // An image that is shared has not changed.
+  synchronized long delayMs() { // guards seen, rate and ticket
+    AccessImage now = access.get();
+    if (now != seen) {
+      seen = now;
+      rate = limit.of(caller.name(), caller.rights());
+    }
+    return rate == 0 ? 0 : bucket.delayMs(ticket, rate);
+  }
+}

@@ -1,0 +1,64 @@
+package io.flotilla.node.grpc.quota;
+
+import io.flotilla.node.core.metadata.AccessImage;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.state.v1.AccessState;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.Quota;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+
+/** The parts of a quota. */
+enum Limit {
+  PUBLISH_RATE("publish-rate", "bytes published a second"),
+  READ_RATE("read-rate", "bytes read a second"),
+  REQUEST_RATE("request-rate", "requests a second"),
+  STREAMS("streams", "open streams");
+
+  /** Its name in errors, in metrics and on the command line. */
+  final String word;
+
+  private final String unit;
+
+  Limit(String word, String unit) {
+    this.word = word;
+    this.unit = unit;
+  }
+
+  /** The user's own limit, else the highest of its roles, else that of everybody; 0: none. */
+  long of(String user, List<AccessState> rights) {
+    long roles = 0;
+    long everybody = 0;
+    for (AccessState row : rights) {
+      long limit = in(row.getQuota());
+      if (limit > 0 && row.getWho().equals(user)) {
+        return limit;
+      } else if (row.getWho().equals(AccessImage.EVERYBODY)) {
+        everybody = limit;
+      } else {
+        roles = Math.max(roles, limit);
+      }
+    }
+    return roles > 0 ? roles : everybody;
+  }
+
+  private long in(Quota quota) {
+    return switch (this) {
+      case PUBLISH_RATE -> quota.getPublishRate();
+      case READ_RATE -> quota.getReadRate();
+      case REQUEST_RATE -> quota.getRequestRate();
+      case STREAMS -> quota.getStreams();
+    };
+  }
+
+  FlotillaException refusal(String user, long limit, long retryMs) {
+    return new FlotillaException(
+        ErrorReason.ERROR_REASON_QUOTA,
+        "%s has used up its quota of %s %s on this node; to raise it: flotilla user alter %s --%s N"
+            .formatted(user, limit, unit, user, word),
+        Map.of("user", user, "quota", word, "limit", Long.toString(limit)),
+        null,
+        Duration.ofMillis(retryMs));
+  }
+}

@@ -1,0 +1,46 @@
+package io.flotilla.node.grpc.quota;
+
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What one user uses of this node, over all its connections. Thread-safe. */
+final class Usage {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Usage.class);
+
+  final TokenBucket published = new TokenBucket(System::nanoTime);
+  final TokenBucket read = new TokenBucket(System::nanoTime);
+  final TokenBucket requests = new TokenBucket(System::nanoTime);
+  final AtomicInteger streams = new AtomicInteger();
+
+  /** Open calls, streams among them. */
+  final AtomicInteger calls = new AtomicInteger();
+
+  final String user;
+  private final Map<Limit, LongAdder> exceeded;
+  private final Set<Limit> logged = ConcurrentHashMap.newKeySet();
+
+  Usage(String user, Map<Limit, LongAdder> exceeded) {
+    this.user = user;
+    this.exceeded = exceeded;
+  }
+
+  /** Counts it. The log says it once, until the user has been idle. */
+  void exceeded(Limit limit) {
+    Objects.requireNonNull(exceeded.get(limit)).increment();
+    if (logged.add(limit)) {
+      LOG.info("quota exceeded user={} quota={}", user, limit.word);
+    }
+  }
+
+  /** Nothing is lost if it is forgotten. */
+  boolean idle() {
+    return calls.get() == 0 && published.full() && read.full() && requests.full();
+  }
+}

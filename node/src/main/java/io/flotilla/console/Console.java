@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * The console's side on the node: files, pages at {@code /api/pages/NAME}, events at {@code
  * /api/events} and {@code /api/event}, actions at {@code /api/actions/NAME}. A client of the
  * cluster like any other, connected to its own node when first asked. Requests are answered by four
- * threads {@code flotilla-console}, never by the one that brings them; what is too much is refused.
+ * threads {@code flotilla-console}, once the login is checked; what is too much is refused.
  * Thread-safe.
  */
 public final class Console implements HttpHandler, AutoCloseable {
@@ -115,20 +115,31 @@ public final class Console implements HttpHandler, AutoCloseable {
   }
 
   @Override
-  public void handle(HttpExchange exchange) throws IOException {
+  public void handle(HttpExchange exchange) {
+    answer(exchange, () -> admit(exchange));
+  }
+
+  /** Answers a request, or hands it on to another thread. */
+  private interface Step {
+    boolean handsOn() throws IOException, InterruptedException;
+  }
+
+  /** On the thread that brings the request: who has not logged in takes none of the console's. */
+  private boolean admit(HttpExchange exchange) {
+    guard.check(exchange);
+    Sessions.Session session = session(exchange);
     try {
-      threads.execute(() -> answer(exchange));
+      threads.execute(() -> answer(exchange, () -> route(exchange, session)));
+      return true;
     } catch (RejectedExecutionException e) {
-      try (exchange) {
-        Answers.refuse(exchange, new Refusal(Refusal.BUSY, "too many requests wait: later"));
-      }
+      throw new Refusal(Refusal.BUSY, "too many requests wait: later");
     }
   }
 
-  private void answer(HttpExchange exchange) {
+  private static void answer(HttpExchange exchange, Step step) {
     boolean handedOn = false;
     try {
-      handedOn = route(exchange);
+      handedOn = runOrRefuse(exchange, step);
     } catch (IOException e) {
       LOG.debug("a browser is gone", e);
     } finally {
@@ -139,18 +150,21 @@ public final class Console implements HttpHandler, AutoCloseable {
   }
 
   /** Answers, or hands on to a stream; says which. */
-  private boolean route(HttpExchange exchange) throws IOException {
+  private boolean route(HttpExchange exchange, Sessions.Session session)
+      throws IOException, InterruptedException {
+    String path = exchange.getRequestURI().getPath();
+    if (path.startsWith(ACTIONS)) {
+      Object done = session.actions.run(path.substring(ACTIONS.length()), guard.action(exchange));
+      Answers.send(exchange, done);
+      return false;
+    }
+    demandGet(exchange);
+    return get(exchange, path, session);
+  }
+
+  private static boolean runOrRefuse(HttpExchange exchange, Step step) throws IOException {
     try {
-      guard.check(exchange);
-      Sessions.Session session = session(exchange);
-      String path = exchange.getRequestURI().getPath();
-      if (path.startsWith(ACTIONS)) {
-        Object done = session.actions.run(path.substring(ACTIONS.length()), guard.action(exchange));
-        Answers.send(exchange, done);
-        return false;
-      }
-      demandGet(exchange);
-      return get(exchange, path, session);
+      return step.handsOn();
     } catch (Refusal e) {
       Answers.refuse(exchange, e);
     } catch (FlotillaClientException e) {

@@ -32,7 +32,7 @@ final class Sessions implements AutoCloseable {
   /** Clients with connections of their own; the one that was not used for longest goes. */
   private static final int OPEN_MAX = 20;
 
-  /** Half of the threads that answer: Console has four. */
+  /** Logins that are checked at once: each makes a client. */
   private static final int BEGINNING_MAX = 2;
 
   private static final String BASIC = "Basic ";

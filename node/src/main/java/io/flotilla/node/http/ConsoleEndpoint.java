@@ -11,7 +11,6 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.security.GeneralSecurityException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
@@ -20,26 +19,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Serves the console where callers have to log in: over HTTPS, on a port of its own, since browsers
- * send tokens there. Two threads {@code flotilla-https} take requests; the console brings its own.
+ * send tokens there. Threads {@code flotilla-https} take requests; the console brings its own.
  * Thread-safe.
  */
 public final class ConsoleEndpoint implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ConsoleEndpoint.class);
-  private static final int THREADS = 2;
   private static final int BACKLOG = 16;
 
   private final HttpConfig config;
   private final HttpHandler console;
   private final NodeTls tls;
-  private final ExecutorService threads =
-      Executors.newFixedThreadPool(
-          THREADS,
-          task -> {
-            Thread thread = new Thread(task, "flotilla-https");
-            thread.setDaemon(true);
-            return thread;
-          });
+  private final ExecutorService threads = RequestThreads.named("flotilla-https");
   private @Nullable HttpsServer server;
 
   public ConsoleEndpoint(HttpConfig config, HttpHandler console, NodeTls tls) {

@@ -13,7 +13,6 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -25,14 +24,13 @@ import org.slf4j.LoggerFactory;
  * Answers {@code GET}, and {@code HEAD}, of {@code /live} (the process works; never depends on
  * other nodes), {@code /ready} (it serves: 200, else 503 and why not), {@code /metrics}
  * (Prometheus' text) and, where that is switched on, {@code /metrics/partitions}, with {@code
- * ?topic=} of one topic alone; everything else is the console's, which brings its own threads. Four
- * threads {@code flotilla-http}, of which metrics take two at most; nothing at all when no port is
- * set. Thread-safe.
+ * ?topic=} of one topic alone; everything else is the console's, which brings its own threads. Runs
+ * on threads {@code flotilla-http}, of which metrics take two at most; nothing at all when no port
+ * is set. Thread-safe.
  */
 public final class HttpEndpoint implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(HttpEndpoint.class);
-  private static final int THREADS = 4;
   private static final String HEAD = "HEAD";
   private static final Set<String> READING = Set.of("GET", HEAD);
 
@@ -53,14 +51,7 @@ public final class HttpEndpoint implements AutoCloseable {
   private final @Nullable HttpHandler console;
   private final NodeSecurity security;
   private final Semaphore scrapes = new Semaphore(SCRAPES_MAX);
-  private final ExecutorService threads =
-      Executors.newFixedThreadPool(
-          THREADS,
-          task -> {
-            Thread thread = new Thread(task, "flotilla-http");
-            thread.setDaemon(true);
-            return thread;
-          });
+  private final ExecutorService threads = RequestThreads.named("flotilla-http");
   private @Nullable HttpServer server;
 
   /**

@@ -1,0 +1,34 @@
+package io.flotilla.node.http;
+
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The threads of an HTTP port. Java's server blocks one while it reads a handshake or a request. So
+ * each request gets its own, and a slow one holds up no other. Stateless.
+ */
+final class RequestThreads {
+
+  /** As many as a port has connections: jdk.httpserver.maxConnections in node.jvm. */
+  private static final int THREADS_MAX = 100;
+
+  private static final long IDLE_SECONDS_MAX = 30;
+
+  private RequestThreads() {}
+
+  static ExecutorService named(String name) {
+    return new ThreadPoolExecutor(
+        0,
+        THREADS_MAX,
+        IDLE_SECONDS_MAX,
+        TimeUnit.SECONDS,
+        new SynchronousQueue<>(),
+        task -> {
+          Thread thread = new Thread(task, name);
+          thread.setDaemon(true);
+          return thread;
+        });
+  }
+}

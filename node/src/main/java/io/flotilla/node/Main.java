@@ -68,6 +68,7 @@ public final class Main {
     System.setProperty(NAMES_KEPT, "5");
     // The networking library under Ratis logs by the JDK's own logger, to standard error.
     RATIS_NETWORK.setLevel(Level.WARNING);
+    NetworkLogFilter.install();
     DurableFiles.onSyncFailure(Main::halt);
     try {
       ConfigLoader.Loaded loaded = ConfigLoader.read(file, environment);

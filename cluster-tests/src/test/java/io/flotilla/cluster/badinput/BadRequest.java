@@ -52,20 +52,18 @@ record BadRequest(String name, Consumer<Wire> call, Set<ErrorReason> reasons) {
 
   /** Health says SERVING, and an event goes in. */
   static void leavesEveryNodeHealthy(TestCluster cluster) {
-    cluster
-        .ids()
-        .forEach(
-            node -> {
-              Wire wire = cluster.wire(node);
-              assertThat(wire.health().check(HealthCheckRequest.getDefaultInstance()).getStatus())
-                  .isEqualTo(ServingStatus.SERVING);
-              PublishRequest good =
-                  PublishRequest.newBuilder()
-                      .setTopic(TOPIC)
-                      .addEvents(Batches.event("key", "healthy"))
-                      .build();
-              assertThat(wire.producer().publish(good).getPositionsCount()).isEqualTo(1);
-            });
+    cluster.ids().forEach(node -> leavesHealthy(cluster.wire(node)));
+  }
+
+  static void leavesHealthy(Wire wire) {
+    assertThat(wire.health().check(HealthCheckRequest.getDefaultInstance()).getStatus())
+        .isEqualTo(ServingStatus.SERVING);
+    PublishRequest good =
+        PublishRequest.newBuilder()
+            .setTopic(TOPIC)
+            .addEvents(Batches.event("key", "healthy"))
+            .build();
+    assertThat(wire.producer().publish(good).getPositionsCount()).isEqualTo(1);
   }
 
   /** The canonical code that the catalogue declares for a reason. */

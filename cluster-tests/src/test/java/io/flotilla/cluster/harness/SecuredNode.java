@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.Map;
 
 /**
@@ -22,14 +23,21 @@ public record SecuredNode(String server, Path clusterFile, Path ca, Typed proces
     implements AutoCloseable {
   private static final Duration SOON = Duration.ofMinutes(1);
 
+  /** The first command in a clone runs Maven. */
+  private static final Duration BUILD_MAX = Duration.ofMinutes(5);
+
   /**
    * Starts it and waits for it.
    *
    * @param settings the folder of the user who starts it, where its login is kept
    */
-  public static SecuredNode start(Path settings, Map<String, String> environment)
+  public static SecuredNode start(Path settings, Map<String, String> environment, String... options)
       throws IOException {
-    Typed process = Typed.in(settings, environment, "flotilla up --dev --secure");
+    try (Typed build = Typed.in(settings, environment, "flotilla prepare")) {
+      var unused = build.awaitEnd(BUILD_MAX); // If it fails, the next command says why.
+    }
+    Typed process =
+        Typed.in(settings, environment, "flotilla up --dev --secure " + String.join(" ", options));
     String server = process.awaitLine("ready: ", SOON).split(" +", 3)[1];
     String login = "flotilla/logins/" + server.replace("localhost:", "127.0.0.1_");
     Path file = settings.resolve(login).resolve(ClusterFile.NAME);
@@ -38,12 +46,19 @@ public record SecuredNode(String server, Path clusterFile, Path ca, Typed proces
   }
 
   public static SecuredNode start(Path settings) throws IOException {
-    return start(
-        settings,
+    return with(settings, Map.of());
+  }
+
+  /** On free ports, with these variables and options besides. */
+  public static SecuredNode with(Path settings, Map<String, String> variables, String... options)
+      throws IOException {
+    Map<String, String> environment = new HashMap<>(variables);
+    environment.putAll(
         Map.of(
             "FLOTILLA_BASE_PORT", "0", // Any that are free.
             "FLOTILLA_JAVA_OPTS", System.getProperty("flotilla.node.java-opts", ""),
             "XDG_CONFIG_HOME", settings.toString()));
+    return start(settings, environment, options);
   }
 
   /** An administrator's. */

@@ -83,6 +83,9 @@ public final class GrpcServer {
   private static final Duration KEEP_ALIVE_PERMITTED = Duration.ofSeconds(5);
   private static final Duration HANDSHAKE_MAX = Duration.ofSeconds(10);
 
+  /** A connection without a call for so long is closed; its client connects again when needed. */
+  private static final Duration IDLE_MAX = Duration.ofMinutes(10);
+
   /** Further calls wait in the client. */
   private static final int CALLS_PER_CONNECTION_MAX = 1000;
 
@@ -201,7 +204,13 @@ public final class GrpcServer {
       var guarded =
           Parsing.guarded(
               ServerInterceptors.interceptForward(
-                  service, meter, gate, new FaultBarrier(), quotas, authorization));
+                  service,
+                  meter,
+                  gate,
+                  socket.logins(),
+                  new FaultBarrier(),
+                  quotas,
+                  authorization));
       health.add(guarded.getServiceDescriptor().getName());
       builder.addService(guarded);
     }
@@ -209,7 +218,7 @@ public final class GrpcServer {
         List.of(ProtoReflectionServiceV1.newInstance(), olderReflection())) {
       builder.addService(
           callers.secured()
-              ? ServerInterceptors.interceptForward(reflection, gate)
+              ? ServerInterceptors.interceptForward(reflection, gate, socket.logins())
               : reflection.bindService());
     }
     this.server = builder.addService(health.service()).build();
@@ -239,6 +248,7 @@ public final class GrpcServer {
         .permitKeepAliveWithoutCalls(true)
         .keepAliveTime(KEEP_ALIVE.toMillis(), TimeUnit.MILLISECONDS)
         .keepAliveTimeout(SILENCE_MAX.toMillis(), TimeUnit.MILLISECONDS)
+        .maxConnectionIdle(IDLE_MAX.toMillis(), TimeUnit.MILLISECONDS)
         .maxConnectionAge(config.connectionAgeMax().toMillis(), TimeUnit.MILLISECONDS)
         .maxConnectionAgeGrace(
             OpenStreams.connectionGrace(config.connectionAgeMax(), config.connectionGrace())

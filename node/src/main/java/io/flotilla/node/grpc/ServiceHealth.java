@@ -1,8 +1,13 @@
 package io.flotilla.node.grpc;
 
+import com.google.common.collect.ConcurrentHashMultiset;
+import com.google.common.collect.Multiset;
+import io.flotilla.node.grpc.call.FaultBarrier;
+import io.flotilla.node.grpc.call.Parsing;
 import io.grpc.BindableService;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -27,6 +32,10 @@ public final class ServiceHealth {
   /** Of the node, as {@code /ready}: SERVING only once its replicas have been whole. */
   public static final String READY = "flotilla.ready";
 
+  // Anybody may ask for health, also without a token.
+  private static final int REQUEST_BYTES_MAX = 1 << 10;
+  private static final int WATCHES_PER_CONNECTION_MAX = 10;
+
   private final HealthStatusManager health = new HealthStatusManager();
   private final Set<Watched<?, ?>> watched = ConcurrentHashMap.newKeySet();
   private final List<String> names = new ArrayList<>(); // guarded by this
@@ -46,7 +55,9 @@ public final class ServiceHealth {
   /** The service that tells. */
   ServerServiceDefinition service() {
     BindableService answers = health.getHealthService();
-    return ServerInterceptors.intercept(answers, new Watches());
+    return Parsing.guarded(
+        ServerInterceptors.interceptForward(answers, new Watches(), new FaultBarrier()),
+        REQUEST_BYTES_MAX);
   }
 
   /** Whether the node takes calls. After {@link #end} it never does again. */
@@ -81,11 +92,20 @@ public final class ServiceHealth {
 
   /** Knows the streams that never end by themselves. */
   private final class Watches implements ServerInterceptor {
+    private final Multiset<String> connections = ConcurrentHashMultiset.create();
+
     @Override
     public <Q, A> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
       if (call.getMethodDescriptor().getType().serverSendsOneMessage()) {
         return next.startCall(call, headers);
+      }
+      String from = String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+      if (connections.add(from, 1) >= WATCHES_PER_CONNECTION_MAX) {
+        connections.remove(from);
+        String why = "a connection may have " + WATCHES_PER_CONNECTION_MAX + " watches: end one";
+        call.close(Status.RESOURCE_EXHAUSTED.withDescription(why), new Metadata());
+        return new ServerCall.Listener<>() {};
       }
       Watched<Q, A> stream = new Watched<>(call);
       watched.add(stream);
@@ -93,12 +113,14 @@ public final class ServiceHealth {
         @Override
         public void onCancel() {
           watched.remove(stream);
+          connections.remove(from);
           super.onCancel();
         }
 
         @Override
         public void onComplete() {
           watched.remove(stream);
+          connections.remove(from);
           super.onComplete();
         }
       };

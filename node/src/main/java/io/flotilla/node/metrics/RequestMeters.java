@@ -39,6 +39,10 @@ public final class RequestMeters {
       Metric.gauge(
           "flotilla_connections_active",
           "Connections open to the port for clients, other nodes' among them.");
+  static final Metric EVICTED =
+      Metric.counter(
+          "flotilla_connections_evicted_total",
+          "Connections that had not logged in, and were closed to make room or to free memory.");
   static final Metric QUOTAS =
       Metric.counter(
           "flotilla_quota_exceeded_total",
@@ -48,7 +52,7 @@ public final class RequestMeters {
 
   /** Everything that is registered here. */
   public static final List<Metric> METRICS =
-      List.of(REQUESTS, SECONDS, STREAMS, CONNECTIONS, QUOTAS);
+      List.of(REQUESTS, SECONDS, STREAMS, CONNECTIONS, EVICTED, QUOTAS);
 
   private static final int PAIRS_MAX = 500;
 
@@ -56,11 +60,13 @@ public final class RequestMeters {
   private final Map<String, Rpc> rpcs = new ConcurrentHashMap<>();
   private final AtomicInteger pairs = new AtomicInteger();
   private final LongAdder connections = new LongAdder();
+  private final LongAdder evicted;
   private final LongAdder beyond;
   private final Rpc batches;
 
   public RequestMeters(NodeMeters meters) {
     this.meters = meters;
+    this.evicted = meters.counter(EVICTED);
     this.beyond = meters.counter(REQUESTS, TrafficMeters.OTHER, TrafficMeters.OTHER);
     this.batches = new Rpc(BATCH);
     meters.gauge(CONNECTIONS, connections::sum);
@@ -92,6 +98,10 @@ public final class RequestMeters {
 
   public void connected() {
     connections.increment();
+  }
+
+  public void evicted() {
+    evicted.increment();
   }
 
   public void disconnected() {

@@ -1,6 +1,7 @@
 package io.flotilla.node.grpc.call;
 
 import io.flotilla.node.metrics.RequestMeters;
+import io.grpc.ServerInterceptor;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
@@ -25,8 +26,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The socket of the port for clients. Counts its connections and closes those beyond the limit as
  * soon as they are accepted, so that clients never take the files that store and Raft log need;
- * whoever is turned away sees UNAVAILABLE, and tries another node or later. Closes also those from
- * which nothing came for too long, not even an answer to a ping. Thread-safe.
+ * whoever is turned away sees UNAVAILABLE, and tries another node or later. Connections that have
+ * not logged in make room first. Closes also those from which nothing came for too long, not even
+ * an answer to a ping. Thread-safe.
  */
 @ChannelHandler.Sharable
 public final class ClientSocket extends ChannelInboundHandlerAdapter implements AutoCloseable {
@@ -38,6 +40,7 @@ public final class ClientSocket extends ChannelInboundHandlerAdapter implements 
   private final Duration silenceMax;
   private final RequestMeters meters;
   private final boolean encrypted;
+  private final AnonymousConnections anonymous;
   private final EventLoopGroup loops =
       new MultiThreadIoEventLoopGroup(
           new DefaultThreadFactory("flotilla-grpc-io", true),
@@ -56,6 +59,14 @@ public final class ClientSocket extends ChannelInboundHandlerAdapter implements 
     this.max = max;
     this.silenceMax = silenceMax;
     this.meters = meters;
+    this.anonymous = new AnonymousConnections(meters);
+  }
+
+  /**
+   * Belongs behind the {@link CallGate}: the connection of a call that gets there has logged in.
+   */
+  public ServerInterceptor logins() {
+    return anonymous;
   }
 
   /** Has the server listen on this socket. */
@@ -74,7 +85,7 @@ public final class ClientSocket extends ChannelInboundHandlerAdapter implements 
   @Override
   public void channelRead(ChannelHandlerContext context, Object accepted) {
     Channel connection = (Channel) accepted;
-    if (meters.connections() >= max) {
+    if (meters.connections() >= max && !anonymous.evictOldest()) {
       connection.unsafe().closeForcibly();
       if (!full) {
         full = true;
@@ -86,6 +97,7 @@ public final class ClientSocket extends ChannelInboundHandlerAdapter implements 
     var unused = connection.closeFuture().addListener(closed -> gone());
     connection.pipeline().addLast(new SilenceWatch(silenceMax)); // Ahead of what gRPC adds.
     if (encrypted) {
+      anonymous.watch(connection);
       connection.pipeline().addLast(new EncryptionNotice());
     }
     context.fireChannelRead(accepted);

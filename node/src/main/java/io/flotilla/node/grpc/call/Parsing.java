@@ -1,5 +1,6 @@
 package io.flotilla.node.grpc.call;
 
+import com.google.common.io.ByteStreams;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.ServerCallHandler;
@@ -11,6 +12,7 @@ import io.grpc.StatusRuntimeException;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,12 +42,22 @@ public final class Parsing {
 
   /** The same service; its handlers must be behind a barrier. */
   public static ServerServiceDefinition guarded(ServerServiceDefinition service) {
+    return guarded(service, UnaryOperator.identity());
+  }
+
+  /** The same, but no more than so many bytes of a request are decompressed and parsed. */
+  public static ServerServiceDefinition guarded(ServerServiceDefinition service, int bytesMax) {
+    return guarded(service, stream -> ByteStreams.limit(stream, bytesMax));
+  }
+
+  private static ServerServiceDefinition guarded(
+      ServerServiceDefinition service, UnaryOperator<InputStream> limit) {
     List<ServerMethodDefinition<?, ?>> methods = new ArrayList<>();
     ServiceDescriptor.Builder descriptor =
         ServiceDescriptor.newBuilder(service.getServiceDescriptor().getName())
             .setSchemaDescriptor(service.getServiceDescriptor().getSchemaDescriptor());
     for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
-      ServerMethodDefinition<?, ?> guarded = guarded(method);
+      ServerMethodDefinition<?, ?> guarded = guarded(method, limit);
       methods.add(guarded);
       descriptor.addMethod(guarded.getMethodDescriptor());
     }
@@ -54,11 +66,13 @@ public final class Parsing {
     return result.build();
   }
 
-  private static <Q, A> ServerMethodDefinition<Q, A> guarded(ServerMethodDefinition<Q, A> method) {
+  private static <Q, A> ServerMethodDefinition<Q, A> guarded(
+      ServerMethodDefinition<Q, A> method, UnaryOperator<InputStream> limit) {
     MethodDescriptor<Q, A> before = method.getMethodDescriptor();
     MethodDescriptor<Q, A> after =
         before.toBuilder(
-                new Requests<>(before.getRequestMarshaller()), before.getResponseMarshaller())
+                new Requests<>(before.getRequestMarshaller(), limit),
+                before.getResponseMarshaller())
             .build();
     ServerCallHandler<Q, A> handler = method.getServerCallHandler();
     return ServerMethodDefinition.create(after, handler);
@@ -67,9 +81,11 @@ public final class Parsing {
   private static final class Requests<Q> implements Marshaller<@Nullable Q> {
 
     private final Marshaller<Q> marshaller;
+    private final UnaryOperator<InputStream> limit;
 
-    Requests(Marshaller<Q> marshaller) {
+    Requests(Marshaller<Q> marshaller, UnaryOperator<InputStream> limit) {
       this.marshaller = marshaller;
+      this.limit = limit;
     }
 
     @Override
@@ -83,7 +99,7 @@ public final class Parsing {
     @Override
     public @Nullable Q parse(InputStream stream) {
       try {
-        return marshaller.parse(stream);
+        return marshaller.parse(limit.apply(stream));
       } catch (StatusRuntimeException e) {
         LOG.debug("a request does not parse", e);
         FAULT.set(e.getStatus());

@@ -301,10 +301,19 @@ public final class ClusterFile {
   }
 
   private static String metricsToken(PrivateKey key) {
+    return mac(key, METRICS);
+  }
+
+  /** What is stored of a join token. Nobody without the signing key can make it. */
+  public String joinTokenHash(String token) {
+    return mac(issuer.keys().getPrivate(), "flotilla-join." + token);
+  }
+
+  private static String mac(PrivateKey key, String text) {
     try {
       Mac mac = Mac.getInstance("HmacSHA256");
       mac.init(new SecretKeySpec(key.getEncoded(), "HmacSHA256"));
-      return HexFormat.of().formatHex(mac.doFinal(METRICS.getBytes(StandardCharsets.US_ASCII)));
+      return HexFormat.of().formatHex(mac.doFinal(text.getBytes(StandardCharsets.US_ASCII)));
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this Java has no HMAC", e);
     }

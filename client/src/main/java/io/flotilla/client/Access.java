@@ -24,6 +24,12 @@ public interface Access {
   /** Makes another token for a user, who may have two. */
   String createToken(String user);
 
+  /**
+   * Makes a token with which one new node fetches the cluster file, within 30 minutes. For
+   * administrators alone. Fails with NO_JOIN_TOKENS where there is none, or nodes only observe.
+   */
+  String createJoinToken();
+
   /** Makes a token invalid at once. */
   void deleteToken(String user, String tokenId);
 

@@ -52,7 +52,7 @@ record HelpExample(String text) {
   Kind kind() {
     List<String> words = words();
     return switch (words.get(0)) {
-      case "up", "node" -> Kind.NODES;
+      case "up", "node" -> words.contains("token") ? Kind.SECURED : Kind.NODES;
       case "certs", "security", "user", "acl", "login", "logout" -> Kind.SECURED;
       case "demo" -> Kind.THROW_AWAY;
       case "bench" -> words.get(1).equals("failover") ? Kind.THROW_AWAY : Kind.ANSWERS;

@@ -188,7 +188,7 @@ class HelpExamplesTest {
     assertThat(examples).hasSizeGreaterThan(20);
     // A cluster file comes before what is read from it. Whoever has logged in creates no users.
     List<String> order =
-        List.of("certs init", "certs", "security", "user", "acl", "login", "logout");
+        List.of("certs init", "certs", "security", "user", "acl", "node", "login", "logout");
     examples.sort(Comparator.comparingInt(each -> order.indexOf(each.first(order))));
     SecuredNode node = SecuredNode.start(Files.createDirectory(settings()), environment());
     typed.add(node.process());

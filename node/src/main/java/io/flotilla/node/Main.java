@@ -5,6 +5,7 @@ import io.flotilla.node.config.ConfigLoader;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.disk.DiskFault;
 import io.flotilla.node.disk.DurableFiles;
+import io.flotilla.node.grpc.access.ClusterFileFetch;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -74,6 +75,7 @@ public final class Main {
       ConfigLoader.Loaded loaded = ConfigLoader.read(file, environment);
       // What holds until the next start, whatever the file says by then.
       LOG.info("settings from {}: {}", file == null ? "the environment" : file, loaded.given());
+      ClusterFileFetch.ifMissing(loaded.config(), environment);
       NodeConfig config = Joining.complete(loaded.config());
       ProxyForCollectors.install(config);
       run(config);

@@ -372,7 +372,7 @@ class HelmChartTest {
           .anySatisfy(p -> assertThat(p.getContainerPort()).isEqualTo(config.http().port()))
           .anySatisfy(
               p -> assertThat(p.getContainerPort()).isEqualTo(config.http().console().port()));
-      assertThat(config.security().secured()).isTrue();
+      assertThat(config.security().mode().word()).isEqualTo("enforce");
       assertThat(config.security().names()).contains("prod-flotilla.events.svc");
     }
   }

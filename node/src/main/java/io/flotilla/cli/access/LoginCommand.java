@@ -1,8 +1,10 @@
 package io.flotilla.cli.access;
 
 import io.flotilla.certs.NodeTrust;
+import io.flotilla.certs.ServerAuthority;
 import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
+import io.flotilla.cli.command.ServerOptions;
 import io.flotilla.cli.command.Silence;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
@@ -96,6 +98,17 @@ public final class LoginCommand extends Action {
     return Shape.one(Answer.class);
   }
 
+  private X509Certificate authority() {
+    try {
+      return ServerAuthority.of(ServerOptions.checked(server, "the server"));
+    } catch (IOException e) {
+      throw CliException.local(
+          "cannot learn who " + server + " is",
+          e.getMessage() + "; where security.mode is none, nobody logs in",
+          "check that this is the client port of a node, and that it has a security.cluster-file");
+    }
+  }
+
   @Override
   protected ExitCode run(Printer printer) throws IOException {
     Silence.logs();
@@ -118,7 +131,7 @@ public final class LoginCommand extends Action {
 
   /** The CA that the server shows, if its fingerprint is right; PEM. */
   private String shownCa(Terminal terminal) throws IOException {
-    X509Certificate authority = ServerAuthority.of(server);
+    X509Certificate authority = authority();
     String fingerprint = NodeTrust.fingerprint(authority);
     if (!isRight(fingerprint, terminal)) {
       throw CliException.usage(

@@ -21,6 +21,10 @@ public final class NodeCommand {
             "Runs one node in this process, until SIGTERM or Ctrl-C.",
             () -> new NodeRunCommand())
         .with(
+            "token",
+            "Makes a token with which one new node joins a secured cluster.",
+            () -> new NodeTokenCommand())
+        .with(
             "drain",
             "Moves all replicas on some nodes to other nodes, so that they can be taken away.",
             () -> new NodeDrainCommand())

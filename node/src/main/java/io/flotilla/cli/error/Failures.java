@@ -136,7 +136,7 @@ public final class Failures {
         problem,
         problem.contains("certificate is not trusted")
             ? "check that this is the right cluster, and its name; if it has a new CA: flotilla"
-                  + " login HOST:PORT"
+                + " login HOST:PORT"
             : remedy(furthest),
         null);
   }

@@ -48,7 +48,9 @@ public final class NodeRunCommand extends Action {
       paramLabel = "SERVERS",
       description =
           "Joins a running cluster. SERVERS: HOST:PORT of one or more of its nodes, with commas"
-              + " between. The cluster gives this node an id and replicas.")
+              + " between. The cluster gives this node an id and replicas. For a secured"
+              + " cluster, put what flotilla node token prints into FLOTILLA_JOIN_TOKEN, or into"
+              + " the file that FLOTILLA_JOIN_TOKEN_FILE names.")
   @Nullable String join;
 
   @Option(names = "--data", paramLabel = "DIR", description = "The folder for the node's data.")

@@ -209,7 +209,7 @@ public final class ConfigLoader {
 
   private static SecurityConfig security(Settings s, @Nullable ClusterNode self) {
     SecurityConfig d = SecurityConfig.defaults();
-    String file = s.text("security.cluster-file", d.clusterFile());
+    String file = s.text("security.cluster-file", JoinTokenSource.clusterFile(s, d.clusterFile()));
     boolean alone =
         Stream.of("grpc.host", "raft.host")
             .map(key -> s.text(key, self == null ? ClusterNode.ANY_HOST : self.listens()))

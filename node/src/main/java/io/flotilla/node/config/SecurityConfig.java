@@ -105,7 +105,8 @@ public record SecurityConfig(
       faults.add(
           "security.mode must be set, for other machines reach this node. Either set"
               + " security.cluster-file to the file that all nodes of the cluster have; flotilla"
-              + " certs init makes the first one. Or set security.mode to none: then everybody on"
+              + " certs init makes the first one. Or join with a token, from flotilla node token."
+              + " Or set security.mode to none: then everybody on"
               + " the network may do everything");
     }
     faults.addAll(certificateFaults());

@@ -97,6 +97,10 @@ final class Settings {
     return all;
   }
 
+  boolean hasVariable(String name) {
+    return environment.containsKey(name);
+  }
+
   String text(String key, String byDefault) {
     String value = value(key);
     return value == null ? byDefault : value.trim();

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 
@@ -24,7 +25,7 @@ public final class DurableFiles {
 
   /** Replaces or creates the file, through one of the same name with {@code .new} behind. */
   public static void replace(Path file, byte[] bytes) throws IOException {
-    Path temporary = file.resolveSibling(file.getFileName() + ".new");
+    Path temporary = temporary(file);
     try (FileChannel out =
         FileChannel.open(
             temporary,
@@ -38,6 +39,20 @@ public final class DurableFiles {
       sync(out, true, temporary.toString());
     }
     rename(temporary, file);
+  }
+
+  /** As {@link #replace}; at no time can anybody but its owner read it. */
+  public static void replaceSecret(Path file, byte[] bytes) throws IOException {
+    Files.createDirectories(folder(file));
+    Files.deleteIfExists(temporary(file));
+    Files.createFile(
+        temporary(file),
+        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+    replace(file, bytes);
+  }
+
+  private static Path temporary(Path file) {
+    return file.resolveSibling(file.getFileName() + ".new");
   }
 
   /** Renames within a folder; a file that has the name is replaced. */

@@ -10,6 +10,7 @@ import io.flotilla.node.grpc.access.Audit;
 import io.flotilla.node.grpc.access.Authentication;
 import io.flotilla.node.grpc.access.Authorization;
 import io.flotilla.node.grpc.access.ClientPortTls;
+import io.flotilla.node.grpc.access.JoinService;
 import io.flotilla.node.grpc.access.SecurityReport;
 import io.flotilla.node.grpc.admin.AdminService;
 import io.flotilla.node.grpc.admin.ClusterService;
@@ -135,13 +136,14 @@ public final class GrpcServer {
     this.contact = new Contact(() -> !(router.metadataLeader() instanceof Route.Nowhere), threads);
     Audit audit = new Audit();
     Authentication callers = new Authentication(security, router, audit, Clock.systemUTC());
+    JoinService joins = new JoinService(security, router, audit, threads);
     CallGate gate =
         new CallGate(
             UNARY_DEADLINE,
             () -> router.image().revision() > 0,
             () -> leaving,
             contact::isLost,
-            callers);
+            joins.before(callers));
     Authorization authorization = new Authorization(audit, callers.secured());
     if (callers.secured()) {
       var unused = router.onImage(() -> threads.execute(streams::checkCallers));
@@ -182,6 +184,7 @@ public final class GrpcServer {
                 router, admin.onDemand(), limits, config, threads, streams, requests, traces),
             new ConsumerService(router, limits, config, threads, streams, traces),
             admin,
+            joins,
             new ClusterService(
                 router,
                 contact,

@@ -40,6 +40,7 @@ public final class NodeSecurity implements AutoCloseable {
   private static final int LAST_PART = 10;
 
   private final Mode mode;
+  private final String clusterFile;
   private final @Nullable NodeTls tls;
   private final @Nullable WatchedFiles<Authorities> userCa;
   private final @Nullable WatchedFiles<String> metricsToken;
@@ -61,6 +62,7 @@ public final class NodeSecurity implements AutoCloseable {
 
   private NodeSecurity(SecurityConfig config, Supplier<Set<String>> names) {
     mode = config.mode();
+    clusterFile = config.clusterFile();
     try {
       tls = config.secured() ? tls(config, names) : null;
       userCa = config.userCa().isEmpty() ? null : Authorities.in(Path.of(config.userCa()));
@@ -100,6 +102,11 @@ public final class NodeSecurity implements AutoCloseable {
     LOG.info("security mode={}", mode.word());
     warnings().forEach(warning -> LOG.warn("{}", warning));
     providers.start();
+  }
+
+  /** Its path; empty: the node has none. */
+  public String clusterFile() {
+    return clusterFile;
   }
 
   public Mode mode() {

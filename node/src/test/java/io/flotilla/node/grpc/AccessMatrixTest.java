@@ -22,6 +22,7 @@ import io.flotilla.proto.v1.ClusterServiceGrpc;
 import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.GroupAdminServiceGrpc;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
+import io.flotilla.proto.v1.JoinServiceGrpc;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -82,6 +83,7 @@ class AccessMatrixTest {
           GroupAdminServiceGrpc.getServiceDescriptor(),
           AdminServiceGrpc.getServiceDescriptor(),
           ClusterServiceGrpc.getServiceDescriptor(),
+          JoinServiceGrpc.getServiceDescriptor(),
           AccessServiceGrpc.getServiceDescriptor());
 
   private static final List<ServiceDescriptor> FOR_NODES =
@@ -94,17 +96,17 @@ class AccessMatrixTest {
   private static final int CALL_SECONDS = 10;
   private static final String WHO_AM_I = "flotilla.v1.AccessService/WhoAmI";
 
-  /** One line of the table. */
-  private record Row(String method, ByteString request, boolean stream, List<AccessRule> needs) {
+  /** One line of the table. What "no rule" allows is tested apart, in JoinTokenTest. */
+  private record Row(String method, ByteString request, boolean apart, List<AccessRule> needs) {
     static Row of(String line) {
       String[] parts = line.split("\\|", -1);
       MethodDescriptor<?, ?> method = named("flotilla.v1." + parts[0].strip());
-      boolean stream = parts[1].strip().equals("stream");
+      boolean apart = Set.of("stream", "no rule").contains(parts[1].strip());
       var supplier = (ProtoMethodDescriptorSupplier) method.getSchemaDescriptor();
       DynamicMessage.Builder request =
           DynamicMessage.newBuilder(supplier.getMethodDescriptor().getInputType());
       try {
-        TextFormat.merge(stream ? "" : parts[1], request);
+        TextFormat.merge(apart ? "" : parts[1], request);
       } catch (TextFormat.ParseException e) {
         throw new IllegalArgumentException(line, e);
       }
@@ -114,7 +116,7 @@ class AccessMatrixTest {
               .filter(need -> !need.isEmpty())
               .map(Row::need)
               .toList();
-      return new Row(method.getFullMethodName(), request.build().toByteString(), stream, needs);
+      return new Row(method.getFullMethodName(), request.build().toByteString(), apart, needs);
     }
 
     private static AccessRule need(String text) {
@@ -309,6 +311,10 @@ class AccessMatrixTest {
             .isEqualTo(Status.Code.UNAUTHENTICATED);
       }
     }
+    String join = "Bearer " + admin.access().createJoinToken();
+    assertThat(METHODS.keySet())
+        .filteredOn(method -> call(1, method, new byte[0], join) != Status.Code.UNAUTHENTICATED)
+        .containsExactly("flotilla.v1.JoinService/RedeemJoinToken");
     assertThat(state()).isEqualTo(before);
   }
 
@@ -360,7 +366,7 @@ class AccessMatrixTest {
     String before = state();
     refused.forEach(
         (row, callers) -> {
-          for (int node = 1; node <= 3 && !row.stream(); node++) {
+          for (int node = 1; node <= 3 && !row.apart(); node++) {
             for (String caller : callers) {
               assertThat(call(node, row.method(), row.request().toByteArray(), caller))
                   .as("%s at node %d", row.method(), node)
@@ -371,7 +377,7 @@ class AccessMatrixTest {
     assertThat(state()).as("after all that was refused").isEqualTo(before);
     for (int node = 1; node <= 3; node++) {
       for (Row row : rows) {
-        if (!row.stream()) {
+        if (!row.apart()) {
           assertThat(
                   call(
                       node,

@@ -89,6 +89,8 @@ final class MetadataLedger {
           DRAIN_NODES,
           REMOVE_NODE,
           RAISE_FEATURE_LEVEL,
+          ADD_JOIN_TOKEN,
+          CLAIM_JOIN_TOKEN,
           ALTER_ACCESS ->
           agree(error, null);
       case COMMAND_NOT_SET -> throw new IllegalStateException("no command");

@@ -16,9 +16,11 @@ import io.flotilla.proto.v1.AccessServiceGrpc.AccessServiceBlockingStub;
 import io.flotilla.proto.v1.AlterUserRequest;
 import io.flotilla.proto.v1.CheckAccessRequest;
 import io.flotilla.proto.v1.CheckAccessResponse;
+import io.flotilla.proto.v1.CreateJoinTokenRequest;
 import io.flotilla.proto.v1.CreateUserRequest;
 import io.flotilla.proto.v1.DeleteUserRequest;
 import io.flotilla.proto.v1.DescribeSecurityRequest;
+import io.flotilla.proto.v1.JoinServiceGrpc;
 import io.flotilla.proto.v1.ListUsersRequest;
 import io.flotilla.proto.v1.ListUsersResponse;
 import io.flotilla.proto.v1.NodeProtection;
@@ -61,6 +63,19 @@ public record AccessCalls(UnaryCalls unary, Duration timeout) implements Access 
     AlterUserRequest request =
         AlterUserRequest.newBuilder().setName(user).setCreateToken(true).build();
     return call(s -> s.alterUser(request), Repeat.ONCE).getToken();
+  }
+
+  @Override
+  public String createJoinToken() {
+    CreateJoinTokenRequest request = CreateJoinTokenRequest.getDefaultInstance();
+    // A token whose answer was lost expires unused.
+    return unary
+        .call(
+            JoinServiceGrpc::newBlockingStub,
+            s -> s.createJoinToken(request),
+            Repeat.IDEMPOTENT,
+            timeout)
+        .getToken();
   }
 
   @Override

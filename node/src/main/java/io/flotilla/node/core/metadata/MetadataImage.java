@@ -1,7 +1,9 @@
 package io.flotilla.node.core.metadata;
 
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.state.v1.JoinTokenState;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -16,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param nextGroup the next group's number: a lower one that is not in groups has been removed
  * @param removed nodes that were removed, as nodeId.incarnation
  * @param featureLevel at which the cluster works; see {@link io.flotilla.node.model.FeatureLevel}
+ * @param joinTokens with which new nodes fetch the cluster file
  * @param access users and their rules
  */
 public record MetadataImage(
@@ -28,6 +31,7 @@ public record MetadataImage(
     long nextGroup,
     Set<String> removed,
     int featureLevel,
+    List<JoinTokenState> joinTokens,
     AccessImage access) {
 
   /** Of a cluster without users, without removed nodes, and at the lowest feature level. */
@@ -49,6 +53,7 @@ public record MetadataImage(
         nextGroup,
         Set.of(),
         1,
+        List.of(),
         AccessImage.EMPTY);
   }
 

@@ -27,6 +27,9 @@ public final class MetadataLimits {
 
   public static final int ROLES_PER_USER_MAX = 20;
 
+  /** Join tokens that have not expired, used or not. */
+  public static final int JOIN_TOKENS_MAX = 20;
+
   /** Group numbers begin here, so that nobody takes one for a partition's number. */
   public static final long FIRST_GROUP = 1000;
 

@@ -27,6 +27,7 @@ public final class MetadataMachine implements StateMachine {
   private final RecoveryCommands recoveries;
   private final MoveCommands moves;
   private final AccessCommands access;
+  private final JoinTokenCommands joinTokens;
   private final Consumer<MetadataImage> listener;
   private volatile MetadataImage published;
 
@@ -43,6 +44,7 @@ public final class MetadataMachine implements StateMachine {
     this.recoveries = new RecoveryCommands(state);
     this.moves = new MoveCommands(state);
     this.access = new AccessCommands(state);
+    this.joinTokens = new JoinTokenCommands(state);
     this.listener = listener;
     this.published = state.image();
   }
@@ -85,6 +87,10 @@ public final class MetadataMachine implements StateMachine {
       case MOVE_GROUPS -> moves.move(command.getMoveGroups(), batch);
       case REPORT_MEMBERS -> moves.report(command.getReportMembers(), batch);
       case ALTER_ACCESS -> access.alter(command.getAlterAccess(), command.getTimeUnixMs(), batch);
+      case ADD_JOIN_TOKEN ->
+          joinTokens.add(command.getAddJoinToken(), command.getTimeUnixMs(), batch);
+      case CLAIM_JOIN_TOKEN ->
+          joinTokens.claim(command.getClaimJoinToken(), command.getTimeUnixMs(), batch);
       case COMMAND_NOT_SET ->
           throw new IllegalStateException(
               "the metadata cannot apply " + at + ": its command is of a newer version");

@@ -80,6 +80,7 @@ public final class MetadataReader {
         counters.getNextGroup(),
         Set.copyOf(counters.getRemovedPeersList()),
         Math.max(1, counters.getFeatureLevel()),
+        counters.getJoinTokensList(),
         AccessImage.of(access));
   }
 

@@ -64,6 +64,7 @@ final class MetadataState {
               counters.getNextGroup(),
               Set.copyOf(counters.getRemovedPeersList()),
               Math.max(1, counters.getFeatureLevel()),
+              counters.getJoinTokensList(),
               access);
       nodesOwned = false;
       topicsOwned = false;

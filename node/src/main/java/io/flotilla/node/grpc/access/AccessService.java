@@ -128,7 +128,7 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
     UnaryAnswer.answer(observer, done, scope, executor);
   }
 
-  private static void demandDone(MetadataOutcome outcome) {
+  static void demandDone(MetadataOutcome outcome) {
     if (outcome.getError() != ErrorReason.ERROR_REASON_UNSPECIFIED) {
       throw new FlotillaException(outcome.getError(), outcome.getMessage());
     }

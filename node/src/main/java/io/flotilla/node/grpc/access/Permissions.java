@@ -23,6 +23,7 @@ import io.flotilla.proto.v1.ClusterServiceGrpc;
 import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.GroupAdminServiceGrpc;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
+import io.flotilla.proto.v1.JoinServiceGrpc;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
@@ -141,6 +142,10 @@ final class Permissions {
     need(
         AccessServiceGrpc.getDescribeSecurityMethod(),
         (caller, r) -> caller.demand(OPERATION_DESCRIBE, RESOURCE_CLUSTER, ""));
+
+    // JoinService checks join tokens, and writes the audit lines of both methods.
+    need(JoinServiceGrpc.getCreateJoinTokenMethod(), (caller, r) -> caller.demandAdministrator());
+    any(JoinServiceGrpc.getRedeemJoinTokenMethod());
 
     nodes(PeerServiceGrpc.getServiceDescriptor());
     nodes(CoordinatorServiceGrpc.getServiceDescriptor());

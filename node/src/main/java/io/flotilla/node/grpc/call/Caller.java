@@ -234,6 +234,16 @@ public final class Caller {
     }
   }
 
+  /** Refuses all but those whom no rule binds. */
+  public void demandAdministrator() {
+    boolean role = rights().stream().anyMatch(r -> r.getRolesList().contains(AccessImage.ADMIN));
+    demandValid();
+    if (isAnonymous() || (kind == Kind.USER && !role)) {
+      String why = name + " is no administrator: this takes the role admin, or the cluster file";
+      throw told(new FlotillaException(ErrorReason.ERROR_REASON_PERMISSION_DENIED, why));
+    }
+  }
+
   /** Whether the caller may do something; nothing is refused, and nobody is told. */
   public boolean may(Operation operation, Resource resource, String of) {
     return kind != Kind.USER

@@ -26,7 +26,7 @@ class MetadataPropertiesTest {
     for (int i = 0; i < 300; i++) {
       String name = "t" + random.nextInt(8);
       MetadataCommand.Builder command =
-          switch (random.nextInt(8)) {
+          switch (random.nextInt(9)) {
             case 0 -> Metadata.register(random.nextInt(4), "i" + random.nextInt(2));
             case 1 ->
                 random.nextBoolean()
@@ -43,6 +43,10 @@ class MetadataPropertiesTest {
                       Metadata.alter(name, TopicSettings.getDefaultInstance(), "retention_ms");
                 };
             case 4 -> Metadata.openProducer("p" + random.nextInt(5));
+            case 7 ->
+                random.nextBoolean()
+                    ? JoinTokenCommandsTest.add(name, i + 100)
+                    : JoinTokenCommandsTest.claim(name, "c" + random.nextInt(2));
             case 6 -> Metadata.prefer(name, random.nextInt(5), 1 + random.nextInt(4));
             default ->
                 Metadata.leads(1 + random.nextInt(3), 1000 + random.nextInt(60), random.nextInt(9));

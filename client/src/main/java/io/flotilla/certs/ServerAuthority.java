@@ -1,7 +1,5 @@
-package io.flotilla.cli.access;
+package io.flotilla.certs;
 
-import io.flotilla.cli.command.ServerOptions;
-import io.flotilla.cli.error.CliException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -17,19 +15,18 @@ import javax.net.ssl.X509ExtendedTrustManager;
  * Which CA a server shows. Nothing is sent but the greeting of TLS, so it does not matter yet who
  * answers: whoever asks compares what comes. Stateless.
  */
-final class ServerAuthority {
+public final class ServerAuthority {
 
   private static final int WAIT_MS = 5_000;
 
   private ServerAuthority() {}
 
   /** The last certificate that the server sends: nodes send their CA's. */
-  static X509Certificate of(String server) {
-    String checked = ServerOptions.checked(server, "the server");
-    int colon = checked.lastIndexOf(':');
-    String host = checked.substring(0, colon).replaceAll("^\\[|]$", "");
+  public static X509Certificate of(String server) throws IOException {
+    int colon = server.lastIndexOf(':');
+    String host = server.substring(0, colon).replaceAll("^\\[|]$", "");
     InetSocketAddress address =
-        new InetSocketAddress(host, Integer.parseInt(checked.substring(colon + 1)));
+        new InetSocketAddress(host, Integer.parseInt(server.substring(colon + 1)));
     try {
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(null, new TrustManager[] {new Anybody()}, null);
@@ -38,11 +35,8 @@ final class ServerAuthority {
         plain.setSoTimeout(WAIT_MS);
         return authority(context, plain, host, address.getPort());
       }
-    } catch (IOException | GeneralSecurityException e) {
-      throw CliException.local(
-          "cannot learn who " + server + " is",
-          e.getMessage() + "; where security.mode is none, nobody logs in",
-          "check that this is the client port of a node, and that it has a security.cluster-file");
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this Java has no TLS", e);
     }
   }
 

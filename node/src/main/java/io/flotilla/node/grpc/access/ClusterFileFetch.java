@@ -1,0 +1,152 @@
+package io.flotilla.node.grpc.access;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.certs.ClusterFile;
+import io.flotilla.certs.NodeTrust;
+import io.flotilla.certs.ServerAuthority;
+import io.flotilla.node.config.ConfigException;
+import io.flotilla.node.config.JoinTokenSource;
+import io.flotilla.node.config.NodeConfig;
+import io.flotilla.node.disk.DurableFiles;
+import io.flotilla.proto.v1.JoinServiceGrpc;
+import io.flotilla.proto.v1.RedeemJoinTokenRequest;
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.StatusRuntimeException;
+import io.grpc.TlsChannelCredentials;
+import io.grpc.stub.MetadataUtils;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fetches the cluster file for a new node that has a join token. The token goes only to a node of
+ * the CA that it names. Blocks the starting thread.
+ */
+public final class ClusterFileFetch {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterFileFetch.class);
+  private static final long ASK_TIMEOUT_MS = 10_000;
+  private static final long ASK_EVERY_MS = 500;
+  private static final long SAY_EVERY = 20;
+  private static final String ANOTHER = "; make a new one: flotilla node token";
+
+  private final String token;
+  private final String fingerprint;
+  private final Path file;
+
+  /** On disk before the token leaves: with it this node may ask again, also after a crash. */
+  private final Path claim;
+
+  private ClusterFileFetch(String token, String fingerprint, NodeConfig config) {
+    this.token = token;
+    this.fingerprint = fingerprint;
+    this.file = Path.of(config.security().clusterFile());
+    this.claim = config.dir().resolve("join-claim");
+  }
+
+  /**
+   * Does nothing where the file is there, or no token is. Waits until a node answers.
+   *
+   * @throws ConfigException when the token is refused
+   */
+  public static void ifMissing(NodeConfig config, Map<String, String> environment)
+      throws IOException, InterruptedException {
+    String file = config.security().clusterFile();
+    boolean missing = !config.join().isEmpty() && !file.isEmpty() && !Files.exists(Path.of(file));
+    String token = missing ? JoinTokenSource.read(environment) : "";
+    if (token.isEmpty()) {
+      return;
+    }
+    String fingerprint = JoinTokens.fingerprint(token);
+    if (fingerprint == null) {
+      throw refusal("it is no join token, or not whole: copy all that flotilla node token printed");
+    }
+    new ClusterFileFetch(token, fingerprint, config).from(config.join());
+  }
+
+  private void from(List<String> servers) throws IOException, InterruptedException {
+    if (!Files.exists(claim)) {
+      DurableFiles.replaceSecret(claim, JoinTokens.secret());
+    }
+    String text =
+        await(
+            servers,
+            RedeemJoinTokenRequest.newBuilder()
+                .setClaim(ByteString.copyFrom(Files.readAllBytes(claim)))
+                .build());
+    Path fetched = file.resolveSibling(file.getFileName() + ".fetched");
+    DurableFiles.replaceSecret(fetched, text.getBytes(StandardCharsets.UTF_8));
+    String ca = ClusterFile.read(fetched).fingerprint(); // One that is not whole is not kept.
+    DurableFiles.rename(fetched, file);
+    Files.delete(claim);
+    LOG.info("cluster file fetched; the join token is no longer needed file={} ca={}", file, ca);
+  }
+
+  private String await(List<String> servers, RedeemJoinTokenRequest request)
+      throws InterruptedException {
+    for (long round = 0; ; round++) {
+      for (String server : servers) {
+        try {
+          return ask(server, request);
+        } catch (IOException | StatusRuntimeException e) {
+          if (round % SAY_EVERY == 0) {
+            LOG.info(
+                "waits until {} answers as a node of a secured cluster: {}", server, e.toString());
+          }
+        }
+      }
+      TimeUnit.MILLISECONDS.sleep(ASK_EVERY_MS);
+    }
+  }
+
+  private String ask(String server, RedeemJoinTokenRequest request) throws IOException {
+    ManagedChannel channel = connect(server);
+    Metadata headers = new Metadata();
+    headers.put(JoinTokens.HEADER, JoinTokens.BEARER + token);
+    try {
+      return JoinServiceGrpc.newBlockingStub(channel)
+          .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
+          .withDeadlineAfter(ASK_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+          .redeemJoinToken(request)
+          .getClusterFile();
+    } catch (StatusRuntimeException e) {
+      String said = server + " says: " + e.getStatus().getDescription();
+      throw switch (e.getStatus().getCode()) {
+        case UNAUTHENTICATED -> refusal(said + ANOTHER);
+        case FAILED_PRECONDITION, INVALID_ARGUMENT -> refusal(said);
+        default -> e;
+      };
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  /** Anybody can show the CA's certificate. The channel demands a node's that the CA has signed. */
+  private ManagedChannel connect(String server) throws IOException {
+    X509Certificate authority = ServerAuthority.of(server);
+    if (!NodeTrust.fingerprint(authority).equals(fingerprint)) {
+      throw refusal(
+          server
+              + " has another CA than the token names, so the token was not sent. Check the"
+              + " address. If it is right, the token is of another cluster or an earlier CA"
+              + ANOTHER);
+    }
+    NodeTrust trust = new NodeTrust(List.of(authority));
+    return Grpc.newChannelBuilder(
+            server, TlsChannelCredentials.newBuilder().trustManager(trust).build())
+        .build();
+  }
+
+  private static ConfigException refusal(String why) {
+    return new ConfigException("this join token", List.of(why));
+  }
+}

@@ -1,0 +1,198 @@
+package io.flotilla.node.grpc.access;
+
+import io.flotilla.certs.ClusterFile;
+import io.flotilla.certs.NodeTls;
+import io.flotilla.node.grpc.call.CallGate;
+import io.flotilla.node.grpc.call.CallScope;
+import io.flotilla.node.grpc.call.Caller;
+import io.flotilla.node.grpc.call.StatusMapper;
+import io.flotilla.node.grpc.call.UnaryAnswer;
+import io.flotilla.node.model.FeatureLevel;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.router.Router;
+import io.flotilla.node.security.NodeSecurity;
+import io.flotilla.node.security.Proof;
+import io.flotilla.proto.state.v1.ClaimJoinToken;
+import io.flotilla.proto.state.v1.JoinTokenState;
+import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.v1.CreateJoinTokenRequest;
+import io.flotilla.proto.v1.CreateJoinTokenResponse;
+import io.flotilla.proto.v1.JoinServiceGrpc;
+import io.flotilla.proto.v1.RedeemJoinTokenRequest;
+import io.flotilla.proto.v1.RedeemJoinTokenResponse;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+
+/**
+ * gRPC service that makes join tokens, and gives the cluster file for them. The file leaves only
+ * when the metadata group has agreed who used the token. Runs on flotilla-call; thread-safe.
+ */
+public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
+
+  private static final Duration VALID = Duration.ofMinutes(30);
+  private static final String REDEEM = "RedeemJoinToken";
+
+  /** A token may be newer than what this node has heard; it asks no more often than this. */
+  private static final Duration REFRESH_EVERY = Duration.ofSeconds(1);
+
+  private final NodeSecurity security;
+  private final Router router;
+  private final Audit audit;
+  private final Executor executor;
+  private final AtomicLong refreshed = new AtomicLong(System.nanoTime() - REFRESH_EVERY.toNanos());
+
+  public JoinService(NodeSecurity security, Router router, Audit audit, Executor executor) {
+    this.security = security;
+    this.router = router;
+    this.audit = audit;
+    this.executor = executor;
+  }
+
+  /** Finds out who calls: by a join token where one is redeemed, and else as the others say. */
+  public BiFunction<ServerCall<?, ?>, Metadata, Caller> before(
+      BiFunction<ServerCall<?, ?>, Metadata, Caller> others) {
+    String redeem = JoinServiceGrpc.getRedeemJoinTokenMethod().getFullMethodName();
+    return (call, headers) ->
+        call.getMethodDescriptor().getFullMethodName().equals(redeem)
+            ? bearer(call, headers)
+            : others.apply(call, headers);
+  }
+
+  /** Whoever has no valid token gets no further, and so cannot write to the Raft log. */
+  private Caller bearer(ServerCall<?, ?> call, Metadata headers) {
+    String header = Objects.requireNonNullElse(headers.get(JoinTokens.HEADER), "");
+    String token = header.replace(JoinTokens.BEARER, "");
+    try {
+      if (JoinTokens.fingerprint(token) == null
+          || call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION) == null) {
+        throw Proof.refusal("this call needs TLS and a whole join token");
+      }
+      JoinTokenState stored =
+          find(token)
+              .or(() -> findAnew(token))
+              .filter(found -> found.getExpiresUnixMs() > System.currentTimeMillis())
+              .orElseThrow(
+                  () -> Proof.refusal("the join token has expired, or is not of this cluster"));
+      return Caller.administrator(stored.getName()); // For this one method.
+    } catch (FlotillaException refusal) {
+      audit.refused("", CallGate.host(call), REDEEM, refusal);
+      throw refusal;
+    }
+  }
+
+  private Optional<JoinTokenState> find(String token) {
+    byte[] hash = cluster().joinTokenHash(token).getBytes(StandardCharsets.US_ASCII);
+    return router.image().joinTokens().stream()
+        .filter(each -> MessageDigest.isEqual(each.getHashBytes().toByteArray(), hash))
+        .findFirst();
+  }
+
+  private Optional<JoinTokenState> findAnew(String token) {
+    long now = System.nanoTime();
+    long last = refreshed.get();
+    if (now - last < REFRESH_EVERY.toNanos() || !refreshed.compareAndSet(last, now)) {
+      throw FlotillaException.throttled("this node has not heard of the token yet", REFRESH_EVERY);
+    }
+    router.refresh();
+    return find(token);
+  }
+
+  @Override
+  public void createJoinToken(
+      CreateJoinTokenRequest request, StreamObserver<CreateJoinTokenResponse> observer) {
+    CallScope scope = CallScope.current();
+    ClusterFile cluster = cluster();
+    String token = JoinTokens.create(cluster.fingerprint());
+    JoinTokenState.Builder stored =
+        JoinTokenState.newBuilder()
+            .setName(JoinTokens.name(token))
+            .setHash(cluster.joinTokenHash(token))
+            .setExpiresUnixMs(System.currentTimeMillis() + VALID.toMillis());
+    var answer =
+        propose(
+                MetadataCommand.newBuilder().setAddJoinToken(stored),
+                "CreateJoinToken",
+                stored.getName())
+            .thenApply(done -> CreateJoinTokenResponse.newBuilder().setToken(token).build());
+    UnaryAnswer.answer(observer, answer, scope, executor);
+  }
+
+  @Override
+  public void redeemJoinToken(
+      RedeemJoinTokenRequest request, StreamObserver<RedeemJoinTokenResponse> observer) {
+    if (request.getClaim().size() != JoinTokens.SECRET_BYTES) {
+      throw FlotillaException.invalid("claim must have " + JoinTokens.SECRET_BYTES + " bytes");
+    }
+    CallScope scope = CallScope.current();
+    String text = read();
+    ClaimJoinToken.Builder claim =
+        ClaimJoinToken.newBuilder()
+            .setName(scope.caller().name())
+            .setClaimHash(JoinTokens.hash(request.getClaim()));
+    var answer =
+        propose(MetadataCommand.newBuilder().setClaimJoinToken(claim), REDEEM, claim.getName())
+            .thenApply(done -> RedeemJoinTokenResponse.newBuilder().setClusterFile(text).build());
+    UnaryAnswer.answer(observer, answer, scope, executor);
+  }
+
+  /** The audit log gets the token's name in place of the request, which may have a secret. */
+  private CompletableFuture<Void> propose(
+      MetadataCommand.Builder change, String method, String name) {
+    CallScope scope = CallScope.current();
+    String host = CallScope.host();
+    MetadataCommand command = change.setTimeUnixMs(System.currentTimeMillis()).build();
+    FeatureLevel.demand(command, router.image().featureLevel());
+    return router
+        .propose(command, scope.left())
+        .thenAccept(AccessService::demandDone)
+        .whenCompleteAsync(
+            (done, thrown) -> {
+              String result =
+                  thrown == null ? "OK" : String.valueOf(StatusMapper.refusal(thrown).getMessage());
+              audit.changed(scope.caller().name(), host, method, name, result);
+            },
+            executor);
+  }
+
+  /** While nodes observe, whoever reaches them can write metadata, and become an administrator. */
+  private ClusterFile cluster() {
+    NodeTls tls = security.tls();
+    Supplier<ClusterFile> cluster = tls == null ? null : tls.cluster();
+    if (cluster == null) {
+      throw refusal("this cluster has no security.cluster-file, so nodes join it without a token");
+    }
+    if (security.observes()) {
+      throw refusal("join tokens need security.mode enforce: copy cluster.pem to the new node");
+    }
+    return cluster.get();
+  }
+
+  /** Each time, for the file may be replaced while the node runs. */
+  private String read() {
+    try {
+      return Files.readString(Path.of(security.clusterFile()));
+    } catch (IOException e) {
+      throw refusal("this node cannot read its cluster file; ask another node: " + e);
+    }
+  }
+
+  private static FlotillaException refusal(String why) {
+    return new FlotillaException(ErrorReason.ERROR_REASON_NO_JOIN_TOKENS, why);
+  }
+}

@@ -1,0 +1,74 @@
+package io.flotilla.node.grpc.access;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Metadata;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
+import java.util.HexFormat;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Join tokens: {@code flj_CA_SECRET}. The first part is the SHA-256 of the CA's certificate. The
+ * secret has 256 random bits and ends in a checksum of the whole. Stateless.
+ */
+final class JoinTokens {
+
+  static final Metadata.Key<String> HEADER =
+      Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+  static final String BEARER = "Bearer ";
+
+  /** Of a token's secret, and of a claim. */
+  static final int SECRET_BYTES = 32;
+
+  private static final String FINGERPRINT = "sha256:";
+  private static final Pattern FORM =
+      Pattern.compile("(flj_([0-9a-f]{64})_[0-9a-f]{64})([0-9a-f]{12})");
+  private static final int SHORT_HASH_BYTES = 6;
+  private static final SecureRandom RANDOM = new SecureRandom();
+
+  private JoinTokens() {}
+
+  static String create(String fingerprint) {
+    String token =
+        "flj_"
+            + fingerprint.substring(FINGERPRINT.length())
+            + "_"
+            + HexFormat.of().formatHex(secret());
+    return token + shortHash(token);
+  }
+
+  static byte[] secret() {
+    byte[] secret = new byte[SECRET_BYTES];
+    RANDOM.nextBytes(secret);
+    return secret;
+  }
+
+  /** The fingerprint of the CA in a token; null when it is no token, or not whole. */
+  static @Nullable String fingerprint(String token) {
+    Matcher form = FORM.matcher(token);
+    return form.matches() && form.group(3).equals(shortHash(form.group(1)))
+        ? FINGERPRINT + form.group(2)
+        : null;
+  }
+
+  /** How its bearer is called. No user has such a name. */
+  static String name(String token) {
+    return "join:" + shortHash(token);
+  }
+
+  private static String shortHash(String text) {
+    return HexFormat.of()
+        .formatHex(hash(ByteString.copyFromUtf8(text)).toByteArray(), 0, SHORT_HASH_BYTES);
+  }
+
+  static ByteString hash(ByteString secret) {
+    try {
+      return ByteString.copyFrom(MessageDigest.getInstance("SHA-256").digest(secret.toByteArray()));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every Java has SHA-256", e);
+    }
+  }
+}

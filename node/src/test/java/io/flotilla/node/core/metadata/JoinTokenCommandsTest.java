@@ -1,0 +1,52 @@
+package io.flotilla.node.core.metadata;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.proto.state.v1.ClaimJoinToken;
+import io.flotilla.proto.state.v1.JoinTokenState;
+import io.flotilla.proto.state.v1.MetadataCommand;
+import org.junit.jupiter.api.Test;
+
+/** Join tokens as replicas keep them. */
+class JoinTokenCommandsTest {
+
+  private final Metadata metadata = new Metadata();
+
+  static MetadataCommand.Builder add(String name, long expires) {
+    return MetadataCommand.newBuilder()
+        .setAddJoinToken(JoinTokenState.newBuilder().setName(name).setExpiresUnixMs(expires));
+  }
+
+  static MetadataCommand.Builder claim(String name, String by) {
+    return MetadataCommand.newBuilder()
+        .setClaimJoinToken(
+            ClaimJoinToken.newBuilder().setName(name).setClaimHash(ByteString.copyFromUtf8(by)));
+  }
+
+  private String refusalAt(long time, MetadataCommand.Builder command) {
+    return metadata.apply(command.setTimeUnixMs(time).build()).getMessage();
+  }
+
+  @Test
+  void aTokenBelongsToTheFirstThatClaimsItUntilItExpires() {
+    assertThat(refusalAt(0, add("t", 100))).isEmpty();
+    assertThat(refusalAt(1, claim("t", "first"))).isEmpty();
+    assertThat(refusalAt(2, add("t", 100))).as("a repetition does not make it new").isEmpty();
+    metadata.reopen();
+
+    assertThat(refusalAt(3, claim("t", "second"))).contains("used by another node");
+    assertThat(refusalAt(99, claim("t", "first"))).isEmpty();
+    assertThat(refusalAt(100, claim("t", "first"))).contains("has expired");
+  }
+
+  @Test
+  void tokensAreBoundedAndExpiredOnesMakeRoom() {
+    for (int i = 0; i < MetadataLimits.JOIN_TOKENS_MAX; i++) {
+      assertThat(refusalAt(0, add("t" + i, 100))).isEmpty();
+    }
+    assertThat(refusalAt(99, add("more", 200))).contains("20 join tokens already");
+    assertThat(refusalAt(100, add("more", 200))).isEmpty();
+    assertThat(metadata.image().joinTokens()).hasSize(1);
+  }
+}

@@ -6,9 +6,10 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Store;
 
 /**
- * The clusters that classes share, one for each number of nodes; started when first asked for and
- * closed when all tests are done. A cluster that has become full is replaced between classes: to
- * delete a topic takes longer than to start a node. Safe: classes may run in parallel.
+ * The clusters that classes share, one for each number of nodes, open or secured; started when
+ * first asked for and closed when all tests are done. A cluster that has become full is replaced
+ * between classes: to delete a topic takes longer than to start a node. Safe: classes may run in
+ * parallel.
  */
 @SuppressWarnings("deprecation") // Of JUnit since 5.13, which before closes nothing else.
 final class ClusterPool implements Store.CloseableResource, AutoCloseable {
@@ -43,14 +44,15 @@ final class ClusterPool implements Store.CloseableResource, AutoCloseable {
   }
 
   /** To be given back by {@link #release}. */
-  synchronized FlotillaCluster take(int nodes) {
+  synchronized FlotillaCluster take(int nodes, boolean secure) {
     Shared shared =
         clusters.stream()
-            .filter(s -> s.cluster.size() == nodes && !s.cluster.full())
+            .filter(
+                s -> s.cluster.size() == nodes && s.cluster.secure() == secure && !s.cluster.full())
             .findFirst()
             .orElse(null);
     if (shared == null) {
-      shared = new Shared(FlotillaCluster.start(nodes));
+      shared = new Shared(FlotillaCluster.start(nodes, secure));
       clusters.add(shared);
     }
     shared.users++;

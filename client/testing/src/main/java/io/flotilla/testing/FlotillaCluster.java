@@ -4,6 +4,9 @@ import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.Leader;
 import io.flotilla.client.PartitionDescription;
 import io.flotilla.node.config.ClusterNode;
+import io.flotilla.node.config.SecurityConfig;
+import io.grpc.ChannelCredentials;
+import io.grpc.InsecureChannelCredentials;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
@@ -37,21 +40,23 @@ public final class FlotillaCluster {
 
   private final Path folder;
   private final List<NodeHandle> nodes;
+  private final @Nullable TestSecurity security;
   private final AtomicInteger topics = new AtomicInteger();
   private volatile boolean kept;
 
-  private FlotillaCluster(Path folder, List<NodeHandle> nodes) {
+  private FlotillaCluster(Path folder, List<NodeHandle> nodes, @Nullable TestSecurity security) {
     this.folder = folder;
     this.nodes = List.copyOf(nodes);
+    this.security = security;
   }
 
   /** Starts a cluster of 1, 3 or 5 nodes, and returns when all of them serve. */
-  static FlotillaCluster start(int nodes) {
+  static FlotillaCluster start(int nodes, boolean secure) {
     if (nodes != 1 && nodes != 3 && nodes != 5) {
       throw new IllegalArgumentException("a cluster has 1, 3 or 5 nodes, not " + nodes);
     }
     for (int attempt = 1; ; attempt++) {
-      FlotillaCluster cluster = laidOut(nodes);
+      FlotillaCluster cluster = laidOut(nodes, secure);
       try {
         cluster.startAll();
         return cluster;
@@ -64,15 +69,17 @@ public final class FlotillaCluster {
     }
   }
 
-  private static FlotillaCluster laidOut(int size) {
+  private static FlotillaCluster laidOut(int size, boolean secure) {
     try {
       Path folder = Files.createTempDirectory("flotilla-test");
+      TestSecurity security = secure ? TestSecurity.createIn(folder) : null;
+      SecurityConfig config = security == null ? SecurityConfig.defaults() : security.config();
       List<ClusterNode> addresses = NodeSettings.freeAddresses(size);
       List<NodeHandle> nodes = new ArrayList<>();
       for (ClusterNode address : addresses) {
-        nodes.add(new NodeHandle(NodeSettings.of(address.id(), folder, addresses)));
+        nodes.add(new NodeHandle(NodeSettings.of(address.id(), folder, addresses, config)));
       }
-      return new FlotillaCluster(folder, nodes);
+      return new FlotillaCluster(folder, nodes, security);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -104,6 +111,35 @@ public final class FlotillaCluster {
     return nodes.stream().map(NodeHandle::server).collect(Collectors.joining(","));
   }
 
+  /**
+   * The certificate of a secured cluster's CA, for {@link FlotillaClient.Builder#trust}.
+   *
+   * @throws IllegalStateException when the cluster is open
+   */
+  public Path caFile() {
+    if (security == null) {
+      throw new IllegalStateException(
+          "an open cluster has no CA: write @FlotillaTest(secure = true)");
+    }
+    return security.caFile();
+  }
+
+  boolean secure() {
+    return security != null;
+  }
+
+  /** A client that may do everything; the caller closes it. */
+  FlotillaClient client() {
+    FlotillaClient.Builder client =
+        FlotillaClient.builder(servers()).clientName("flotilla-testing");
+    return (security == null ? client : client.trust(caFile()).token(security::adminToken)).build();
+  }
+
+  /** For a channel that may do everything. */
+  ChannelCredentials credentials() {
+    return security == null ? InsecureChannelCredentials.create() : security.adminCredentials();
+  }
+
   /** How many nodes it has. */
   public int size() {
     return nodes.size();
@@ -127,7 +163,7 @@ public final class FlotillaCluster {
 
   /** The same for a topic by its name in the cluster. */
   public NodeHandle leaderOf(String topic, int partition) {
-    try (FlotillaClient client = FlotillaClient.builder(servers()).build()) {
+    try (FlotillaClient client = client()) {
       return Waiting.until(
           LEADER_MAX,
           () -> leader(client, topic, partition),

@@ -60,25 +60,32 @@ public final class FlotillaExtension
 
   private final int nodes;
   private final boolean fresh;
+  private final boolean secure;
 
   /** For {@link FlotillaTest}, which says the rest. */
   FlotillaExtension() {
-    this(0, false);
+    this(0, false, false);
   }
 
-  private FlotillaExtension(int nodes, boolean fresh) {
+  private FlotillaExtension(int nodes, boolean fresh, boolean secure) {
     this.nodes = nodes;
     this.fresh = fresh;
+    this.secure = secure;
   }
 
   /** For a static field with {@code @RegisterExtension}: a cluster of 1, 3 or 5 nodes. */
   public static FlotillaExtension nodes(int nodes) {
-    return new FlotillaExtension(nodes, false);
+    return new FlotillaExtension(nodes, false, false);
   }
 
   /** The same, but a cluster that no other class has. */
   public FlotillaExtension fresh() {
-    return new FlotillaExtension(nodes, true);
+    return new FlotillaExtension(nodes, true, secure);
+  }
+
+  /** The same, but secured: see {@link FlotillaTest#secure}. */
+  public FlotillaExtension secure() {
+    return new FlotillaExtension(nodes, fresh, true);
   }
 
   @Override
@@ -96,13 +103,14 @@ public final class FlotillaExtension
   private void begin(ExtensionContext context, Store store) {
     FlotillaTest wanted = nodes == 0 ? annotation(context) : null;
     int size = wanted == null ? nodes : wanted.nodes();
+    boolean secured = wanted == null ? secure : wanted.secure();
     if (wanted == null ? fresh : wanted.fresh()) {
-      FlotillaCluster own = FlotillaCluster.start(size);
+      FlotillaCluster own = FlotillaCluster.start(size, secured);
       store.put(FlotillaCluster.class, own);
       store.put(END, (Runnable) own::close);
     } else {
       ClusterPool pool = ClusterPool.of(context);
-      FlotillaCluster shared = pool.take(size);
+      FlotillaCluster shared = pool.take(size, secured);
       store.put(FlotillaCluster.class, shared);
       store.put(END, (Runnable) () -> pool.release(shared));
     }

@@ -24,4 +24,10 @@ public @interface FlotillaTest {
 
   /** Whether the class has a cluster of its own, started before and closed after it. */
   boolean fresh() default false;
+
+  /**
+   * Whether connections are encrypted, and callers need a token. What is injected is an
+   * administrator's; {@link FlotillaCluster#caFile} is for clients of your own.
+   */
+  boolean secure() default false;
 }

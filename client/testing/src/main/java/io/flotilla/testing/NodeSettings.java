@@ -39,7 +39,7 @@ final class NodeSettings {
     return addresses;
   }
 
-  static NodeConfig of(int id, Path folder, List<ClusterNode> addresses) {
+  static NodeConfig of(int id, Path folder, List<ClusterNode> addresses, SecurityConfig security) {
     ClusterNode self = addresses.get(id - 1);
     return new NodeConfig(
         id,
@@ -58,7 +58,7 @@ final class NodeSettings {
         HttpConfig.defaults(),
         GroupsConfig.defaults(),
         MetricsConfig.defaults(),
-        SecurityConfig.defaults(),
+        security,
         TracingConfig.defaults());
   }
 

@@ -7,8 +7,8 @@ import io.flotilla.client.StartPosition;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
 import io.flotilla.client.TopicDescription;
+import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
-import io.grpc.ManagedChannelBuilder;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +44,7 @@ final class TestScope {
 
   synchronized FlotillaClient client() {
     if (client == null) {
-      client = FlotillaClient.builder(cluster.servers()).clientName("flotilla-testing").build();
+      client = cluster.client();
     }
     return client;
   }
@@ -59,8 +59,7 @@ final class TestScope {
   synchronized ManagedChannel channel() {
     if (channel == null) {
       channel =
-          ManagedChannelBuilder.forTarget(cluster.node(1).server())
-              .usePlaintext()
+          Grpc.newChannelBuilder(cluster.node(1).server(), cluster.credentials())
               .maxInboundMessageSize(MESSAGE_BYTES_MAX)
               .build();
     }

@@ -5,10 +5,30 @@ replicas: 3
 founders: 3
 
 security:
-  # The Secret with cluster.pem, which flotilla certs init makes, and metrics-token for Prometheus. The README has the commands.
+  # With enforce all is encrypted, and callers log in. With none whoever reaches a node may do everything. Between them: observe.
+  mode: enforce
+  # A Secret of yours with cluster.pem, and metrics-token for Prometheus. Empty: the first pod creates one.
   secret: ""
-  # Instead of a secret: no encryption and no users. Whoever reaches the nodes may do everything.
-  open: false
+  certManager:
+    # The issuer of cert-manager that signs the nodes' certificate, in place of a cluster file. It must fill in ca.crt.
+    issuer: ""
+    # Issuer, ClusterIssuer, or the kind of an external issuer.
+    kind: Issuer
+    # Another one for an external issuer.
+    group: cert-manager.io
+  # With cert-manager: a Secret of yours with the key metrics-token, by which Prometheus reads metrics.
+  metricsSecret: ""
+  # Pods log in with a token of their service account, for the audience flotilla.
+  serviceAccounts: false
+  oidc:
+    # The https address of an identity provider whose tokens count. Empty: none.
+    issuer: ""
+    # For whom its tokens must be issued.
+    audience: flotilla
+    # The claim that has a caller's roles, such as groups. Empty: none.
+    rolesClaim: ""
+  # The certificate, as PEM text, of a CA whose client certificates count as logins. Empty: none.
+  userCa: ""
   # Further names by which clients call the cluster, such as a load balancer's. They are put into the nodes' certificates.
   names: []
 
@@ -48,9 +68,9 @@ rackLabel: topology.kubernetes.io/zone
 javaOptions: ""
 
 console:
-  # The web console of each node: at port 9098 over HTTPS, with a login; at port 9096 if security.open is true.
+  # The web console of each node: at port 9098 over HTTPS, with a login; at port 9096 if security.mode is none.
   enabled: true
-  # With security.open: whether the console may change anything, for whoever reaches the port could. Else rules decide.
+  # With security.mode none: whether the console may change anything, for whoever reaches the port could. Else rules decide.
   actions: false
   # Names by which browsers may call it, such as an ingress's; others are refused.
   hosts: []
@@ -110,7 +130,7 @@ monitoring:
     labels: {grafana_dashboard: "1"}
 
 serviceAccount:
-  # Made for the nodes; it may do nothing.
+  # Made for the nodes; it may create Secrets if the chart makes the cluster file, and nothing else.
   create: true
   # Of one that exists, with create: false. Empty: the release's, or default.
   name: ""

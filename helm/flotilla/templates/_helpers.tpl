@@ -68,37 +68,7 @@ containers:
 volumes:
   - name: tmp
     emptyDir: {sizeLimit: 64Mi}
-  {{- include "flotilla.secretVolume" $ | nindent 2 }}
-{{- end -}}
-
-{{/* A node that others reach is not open unless somebody says so. */}}
-{{- define "flotilla.security" -}}
-{{- if .Values.security.open -}}
-{{- if .Values.security.secret -}}
-{{- fail "security.open and security.secret exclude each other: set one of them" -}}
-{{- end -}}
-- name: FLOTILLA_SECURITY_MODE
-  value: none
-{{- else -}}
-{{- if not .Values.security.secret -}}
-{{- fail "security.secret must name the Secret with the cluster file: ./flotilla certs init; kubectl create secret generic flotilla --from-file=cluster.pem --from-literal=metrics-token=$(./flotilla certs metrics-token); then --set security.secret=flotilla. Or --set security.open=true: no encryption, and whoever reaches the nodes may do everything" -}}
-{{- end -}}
-- name: FLOTILLA_SECURITY_CLUSTER_FILE
-  value: /etc/flotilla-secret/cluster.pem
-{{- end -}}
-{{- end -}}
-
-{{- define "flotilla.secretMount" -}}
-{{- if not .Values.security.open -}}
-- {name: secret, mountPath: /etc/flotilla-secret, readOnly: true}
-{{- end -}}
-{{- end -}}
-
-{{- define "flotilla.secretVolume" -}}
-{{- if not .Values.security.open -}}
-- name: secret
-  secret: {secretName: {{ .Values.security.secret | quote }}, defaultMode: 0440}
-{{- end -}}
+  {{- include "flotilla.secretVolume" (dict "root" $ "optional" false) | nindent 2 }}
 {{- end -}}
 
 {{- define "flotilla.labels" -}}
@@ -159,7 +129,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- fail (printf "config.%s: set console.enabled, console.actions and console.hosts instead" $key) -}}
 {{- end -}}
 {{- if hasPrefix "security" $key -}}
-{{- fail (printf "config.%s: set security.secret, security.open and security.names instead" $key) -}}
+{{- fail (printf "config.%s: set the values under security instead" $key) -}}
 {{- end -}}
 {{- if regexMatch "^(node|cluster|grpc\\.(host|port)|raft\\.(host|port)|http\\.host|http\\.port)(\\.|$)" $key -}}
 {{- fail (printf "config.%s: the chart sets this itself" $key) -}}
@@ -167,10 +137,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- end -}}
 {{- $console := dict "enabled" .Values.console.enabled "actions" .Values.console.actions "hosts" .Values.console.hosts "port" 9098 -}}
 {{- $http := dict "host" "0.0.0.0" "port" 9096 "console" $console -}}
-{{- $name := include "flotilla.fullname" . -}}
-{{- $space := printf "%s.%s" $name .Release.Namespace -}}
-{{- $names := concat (list $name $space (printf "%s.svc" $space) (printf "%s.svc.cluster.local" $space)) .Values.security.names -}}
-{{- $own := dict "node" (dict "dir" "/var/lib/flotilla") "grpc" (dict "host" "0.0.0.0") "http" $http "security" (dict "names" $names) -}}
+{{- $own := dict "node" (dict "dir" "/var/lib/flotilla") "grpc" (dict "host" "0.0.0.0") "http" $http "security" (include "flotilla.securityConfig" . | fromYaml) -}}
 {{- mustMergeOverwrite (deepCopy .Values.config) $own | toYaml -}}
 {{- end -}}
 

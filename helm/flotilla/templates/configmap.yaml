@@ -6,3 +6,6 @@ metadata:
 data:
   node.yaml: |
     {{- include "flotilla.config" . | nindent 4 }}
+  {{- with .Values.security.userCa }}
+  user-ca.pem: {{ . | quote }}
+  {{- end }}

@@ -18,9 +18,12 @@ spec:
     - port: http
       path: /metrics
       interval: {{ .Values.monitoring.serviceMonitor.interval }}
-      {{- if not .Values.security.open }}
+      {{- if ne .Values.security.mode "none" }}
+      {{- if and .Values.security.certManager.issuer (not .Values.security.metricsSecret) }}
+      {{- fail "with cert-manager Prometheus needs a token: kubectl create secret generic flotilla-metrics --from-literal=metrics-token=$(openssl rand -hex 32); then --set security.metricsSecret=flotilla-metrics" }}
+      {{- end }}
       authorization:
-        credentials: {name: {{ .Values.security.secret | quote }}, key: metrics-token}
+        credentials: {name: {{ default (include "flotilla.secretName" .) .Values.security.metricsSecret | quote }}, key: metrics-token}
       {{- end }}
       relabelings:
         # The alerts take one job for one cluster, and releases in two namespaces may have one name.

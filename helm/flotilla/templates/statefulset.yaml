@@ -69,6 +69,7 @@ spec:
             matchLabels: {{- include "flotilla.selector" . | nindent 14 }}
         {{- end }}
       initContainers:
+        {{- include "flotilla.secretContainers" . | nindent 8 }}
         # A configuration that no node can start with ends here, with its key and line, before any data is touched. What it
         # may use is what the node may: so it counts once, and the memory plan that it tells is the node's.
         - name: check
@@ -80,7 +81,7 @@ spec:
             - {name: data, mountPath: /var/lib/flotilla}
             - {name: config, mountPath: /etc/flotilla, readOnly: true}
             - {name: tmp, mountPath: /tmp}
-            {{- include "flotilla.secretMount" . | nindent 12 }}
+            {{- include "flotilla.nodeSecurityMounts" . | nindent 12 }}
             {{- with .Values.extra.mounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -119,7 +120,7 @@ spec:
             - {name: data, mountPath: /var/lib/flotilla}
             - {name: config, mountPath: /etc/flotilla, readOnly: true}
             - {name: tmp, mountPath: /tmp}
-            {{- include "flotilla.secretMount" . | nindent 12 }}
+            {{- include "flotilla.nodeSecurityMounts" . | nindent 12 }}
             {{- with .Values.extra.mounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -129,7 +130,7 @@ spec:
             name: {{ include "flotilla.fullname" . }}
         - name: tmp
           emptyDir: {sizeLimit: 256Mi}
-        {{- include "flotilla.secretVolume" . | nindent 8 }}
+        {{- include "flotilla.nodeSecurityVolumes" . | nindent 8 }}
         {{- with .Values.extra.volumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

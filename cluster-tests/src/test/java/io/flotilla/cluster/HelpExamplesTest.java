@@ -47,7 +47,14 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class HelpExamplesTest {
   /** Run as it stands by another test. */
-  private static final Map<String, Class<?>> ELSEWHERE = Map.of("flotilla demo", DemoTest.class);
+  private static final Map<String, Class<?>> ELSEWHERE =
+      Map.of(
+          "flotilla demo",
+          DemoTest.class,
+          CertsSecretTest.EXAMPLE,
+          CertsSecretTest.class,
+          CertsSecretTest.EXAMPLE + " -o json",
+          CertsSecretTest.class);
 
   /** May say no: what this machine, or a group that nobody is in, is like is not their fault. */
   private static final Set<String> MAY_SAY_NO =

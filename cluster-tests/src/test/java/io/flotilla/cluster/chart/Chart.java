@@ -14,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
@@ -24,9 +23,6 @@ import java.util.stream.Stream;
 final class Chart {
   static final Path FOLDER = Path.of(System.getProperty("flotilla.home", ".."), "helm", "flotilla");
   static final String NAMESPACE = "events";
-
-  /** The Secret with the cluster file. */
-  private static final String SECRET = "flotilla";
 
   /** The oldest Kubernetes that the chart is for. */
   private static final String OLDEST = "1.27.0";
@@ -41,7 +37,7 @@ final class Chart {
           Map.of(
               "replicas", "1",
               "founders", "1",
-              "security.open", "true",
+              "security.mode", "none",
               "storage.retainOnDelete", "false",
               "rackLabel", ""),
           "default",
@@ -61,6 +57,7 @@ final class Chart {
               "service.sourceRanges[0]", "10.0.0.0/8",
               "storage.className", "fast",
               "serviceAccount.create", "false",
+              "serviceAccount.name", "brokers",
               "networkPolicy.allowFrom[0].namespaceSelector.matchLabels.team", "orders"),
           "passed",
           Map.ofEntries(
@@ -87,15 +84,6 @@ final class Chart {
   /** Stored facts are written anew, by who looks at the difference: -Dflotilla.chart.renew=true. */
   static boolean renewing() {
     return Boolean.getBoolean("flotilla.chart.renew");
-  }
-
-  /** One of the two ways that a chart must be given; this one unless the values have the other. */
-  static Map<String, String> secured(Map<String, String> values) {
-    Map<String, String> all = new HashMap<>(values);
-    if (!values.containsKey("security.open")) {
-      all.putIfAbsent("security.secret", SECRET);
-    }
-    return all;
   }
 
   /** What it makes of an operator's values, by Kubernetes' own models. */
@@ -129,7 +117,7 @@ final class Chart {
             .withName("prod")
             .withNamespace(NAMESPACE)
             .withKubeVersion(OLDEST);
-    secured(values).forEach(template::set);
+    values.forEach(template::set);
     KubernetesSerialization yaml = new KubernetesSerialization();
     Object all =
         yaml.unmarshal(new ByteArrayInputStream(template.call().getBytes(StandardCharsets.UTF_8)));

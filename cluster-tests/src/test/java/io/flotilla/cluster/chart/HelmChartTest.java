@@ -4,7 +4,6 @@ import static io.flotilla.cluster.chart.Chart.named;
 import static io.flotilla.cluster.chart.Chart.only;
 import static io.flotilla.cluster.chart.Chart.render;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -45,7 +44,7 @@ class HelmChartTest {
   private static final Path CHART = Chart.FOLDER;
 
   static Stream<Map<String, String>> values() {
-    return Chart.VALUES.values().stream();
+    return Stream.concat(Chart.VALUES.values().stream(), Stream.of(ChartSecurityTest.OTHERS_VOUCH));
   }
 
   private static Map<String, String> values(String name) {
@@ -205,30 +204,7 @@ class HelmChartTest {
     assertThat(monitor.at("/spec/endpoints/0/relabelings/0/replacement").asText())
         .isEqualTo("events/prod-flotilla");
     assertThat(monitor.at("/spec/endpoints/0/authorization/credentials").toString())
-        .isEqualTo("{\"name\":\"flotilla\",\"key\":\"metrics-token\"}");
-  }
-
-  /** Nobody gets an open cluster without having said so. */
-  @Test
-  void itIsSecuredOrSaidToBeOpen() {
-    assertThatThrownBy(() -> render(Map.of("security.secret", "")))
-        .hasMessageContaining("flotilla certs init")
-        .hasMessageContaining("--set security.open=true");
-    assertThatThrownBy(() -> render(Map.of("security.open", "true", "security.secret", "a")))
-        .hasMessageContaining("exclude each other");
-    Container open =
-        only(StatefulSet.class, render(values("alone")))
-            .getSpec()
-            .getTemplate()
-            .getSpec()
-            .getContainers()
-            .get(0);
-    assertThat(open.getEnv())
-        .anySatisfy(
-            one -> {
-              assertThat(one.getName()).isEqualTo("FLOTILLA_SECURITY_MODE");
-              assertThat(one.getValue()).isEqualTo("none");
-            });
+        .isEqualTo("{\"name\":\"prod-flotilla-cluster\",\"key\":\"metrics-token\"}");
   }
 
   @Test
@@ -299,7 +275,8 @@ class HelmChartTest {
     var pod = only(StatefulSet.class, render(values("passed"))).getSpec().getTemplate().getSpec();
     Container node = pod.getContainers().get(0);
     assertThat(pod.getInitContainers())
-        .singleElement()
+        .hasSize(3)
+        .last()
         .satisfies(
             check -> {
               assertThat(check.getArgs()).containsExactly("node", "--check");

@@ -35,7 +35,7 @@ class NotesTest {
             .withNamespace(Chart.NAMESPACE)
             .dryRun()
             .clientOnly();
-    Chart.secured(values).forEach(install::set);
+    values.forEach(install::set);
     String output = install.call().getOutput();
     assertThat(output).contains("NOTES:");
     return output.substring(output.indexOf("NOTES:"));
@@ -71,6 +71,7 @@ class NotesTest {
             "https://127.0.0.1:9098/",
             "kubectl --namespace events port-forward prod-flotilla-0 9098",
             "kubectl --namespace events logs prod-flotilla-0 --container check",
+            "cat /etc/flotilla-secret/cluster.pem",
             "helm test prod --namespace events",
             "prod-flotilla.events.svc:9095",
             "monitoring.rules.enabled")
@@ -81,7 +82,7 @@ class NotesTest {
                     "replicas", "1",
                     "founders", "1",
                     "console.enabled", "false",
-                    "security.open", "true",
+                    "security.mode", "none",
                     "service.type", "LoadBalancer",
                     "monitoring.rules.enabled", "true")))
         .contains("one node, which is ready", "and those outside", "networkPolicy.allowFrom.")

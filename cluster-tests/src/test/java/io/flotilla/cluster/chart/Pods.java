@@ -111,10 +111,15 @@ final class Pods implements AutoCloseable {
     docker.startContainerCmd(id).exec();
   }
 
-  /** What comes before a node in its pod, to its end. */
+  /** What comes before a node in its pod: the first container that fails, or else the last. */
   Ended runInit(int node) {
-    Container check = pod().getInitContainers().get(0);
-    return run(create(pod(), check, files(pod(), check), host(node)));
+    Ended last = new Ended(0, "");
+    for (Container each : pod().getInitContainers()) {
+      if (last.exitCode() == 0) {
+        last = run(create(pod(), each, files(pod(), each), host(node)));
+      }
+    }
+    return last;
   }
 
   /** A pod that ends by itself, beside the nodes. */
@@ -203,7 +208,8 @@ final class Pods implements AutoCloseable {
     List<Bind> binds = new ArrayList<>();
     for (VolumeMount mount : container.getVolumeMounts()) {
       pod.getVolumes().stream()
-          .filter(v -> v.getName().equals(mount.getName()) && v.getEmptyDir() == null)
+          .filter(v -> v.getName().equals(mount.getName()))
+          .filter(v -> v.getSecret() != null || v.getConfigMap() != null)
           .map(v -> folder.resolve(v.getSecret() == null ? "config" : "secret"))
           .map(from -> new Bind(from.toString(), new Volume(mount.getMountPath()), AccessMode.ro))
           .forEach(binds::add);

@@ -165,7 +165,7 @@ class ValuesTest {
     assertThat(render(Map.of("config.grpc.call-threads", "4"))).isNotEmpty();
   }
 
-  private static void refused(Map<String, String> values, String why) {
+  static void refused(Map<String, String> values, String why) {
     assertThatThrownBy(() -> render(values)).as(values.toString()).hasMessageContaining(why);
   }
 }

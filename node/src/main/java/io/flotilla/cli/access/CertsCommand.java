@@ -21,6 +21,10 @@ public final class CertsCommand {
             "Writes the certificate by which clients know the nodes.",
             () -> new CertsCaCommand())
         .with(
+            "secret",
+            "Puts the cluster file into a Secret of Kubernetes, unless there is one.",
+            () -> new CertsSecretCommand())
+        .with(
             "metrics-token",
             "Writes the token with which Prometheus reads the metrics of nodes.",
             () -> new CertsMetricsTokenCommand())

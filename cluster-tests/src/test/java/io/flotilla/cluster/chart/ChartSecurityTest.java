@@ -1,0 +1,150 @@
+package io.flotilla.cluster.chart;
+
+import static io.flotilla.cluster.chart.Chart.only;
+import static io.flotilla.cluster.chart.Chart.render;
+import static io.flotilla.cluster.chart.ValuesTest.refused;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.fabric8.kubernetes.api.model.ConfigMap;
+import io.fabric8.kubernetes.api.model.Container;
+import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodSpec;
+import io.fabric8.kubernetes.api.model.SecretVolumeSource;
+import io.fabric8.kubernetes.api.model.apps.StatefulSet;
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Nobody gets an open cluster without having said so, and no container more than it needs. */
+class ChartSecurityTest {
+
+  static final Map<String, String> OTHERS_VOUCH =
+      Map.of(
+          "security.certManager.issuer", "ours",
+          "security.names[0]", "10.0.0.7",
+          "security.metricsSecret", "scrape",
+          "security.serviceAccounts", "true",
+          "security.oidc.issuer", "https://id.example",
+          "security.oidc.rolesClaim", "groups",
+          "security.userCa", "-----BEGIN CERTIFICATE-----",
+          "monitoring.serviceMonitor.enabled", "true");
+
+  private static PodSpec pod(List<HasMetadata> all) {
+    return only(StatefulSet.class, all).getSpec().getTemplate().getSpec();
+  }
+
+  private static List<String> variables(PodSpec pod) {
+    return pod.getContainers().get(0).getEnv().stream()
+        .filter(each -> each.getName().startsWith("FLOTILLA_SECURITY_"))
+        .map(each -> each.getName().replace("FLOTILLA_SECURITY_", "") + "=" + each.getValue())
+        .toList();
+  }
+
+  private static List<String> whoMounts(String volume, PodSpec pod) {
+    return Stream.concat(pod.getInitContainers().stream(), pod.getContainers().stream())
+        .filter(each -> each.getVolumeMounts().stream().anyMatch(m -> m.getName().equals(volume)))
+        .map(Container::getName)
+        .toList();
+  }
+
+  private static SecretVolumeSource secret(PodSpec pod) {
+    return pod.getVolumes().stream()
+        .filter(v -> v.getName().equals("secret"))
+        .findFirst()
+        .orElseThrow()
+        .getSecret();
+  }
+
+  private static JsonNode json(String kind, List<HasMetadata> all) {
+    return new ObjectMapper()
+        .valueToTree(
+            all.stream().filter(one -> one.getKind().equals(kind)).findFirst().orElseThrow());
+  }
+
+  @Test
+  void withoutValuesOneContainerCreatesTheSecretAndAnUpgradeChangesNothing() {
+    List<HasMetadata> all = render(Map.of());
+    PodSpec pod = pod(all);
+    assertThat(variables(pod))
+        .containsExactly("MODE=enforce", "CLUSTER_FILE=/etc/flotilla-secret/cluster.pem");
+    assertThat(pod.getInitContainers().get(0).getCommand())
+        .last()
+        .asString()
+        .contains("flotilla certs secret " + secret(pod).getSecretName());
+    assertThat(secret(pod).getOptional()).as("or no pod would start to create it").isTrue();
+    assertThat(pod.getContainers().get(0).getVolumeMounts()).allMatch(m -> m.getSubPath() == null);
+    assertThat(pod.getAutomountServiceAccountToken()).isFalse();
+    assertThat(whoMounts("account", pod)).containsExactly("create-secret");
+    assertThat(json("Role", all).findValues("verbs")).hasToString("[[\"create\"]]");
+    assertThat(Chart.renderUpgrade(3, Map.of())).isEqualTo(all);
+  }
+
+  @Test
+  void withASecretThatExistsNoPodHasRights() {
+    List<HasMetadata> all = render(Map.of("security.secret", "mine", "security.mode", "observe"));
+    assertThat(variables(pod(all))).contains("MODE=observe");
+    assertThat(secret(pod(all)).getSecretName()).isEqualTo("mine");
+    assertThat(whoMounts("account", pod(all))).isEmpty();
+    assertThat(all).noneMatch(one -> one.getKind().startsWith("Role"));
+  }
+
+  @Test
+  void anOpenClusterHasNoSecret() {
+    PodSpec pod = pod(render(Map.of("security.mode", "none")));
+    assertThat(variables(pod)).containsExactly("MODE=none");
+    assertThat(pod.getVolumes()).extracting(v -> v.getName()).containsExactly("config", "tmp");
+  }
+
+  @Test
+  void certManagerSignsOneCertificateForNodesAndTools() {
+    List<HasMetadata> all = render(OTHERS_VOUCH);
+    JsonNode spec = json("Certificate", all).path("spec");
+    assertThat(spec.path("dnsNames"))
+        .map(JsonNode::asText)
+        .contains("node.flotilla", "prod-flotilla.events.svc", "*.prod-flotilla-nodes.events.svc");
+    assertThat(spec.path("ipAddresses")).map(JsonNode::asText).contains("10.0.0.7");
+    assertThat(spec.toString()).contains("PKCS8", "server auth", "client auth");
+    PodSpec hook = only(Job.class, all).getSpec().getTemplate().getSpec();
+    for (PodSpec pod : List.of(pod(all), hook, only(Pod.class, all).getSpec())) {
+      assertThat(secret(pod).getSecretName()).isEqualTo(spec.path("secretName").asText());
+      assertThat(variables(pod))
+          .containsExactly(
+              "MODE=enforce",
+              "CERTIFICATE=/etc/flotilla-secret/tls.crt",
+              "KEY=/etc/flotilla-secret/tls.key",
+              "CA=/etc/flotilla-secret/ca.crt");
+    }
+    assertThat(json("ServiceMonitor", all).findValue("credentials").toString()).contains("scrape");
+  }
+
+  @Test
+  void nodesAreToldWhoElseVouchesForCallers() {
+    List<HasMetadata> all = render(OTHERS_VOUCH);
+    Map<String, String> files = only(ConfigMap.class, all).getData();
+    assertThat(files).containsKey("user-ca.pem");
+    assertThat(files.get("node.yaml"))
+        .contains(
+            "issuer: https://id.example",
+            "audience: flotilla",
+            "roles-claim: groups",
+            "user-ca: /etc/flotilla/user-ca.pem",
+            "metrics-token-file: /etc/flotilla-metrics/metrics-token",
+            "kubernetes-accounts: /var/run/secrets/kubernetes.io/serviceaccount");
+    assertThat(whoMounts("account", pod(all))).containsExactly("check", "flotilla");
+    assertThat(whoMounts("metrics-token", pod(all))).containsExactly("check", "flotilla");
+  }
+
+  @Test
+  void valuesThatContradictOrDoHarmAreRefused() {
+    String issuer = "security.certManager.issuer";
+    refused(Map.of("security.mode", "none", "security.secret", "a"), "exclude each other");
+    refused(Map.of(issuer, "ours", "security.secret", "a"), "exclude each other");
+    refused(Map.of(issuer, "ours", "monitoring.serviceMonitor.enabled", "true"), "metricsSecret");
+    refused(Map.of("serviceAccount.create", "false"), "set serviceAccount.name");
+  }
+}

@@ -1,0 +1,151 @@
+{{/* Where the nodes' certificates come from: none, auto, secret or certManager. */}}
+{{- define "flotilla.certificates" -}}
+{{- $s := .Values.security -}}
+{{- if and $s.metricsSecret (not $s.certManager.issuer) -}}
+{{- fail "security.metricsSecret is for security.certManager.issuer alone: a cluster file brings its own token" -}}
+{{- else if eq $s.mode "none" -}}
+{{- if or $s.secret $s.certManager.issuer $s.userCa $s.oidc.issuer $s.serviceAccounts -}}
+{{- fail "security.mode=none and security.secret, certManager, userCa, oidc or serviceAccounts exclude each other: remove one" -}}
+{{- end -}}
+none
+{{- else if and $s.secret $s.certManager.issuer -}}
+{{- fail "security.secret and security.certManager.issuer exclude each other: set one of them" -}}
+{{- else if $s.certManager.issuer -}}
+certManager
+{{- else if $s.secret -}}
+secret
+{{- else -}}
+auto
+{{- end -}}
+{{- end -}}
+
+{{- define "flotilla.secretName" -}}
+{{- $kind := ternary "cluster" "tls" (empty .Values.security.certManager.issuer) -}}
+{{- default (printf "%s-%s" (include "flotilla.fullname" .) $kind) .Values.security.secret -}}
+{{- end -}}
+
+{{/* The section security of a node's configuration. */}}
+{{- define "flotilla.securityConfig" -}}
+{{- $s := .Values.security -}}
+{{- $name := include "flotilla.fullname" . -}}
+{{- $space := printf "%s.%s" $name .Release.Namespace -}}
+names: {{ concat (list $name $space (printf "%s.svc" $space) (printf "%s.svc.cluster.local" $space)) $s.names | toJson }}
+{{- if $s.metricsSecret }}
+metrics-token-file: /etc/flotilla-metrics/metrics-token
+{{- end }}
+{{- if $s.userCa }}
+user-ca: /etc/flotilla/user-ca.pem
+{{- end }}
+{{- if $s.serviceAccounts }}
+kubernetes-accounts: /var/run/secrets/kubernetes.io/serviceaccount
+{{- end }}
+{{- if $s.oidc.issuer }}
+oidc:
+  issuer: {{ $s.oidc.issuer | quote }}
+  audience: {{ $s.oidc.audience | quote }}
+  {{- with $s.oidc.rolesClaim }}
+  roles-claim: {{ . | quote }}
+  {{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* Variables, for they also make the command line in a pod an administrator. */}}
+{{- define "flotilla.security" -}}
+{{- $from := include "flotilla.certificates" . -}}
+- {name: FLOTILLA_SECURITY_MODE, value: {{ .Values.security.mode }}}
+{{- if eq $from "certManager" }}
+- {name: FLOTILLA_SECURITY_CERTIFICATE, value: /etc/flotilla-secret/tls.crt}
+- {name: FLOTILLA_SECURITY_KEY, value: /etc/flotilla-secret/tls.key}
+- {name: FLOTILLA_SECURITY_CA, value: /etc/flotilla-secret/ca.crt}
+{{- else if ne $from "none" }}
+- {name: FLOTILLA_SECURITY_CLUSTER_FILE, value: /etc/flotilla-secret/cluster.pem}
+{{- end }}
+{{- end -}}
+
+{{/* A folder: a file that is mounted by subPath never changes. */}}
+{{- define "flotilla.secretMount" -}}
+{{- if ne .Values.security.mode "none" -}}
+- {name: secret, mountPath: /etc/flotilla-secret, readOnly: true}
+{{- end -}}
+{{- end -}}
+
+{{/* Takes root, and optional: whether the pod starts while the Secret is missing. */}}
+{{- define "flotilla.secretVolume" -}}
+{{- if ne .root.Values.security.mode "none" -}}
+- name: secret
+  secret: {secretName: {{ include "flotilla.secretName" .root | quote }}, defaultMode: 0440, optional: {{ .optional }}}
+{{- end -}}
+{{- end -}}
+
+{{- define "flotilla.accountMount" -}}
+- {name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true}
+{{- end -}}
+
+{{- define "flotilla.nodeSecurityMounts" -}}
+{{ include "flotilla.secretMount" . }}
+{{- if .Values.security.metricsSecret }}
+- {name: metrics-token, mountPath: /etc/flotilla-metrics, readOnly: true}
+{{- end }}
+{{- if .Values.security.serviceAccounts }}
+{{ include "flotilla.accountMount" . }}
+{{- end }}
+{{- end -}}
+
+{{- define "flotilla.nodeSecurityVolumes" -}}
+{{- $auto := eq (include "flotilla.certificates" .) "auto" -}}
+{{ include "flotilla.secretVolume" (dict "root" . "optional" $auto) }}
+{{- with .Values.security.metricsSecret }}
+- name: metrics-token
+  secret: {secretName: {{ . | quote }}, defaultMode: 0440}
+{{- end }}
+{{- if $auto }}
+- name: new-secret
+  emptyDir: {medium: Memory, sizeLimit: 16Mi}
+{{- end }}
+{{- if or $auto .Values.security.serviceAccounts }}
+- name: account
+  projected:
+    sources:
+      - serviceAccountToken: {path: token, expirationSeconds: 3600}
+      - configMap: {name: kube-root-ca.crt, items: [{key: ca.crt, path: ca.crt}]}
+      - downwardAPI: {items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]}
+{{- end }}
+{{- end -}}
+
+{{/* Each pod offers a new cluster file, and Kubernetes takes the first. All get that one from the kubelet. */}}
+{{- define "flotilla.secretContainers" -}}
+{{- if eq (include "flotilla.certificates" .) "auto" -}}
+- name: create-secret
+  {{- include "flotilla.container" . | nindent 2 }}
+  command:
+    - bash
+    - -ec
+    - |
+      [[ ! -e /etc/flotilla-secret/cluster.pem ]] || exit 0
+      cd "$(mktemp -d)"
+      trap 'rm -f cluster.pem' EXIT
+      flotilla certs init >/dev/null
+      flotilla certs secret {{ include "flotilla.secretName" . }}
+  resources: {{- toYaml .Values.resources | nindent 4 }}
+  volumeMounts:
+    - {name: new-secret, mountPath: /tmp}
+    {{- include "flotilla.secretMount" . | nindent 4 }}
+    {{- include "flotilla.accountMount" . | nindent 4 }}
+# A container of its own: the kubelet renews volumes when one has ended, and else only about once a minute.
+- name: await-secret
+  {{- include "flotilla.container" . | nindent 2 }}
+  command:
+    - bash
+    - -ec
+    - |
+      for second in {1..180}; do
+        [[ ! -e /etc/flotilla-secret/cluster.pem ]] || exit 0
+        sleep 1
+      done
+      echo "error: no cluster.pem has come from the Secret {{ include "flotilla.secretName" . }}: check that it has this key" >&2
+      exit 1
+  resources: {{- toYaml .Values.resources | nindent 4 }}
+  volumeMounts:
+    {{- include "flotilla.secretMount" . | nindent 4 }}
+{{- end -}}
+{{- end -}}

@@ -122,12 +122,17 @@ oidc:
     - -ec
     - |
       [[ ! -e /etc/flotilla-secret/cluster.pem ]] || exit 0
+      if [[ -e /var/lib/flotilla/secured ]]; then
+        echo "error: the Secret {{ include "flotilla.secretName" . }} is gone, and no client would know a new CA: restore it, or create it as the chart's README says" >&2
+        exit 1
+      fi
       cd "$(mktemp -d)"
       trap 'rm -f cluster.pem' EXIT
       flotilla certs init >/dev/null
       flotilla certs secret {{ include "flotilla.secretName" . }}
   resources: {{- toYaml .Values.resources | nindent 4 }}
   volumeMounts:
+    - {name: data, mountPath: /var/lib/flotilla}
     - {name: new-secret, mountPath: /tmp}
     {{- include "flotilla.secretMount" . | nindent 4 }}
     {{- include "flotilla.accountMount" . | nindent 4 }}
@@ -139,13 +144,14 @@ oidc:
     - -ec
     - |
       for second in {1..180}; do
-        [[ ! -e /etc/flotilla-secret/cluster.pem ]] || exit 0
+        [[ ! -e /etc/flotilla-secret/cluster.pem ]] || exec touch /var/lib/flotilla/secured
         sleep 1
       done
       echo "error: no cluster.pem has come from the Secret {{ include "flotilla.secretName" . }}: check that it has this key" >&2
       exit 1
   resources: {{- toYaml .Values.resources | nindent 4 }}
   volumeMounts:
+    - {name: data, mountPath: /var/lib/flotilla}
     {{- include "flotilla.secretMount" . | nindent 4 }}
 {{- end -}}
 {{- end -}}

@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -93,7 +94,21 @@ final class Chart {
 
   /** The same, of an upgrade of a release with so many nodes. */
   static List<HasMetadata> renderUpgrade(int replicas, Map<String, String> values) {
-    String set = "dict \"spec\" (dict \"replicas\" " + replicas + ")";
+    return renderUpgrade(Map.of("replicas", Integer.toString(replicas)), values);
+  }
+
+  /** The same, of an upgrade of a release with other values. */
+  static List<HasMetadata> renderUpgrade(Map<String, String> before, Map<String, String> values) {
+    HasMetadata nodes =
+        render(before).stream()
+            .filter(one -> one.getKind().equals("StatefulSet"))
+            .findFirst()
+            .orElseThrow();
+    String json = new KubernetesSerialization().asJson(nodes);
+    String set =
+        "fromJson (b64dec \""
+            + Base64.getEncoder().encodeToString(json.getBytes(StandardCharsets.UTF_8))
+            + "\")";
     Path folder = FOLDER.resolve("../../cluster-tests/target/chart/upgrade");
     return render(copy(folder, text -> alone(text, set)), values);
   }

@@ -4,6 +4,7 @@ import static io.flotilla.cluster.chart.Chart.only;
 import static io.flotilla.cluster.chart.Chart.render;
 import static io.flotilla.cluster.chart.ValuesTest.refused;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -91,6 +92,18 @@ class ChartSecurityTest {
     assertThat(secret(pod(all)).getSecretName()).isEqualTo("mine");
     assertThat(whoMounts("account", pod(all))).isEmpty();
     assertThat(all).noneMatch(one -> one.getKind().startsWith("Role"));
+  }
+
+  @Test
+  void anUpgradeThatWouldCutAPodOffIsRefused() {
+    Map<String, String> open = Map.of("security.mode", "none");
+    Map<String, String> observe = Map.of("security.mode", "observe");
+    assertThatThrownBy(() -> Chart.renderUpgrade(open, Map.of()))
+        .hasMessageContaining("security.mode=observe first");
+    assertThatThrownBy(() -> Chart.renderUpgrade(Map.of("security.secret", "mine"), Map.of()))
+        .hasMessageContaining("the nodes use the Secret mine");
+    assertThat(Chart.renderUpgrade(open, observe)).isEqualTo(render(observe));
+    assertThat(Chart.renderUpgrade(observe, Map.of())).isEqualTo(render(Map.of()));
   }
 
   @Test

@@ -158,6 +158,19 @@ class JoinTokenTest {
   }
 
   @Test
+  void theTokenOfAnAdministratorWhoIsLockedOutFetchesNothing() throws Exception {
+    try (FlotillaClient eve =
+        nodes.client(admin.access().createUser("eve", List.of("admin"), List.of()))) {
+      String token = eve.access().createJoinToken();
+      admin.access().lockUser("eve", true);
+      assertThatThrownBy(() -> fetch("data", token))
+          .hasMessageContaining("no administrator any more");
+      admin.access().lockUser("eve", false);
+      assertThat(fetch("data", token)).exists();
+    }
+  }
+
+  @Test
   void theFileIsHandedOutAsItIsNow() throws Exception {
     String token = admin.access().createJoinToken();
     String next = ClusterFile.create(Instant.now()).caPem();

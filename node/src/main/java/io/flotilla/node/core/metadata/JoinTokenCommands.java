@@ -20,7 +20,7 @@ record JoinTokenCommands(MetadataState state) {
       throw FlotillaException.invalid(
           "there are "
               + tokens.size()
-              + " join tokens already: use one, or wait until one expires");
+              + " join tokens already, used or not: wait until one expires");
     }
     tokens.add(token);
     put(tokens, batch);

@@ -2,6 +2,7 @@ package io.flotilla.node.grpc.access;
 
 import io.flotilla.certs.ClusterFile;
 import io.flotilla.certs.NodeTls;
+import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.grpc.call.CallGate;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.Caller;
@@ -12,6 +13,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.security.Proof;
+import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.ClaimJoinToken;
 import io.flotilla.proto.state.v1.JoinTokenState;
 import io.flotilla.proto.state.v1.MetadataCommand;
@@ -89,11 +91,19 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
               .filter(found -> found.getExpiresUnixMs() > System.currentTimeMillis())
               .orElseThrow(
                   () -> Proof.refusal("the join token has expired, or is not of this cluster"));
+      if (!stored.getCreator().isEmpty() && !isAdministrator(stored.getCreator())) {
+        throw Proof.refusal("the user who made the join token is no administrator any more");
+      }
       return Caller.administrator(stored.getName()); // For this one method.
     } catch (FlotillaException refusal) {
       audit.refused("", CallGate.host(call), REDEEM, refusal);
       throw refusal;
     }
+  }
+
+  private boolean isAdministrator(String user) {
+    AccessState row = router.wholeImage().access().rows().get(user);
+    return row != null && !row.getLocked() && row.getRolesList().contains(AccessImage.ADMIN);
   }
 
   private Optional<JoinTokenState> find(String token) {
@@ -122,6 +132,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
     JoinTokenState.Builder stored =
         JoinTokenState.newBuilder()
             .setName(JoinTokens.name(token))
+            .setCreator(scope.caller().rights().isEmpty() ? "" : scope.caller().name())
             .setHash(cluster.joinTokenHash(token))
             .setExpiresUnixMs(System.currentTimeMillis() + VALID.toMillis());
     var answer =

@@ -27,8 +27,10 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -44,7 +46,10 @@ import org.junit.jupiter.api.io.TempDir;
 class SecuredClusterTest {
 
   /** Within which changes reach open streams. */
-  private static final Duration SOON = Duration.ofSeconds(5);
+  private static final Duration SOON = Duration.ofSeconds(30);
+
+  /** Within this a change of rules reaches open streams. */
+  private static final Duration PROMISED = Duration.ofSeconds(5);
 
   @TempDir static Path folder;
   private static SecuredNodes nodes;
@@ -95,7 +100,7 @@ class SecuredClusterTest {
                 e -> assertThat(e.reason()).isEqualTo(ErrorReason.ERROR_REASON_PERMISSION_DENIED));
         admin.access().lockUser("billing", true);
         await()
-            .atMost(SOON)
+            .atMost(PROMISED)
             .untilAsserted(
                 () ->
                     assertThatThrownBy(() -> producer.publish("orders", Event.of("k", "v")).join())
@@ -130,14 +135,16 @@ class SecuredClusterTest {
 
         admin.access().changeRules("mailer", List.of(), rules);
 
-        assertThatThrownBy(() -> await().atMost(SOON).until(() -> subscriber.poll(SOON).size() < 0))
+        assertThatThrownBy(
+                () -> await().atMost(PROMISED).until(() -> subscriber.poll(PROMISED).size() < 0))
             .as("a subscriber that has lost its right")
             .hasStackTraceContaining("mailer may not read topic \"orders\"");
-        assertThatThrownBy(() -> await().atMost(SOON).until(() -> member.poll(SOON).size() < 0))
+        assertThatThrownBy(
+                () -> await().atMost(PROMISED).until(() -> member.poll(PROMISED).size() < 0))
             .as("a member that has lost its right")
             .hasStackTraceContaining("mailer may not");
         await()
-            .atMost(SOON)
+            .atMost(PROMISED)
             .untilAsserted(
                 () ->
                     assertThat(admin.admin().describeGroup("mailers").members())
@@ -205,6 +212,15 @@ class SecuredClusterTest {
     }
     List<String> lines = Files.readAllLines(nodes.file);
     List<String> secrets = List.of(token.split("_", -1)[2], lines.get(lines.size() - 3));
+    // A file may be renamed while the folder is searched; then the search begins again.
+    await()
+        .atMost(SOON)
+        .ignoreExceptionsMatching(
+            e -> e instanceof NoSuchFileException || e.getCause() instanceof NoSuchFileException)
+        .until(() -> filesWithout(secrets) > 10);
+  }
+
+  private static int filesWithout(List<String> secrets) throws IOException {
     int files = 0;
     try (Stream<Path> all = Files.walk(folder)) {
       for (Path file : all.filter(Files::isRegularFile).toList()) {
@@ -215,7 +231,7 @@ class SecuredClusterTest {
         }
       }
     }
-    assertThat(files).isGreaterThan(10);
+    return files;
   }
 
   @Test
@@ -266,7 +282,7 @@ class SecuredClusterTest {
           assertThat(ship.access().whoAmI().name()).isEqualTo("ship");
           renewed.access().deleteToken("ship", first.split("_", -1)[1]);
           await()
-              .atMost(SOON)
+              .atMost(PROMISED)
               .untilAsserted(
                   () ->
                       assertThatThrownBy(() -> ship.access().whoAmI())

@@ -12,9 +12,13 @@ import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.SecuredNode;
 import io.flotilla.cluster.harness.Wire;
 import io.flotilla.cluster.workload.Seeds;
+import io.flotilla.proto.v1.AccessServiceGrpc;
+import io.flotilla.proto.v1.WhoAmIRequest;
 import io.grpc.ConnectivityState;
+import io.grpc.Metadata;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
+import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -230,6 +234,32 @@ class BadTlsTest {
 
     assertThat(get("http://localhost:" + http + "/live").statusCode()).isEqualTo(200);
     assertThat(get("https://localhost:" + https + "/").statusCode()).isEqualTo(401);
+  }
+
+  @Test
+  void noPortTakesAWeakCipher() throws IOException {
+    for (int each : List.of(port, ports.findValue("console_port").asInt())) {
+      try (SSLSocket socket =
+          (SSLSocket) tls.getSocketFactory().createSocket(plain(each), "localhost", each, true)) {
+        socket.setEnabledCipherSuites(new String[] {"TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA"});
+        assertThatThrownBy(socket::startHandshake).isInstanceOf(IOException.class);
+      }
+    }
+  }
+
+  @Test
+  void aHeaderOfThousandsOfValuesIsRefused() throws IOException {
+    Metadata headers = new Metadata();
+    for (int i = 0; i < 1_001; i++) {
+      headers.put(Metadata.Key.of("a-bin", Metadata.BINARY_BYTE_MARSHALLER), new byte[0]);
+    }
+    try (Wire wire = login()) {
+      var stub =
+          AccessServiceGrpc.newBlockingStub(wire.channel())
+              .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+      assertThatThrownBy(() -> stub.whoAmI(WhoAmIRequest.getDefaultInstance()))
+          .hasMessageContaining("1000 headers at most");
+    }
   }
 
   private static Wire login() throws IOException {

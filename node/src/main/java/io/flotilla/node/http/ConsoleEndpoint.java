@@ -2,6 +2,7 @@ package io.flotilla.node.http;
 
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
 import io.flotilla.certs.NodeTls;
 import io.flotilla.node.config.HttpConfig;
@@ -10,9 +11,12 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.security.GeneralSecurityException;
+import java.util.Arrays;
 import java.util.concurrent.ExecutorService;
+import java.util.regex.Pattern;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,7 +49,7 @@ public final class ConsoleEndpoint implements AutoCloseable {
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(new KeyManager[] {tls.keys()}, null, null);
       HttpsServer open = HttpsServer.create(new InetSocketAddress(config.host(), port), BACKLOG);
-      open.setHttpsConfigurator(new HttpsConfigurator(context));
+      open.setHttpsConfigurator(new StrongCiphers(context));
       open.createContext("/", console);
       open.setExecutor(threads);
       open.start();
@@ -67,5 +71,25 @@ public final class ConsoleEndpoint implements AutoCloseable {
     }
     threads.shutdownNow();
     TaskThread.end(threads, "flotilla-https");
+  }
+
+  /** As on the other ports: Java's default also has CBC, and RSA without forward secrecy. */
+  private static final class StrongCiphers extends HttpsConfigurator {
+    private static final Pattern STRONG =
+        Pattern.compile("TLS_(ECDHE_\\w+_WITH_)?(AES_\\d+_GCM|CHACHA20)_\\w+");
+
+    StrongCiphers(SSLContext context) {
+      super(context);
+    }
+
+    @Override
+    public void configure(HttpsParameters connection) {
+      SSLParameters parameters = getSSLContext().getDefaultSSLParameters();
+      parameters.setCipherSuites(
+          Arrays.stream(parameters.getCipherSuites())
+              .filter(STRONG.asMatchPredicate())
+              .toArray(String[]::new));
+      connection.setSSLParameters(parameters);
+    }
   }
 }

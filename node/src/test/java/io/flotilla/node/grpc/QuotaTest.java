@@ -13,6 +13,7 @@ import io.flotilla.client.StartPosition;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
 import io.flotilla.client.UserDescription;
+import io.flotilla.node.grpc.call.PeerCalls;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -46,6 +47,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeAll;
@@ -223,6 +225,34 @@ class QuotaTest {
       assertThat(refusal.retryAfter()).isBetween(Duration.ofSeconds(100), Duration.ofSeconds(200));
       assertThat(refusal).hasMessageContaining("flotilla user alter " + name + " --publish-rate");
     }
+  }
+
+  @Test
+  void callsThatBeginSideBySideDoNotGetAroundARate() {
+    admin.admin().createTopic(NewTopic.of("awaited", 1));
+    String token = user("greedy", Quota.NONE.withReadRate(TRICKLE));
+    FetchRequest fetch = FetchRequest.newBuilder().setTopic("awaited").setMaxWaitMs(25_000).build();
+    var waiting =
+        Stream.generate(
+                () -> PeerCalls.future(as(token, ConsumerServiceGrpc::newFutureStub).fetch(fetch)))
+            .limit(200)
+            .toList();
+
+    var unused =
+        as(token, ProducerServiceGrpc::newBlockingStub)
+            .publish(PublishRequest.newBuilder().setTopic("awaited").addEvents(event()).build());
+
+    assertThat(
+            waiting.stream()
+                .map(
+                    call ->
+                        call.handle(
+                                (read, thrown) ->
+                                    thrown instanceof FlotillaException e
+                                        && e.reason() == ErrorReason.ERROR_REASON_QUOTA)
+                            .join()))
+        .filteredOn(refused -> refused)
+        .hasSizeGreaterThan(100);
   }
 
   @Test

@@ -4,6 +4,7 @@ import io.flotilla.client.internal.connection.CallError;
 import io.flotilla.client.internal.connection.CallErrors;
 import io.flotilla.client.internal.connection.Channels;
 import io.flotilla.client.internal.connection.ServerRoute;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.Ack;
 import io.flotilla.proto.v1.OpenPublish;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
@@ -230,7 +231,7 @@ final class PublishConnection
   @Override
   public void onError(Throwable thrown) {
     CallError error = CallErrors.read(thrown);
-    if (error.retryable()) {
+    if (error.retryable() && !error.is(ErrorReason.ERROR_REASON_QUOTA)) {
       sender.avoid(route);
     }
     lost(error);

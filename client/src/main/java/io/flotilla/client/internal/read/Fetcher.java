@@ -7,6 +7,7 @@ import io.flotilla.client.internal.connection.CallError;
 import io.flotilla.client.internal.connection.CallErrors;
 import io.flotilla.client.internal.connection.ClusterConnection;
 import io.flotilla.client.internal.connection.ServerRoute;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.StoredBatch;
 import io.flotilla.proto.v1.FetchPartition;
 import io.flotilla.proto.v1.FetchStreamResponse;
@@ -239,7 +240,7 @@ public final class Fetcher {
     if (!isOpen(stream)) {
       return;
     }
-    if (error.retryable()) {
+    if (error.retryable() && !error.is(ErrorReason.ERROR_REASON_QUOTA)) {
       cluster.topology().avoid(stream.route());
     }
     lost(stream);

@@ -21,14 +21,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Bounds the connections on which nobody has logged in yet. When they are too many, the oldest is
- * closed. When they may hold too much memory together, the largest is closed. A new connection is
- * never refused for their sake, so they keep no user out. As an interceptor behind the {@link
- * CallGate} it learns who has logged in. Thread-safe.
+ * closed. When they may hold too much memory together, a very large one is closed, or else the
+ * oldest. A new connection is never refused for their sake, so they keep no user out. As an
+ * interceptor behind the {@link CallGate} it learns who has logged in. Thread-safe.
  */
 final class AnonymousConnections implements ServerInterceptor {
 
   private static final int CONNECTIONS_MAX = 1_000;
   private static final long BYTES_MAX = 32 << 20;
+
+  /** A user's first calls may bring this much before they are authenticated. */
+  private static final long USUAL_BYTES_MAX = 2 << 20;
 
   /** About what an open HTTP/2 stream takes of the heap; a dozen bytes are enough to open one. */
   private static final long STREAM_BYTES = 4 << 10;
@@ -96,8 +99,8 @@ final class AnonymousConnections implements ServerInterceptor {
     if (!connection.forgotten) {
       bytes += size - connection.size;
       connection.size = size;
-      if (bytes > BYTES_MAX) {
-        evict(each -> each.size);
+      while (bytes > BYTES_MAX) {
+        evict(each -> each.size > USUAL_BYTES_MAX ? each.size : -each.number);
       }
     }
   }

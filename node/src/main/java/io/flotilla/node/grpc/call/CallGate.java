@@ -88,6 +88,9 @@ public final class CallGate implements ServerInterceptor {
   }
 
   private CallScope admit(ServerCall<?, ?> call, Metadata headers) {
+    if (CallThreads.hasTooMany(headers)) {
+      throw FlotillaException.invalid("a call has " + CallThreads.HEADERS_MAX + " headers at most");
+    }
     if (headers.containsKey(CallThreads.TURNED_AWAY)) {
       throw FlotillaException.throttled(
           "too many calls wait for a thread of this node", TURNED_AWAY_WAIT);

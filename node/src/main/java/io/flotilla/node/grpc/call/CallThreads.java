@@ -3,6 +3,7 @@ package io.flotilla.node.grpc.call;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.work.TaskThread;
+import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
@@ -29,6 +30,9 @@ public final class CallThreads implements ServerCallExecutorSupplier, Executor {
   /** Calls that wait for a thread; further ones are refused with THROTTLED. */
   private static final int QUEUE_MAX = 4096;
 
+  /** gRPC splits binary headers at commas, so a few bytes can become megabytes in the queue. */
+  static final int HEADERS_MAX = 1000;
+
   private final ThreadPoolExecutor pool;
 
   public CallThreads(GrpcConfig config) {
@@ -52,11 +56,15 @@ public final class CallThreads implements ServerCallExecutorSupplier, Executor {
   @Override
   public <ReqT, RespT> @Nullable Executor getExecutor(
       ServerCall<ReqT, RespT> call, Metadata headers) {
-    if (pool.getQueue().size() < QUEUE_MAX) {
+    if (pool.getQueue().size() < QUEUE_MAX && !hasTooMany(headers)) {
       return pool;
     }
     headers.put(TURNED_AWAY, "1");
     return null;
+  }
+
+  static boolean hasTooMany(Metadata headers) {
+    return InternalMetadata.headerCount(headers) > HEADERS_MAX;
   }
 
   @Override

@@ -4,14 +4,18 @@ import com.google.protobuf.MessageLite;
 import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.grpc.call.Caller;
 import io.flotilla.node.grpc.call.Throttle;
+import io.flotilla.node.model.FlotillaException;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
+import io.grpc.Status;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Counts the bytes that one call publishes or reads, and knows how long the call has to wait for
@@ -43,11 +47,15 @@ final class ByteRate {
   <Q, A> ServerCall.Listener<Q> start(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     Context context = Context.current().withValue(Throttle.DELAY_MS, this::delayMs);
+    boolean unary = call.getMethodDescriptor().getType() == MethodType.UNARY;
     if (limit == Limit.PUBLISH_RATE) {
       return new SimpleForwardingServerCallListener<>(
           Contexts.interceptCall(context, call, headers, next)) {
         @Override
         public void onMessage(Q request) {
+          if (unary) {
+            refuseInDebt();
+          }
           count(request);
           super.onMessage(request);
         }
@@ -55,13 +63,40 @@ final class ByteRate {
     }
     ServerCall<Q, A> counted =
         new SimpleForwardingServerCall<>(call) {
+          private @Nullable FlotillaException refusal;
+
           @Override
           public void sendMessage(A response) {
-            count(response);
-            super.sendMessage(response);
+            refusal = unary ? debt() : null;
+            if (refusal == null) {
+              count(response);
+              super.sendMessage(response);
+            }
+          }
+
+          @Override
+          public void close(Status status, Metadata trailers) {
+            super.close(refusal == null ? status : Status.fromThrowable(refusal), trailers);
           }
         };
     return Contexts.interceptCall(context, counted, headers, next);
+  }
+
+  /** Calls that began side by side are asked again when their bytes pass. */
+  void refuseInDebt() {
+    FlotillaException refusal = debt();
+    if (refusal != null) {
+      throw refusal;
+    }
+  }
+
+  private synchronized @Nullable FlotillaException debt() { // guards rate
+    long ms = rate == 0 ? 0 : bucket.delayMs(bucket.take(0, rate), rate);
+    if (ms == 0) {
+      return null;
+    }
+    usage.exceeded(limit);
+    return limit.refusal(usage.user, rate, ms);
   }
 
   private synchronized void count(Object message) { // guards seen, rate and ticket

@@ -95,7 +95,7 @@ public final class Quotas implements ServerInterceptor {
     }
     ByteRate bytes = new ByteRate(limit, caller, usage, access);
     if (unary) {
-      refuseIfDelayed(limit, usage, rights, bytes.delayMs());
+      bytes.refuseInDebt();
     }
     return bytes.start(call, headers, next);
   }

@@ -94,7 +94,8 @@ final class Chart {
 
   /** The same, of an upgrade of a release with so many nodes. */
   static List<HasMetadata> renderUpgrade(int replicas, Map<String, String> values) {
-    return renderUpgrade(Map.of("replicas", Integer.toString(replicas)), values);
+    return renderUpgrade(
+        Map.of("replicas", "" + replicas, "founders", "" + Math.min(replicas, 3)), values);
   }
 
   /** The same, of an upgrade of a release with other values. */

@@ -67,6 +67,8 @@ public final class Main {
     Security.setProperty(NAMES_KEPT, "5");
     Security.setProperty(NO_NAMES_KEPT, "1");
     System.setProperty(NAMES_KEPT, "5");
+    // Or anybody at the console's port could make the node repeat handshakes without end.
+    System.setProperty("jdk.tls.rejectClientInitiatedRenegotiation", "true");
     // The networking library under Ratis logs by the JDK's own logger, to standard error.
     RATIS_NETWORK.setLevel(Level.WARNING);
     NetworkLogFilter.install();

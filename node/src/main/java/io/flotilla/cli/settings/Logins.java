@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * What this user needs to talk to secured clusters. For each server a folder {@code
  * flotilla/logins/HOST_PORT} beside the profiles, readable for the user alone: {@code ca.pem} and
- * {@code token}, or a copy of the cluster's own {@code cluster.pem}. So a token never goes to
- * another server. Stateless but for these files.
+ * {@code token}, or a copy of the cluster's own {@code cluster.pem}. Files that others renew, of a
+ * CA, a token or a certificate, are kept as links. A token never goes to another server. Stateless
+ * but for these files.
  */
 public final class Logins {
 

@@ -16,8 +16,8 @@ import io.flotilla.node.core.group.GroupMachine;
 import io.flotilla.node.core.log.LogListener;
 import io.flotilla.node.core.log.PartitionGroupMachine;
 import io.flotilla.node.core.metadata.MetadataImage;
-import io.flotilla.node.core.metadata.MetadataMachine;
 import io.flotilla.node.core.metadata.MetadataReader;
+import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.SettingRules;
 import io.flotilla.node.disk.DiskGuard;
 import io.flotilla.node.disk.FullDisks;
@@ -62,7 +62,6 @@ import io.flotilla.proto.state.v1.TopicSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BiConsumer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -84,10 +83,10 @@ public final class FlotillaNode implements AutoCloseable {
   private final BiConsumer<String, Throwable> fatal;
   private final IdentityFile identityFile;
   private volatile NodeIdentity identity;
-  private volatile @Nullable MetadataMachine metadata;
-  private volatile boolean groupsOpen;
+
   private final ServiceHealth health = new ServiceHealth();
   private final MetadataImages images = new MetadataImages();
+  private final LocalMetadata metadata = new LocalMetadata(images);
   private final DiskGuard diskGuard;
   private final Store store;
   private final RaftHost raft;
@@ -244,9 +243,7 @@ public final class FlotillaNode implements AutoCloseable {
 
   private StateMachine open(long group) {
     if (group == RaftGroupIds.METADATA) {
-      MetadataMachine machine = new MetadataMachine(store, this::metadataChanged);
-      metadata = machine;
-      return machine;
+      return metadata.open(store);
     }
     if (Coordinators.isCoordinator(group)) {
       GroupMachine machine =
@@ -260,12 +257,6 @@ public final class FlotillaNode implements AutoCloseable {
   /** To be told that this node was removed from its cluster: it is to end. */
   public void whenRemoved(Runnable listener) {
     addresses.whenRemoved(listener);
-  }
-
-  private void metadataChanged(MetadataImage image) {
-    if (groupsOpen) {
-      images.accept(image);
-    }
   }
 
   /** Starts, and returns when this node serves. */
@@ -285,12 +276,7 @@ public final class FlotillaNode implements AutoCloseable {
     addresses.start(known);
     raft.start();
     bootstrap.openMetadata(raft, identity);
-    // Calls are let in by the first image: not before every group of an earlier run is open.
-    groupsOpen = true;
-    MetadataMachine opened = metadata;
-    if (opened != null) {
-      images.accept(opened.image());
-    }
+    metadata.start();
     partitions.start();
     coordinators.start();
     balancer.start();
@@ -385,11 +371,16 @@ public final class FlotillaNode implements AutoCloseable {
 
     @Override
     public void rebuilt(long group) {
-      MetadataMachine opened = metadata;
-      if (group == RaftGroupIds.METADATA && opened != null) {
-        metadataChanged(opened.image());
+      if (group == RaftGroupIds.METADATA) {
+        metadata.publish(metadata.image());
       }
       partitions.resume(group);
+    }
+
+    @Override
+    public long votesFrom(long group) {
+      RaftGroupInfo info = metadata.image().group(group);
+      return info == null ? -1 : info.votesFrom(identity.peerId());
     }
 
     @Override

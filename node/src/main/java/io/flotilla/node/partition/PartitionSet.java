@@ -240,6 +240,9 @@ public final class PartitionSet implements LogListener, AutoCloseable {
 
   /** The metadata may be as they were, and something else not. */
   private void reconcileAll() {
+    if (!closed) {
+      raft.copies().reopen(RaftGroupIds.METADATA); // Unless it is open.
+    }
     before = MetadataImage.EMPTY;
     reconcile();
     MetadataImage image = before;

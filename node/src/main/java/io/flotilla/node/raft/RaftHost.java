@@ -23,6 +23,7 @@ import io.flotilla.node.raft.ratis.RatisSettings;
 import io.flotilla.node.raft.ratis.ReplacedRatisClasses;
 import io.flotilla.node.raft.ratis.ServerShutdown;
 import io.flotilla.node.raft.ratis.ServerStart;
+import io.flotilla.node.raft.ratis.VoteInterceptor;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.Store;
 import java.io.IOException;
@@ -135,6 +136,7 @@ public final class RaftHost implements AutoCloseable {
                   RatisSettings.port(
                       peerId,
                       closedGroups,
+                      new VoteInterceptor(this::server, listener::votesFrom),
                       id -> replicas.containsKey(RaftGroupIds.fromRatis(id)),
                       id -> DivisionState.flushedIndex(server(), id),
                       leaderWatch.filter(),
@@ -152,7 +154,7 @@ public final class RaftHost implements AutoCloseable {
     this.checkpoints = new Checkpoints(config, store, this, removals);
   }
 
-  private RaftServer server() {
+  RaftServer server() {
     return server;
   }
 

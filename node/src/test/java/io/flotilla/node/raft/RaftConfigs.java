@@ -11,19 +11,20 @@ import java.util.List;
 public final class RaftConfigs {
 
   /** Hears nothing; a fault fails the test. */
-  public static final RaftListener QUIET =
-      new RaftListener() {
-        @Override
-        public void leaderReady(long group, long term) {}
+  public static final RaftListener QUIET = new Quiet();
 
-        @Override
-        public void leaderChanged(long group) {}
+  static class Quiet implements RaftListener {
+    @Override
+    public void leaderReady(long group, long term) {}
 
-        @Override
-        public void fatal(String what, Throwable cause) {
-          throw new AssertionError(what, cause);
-        }
-      };
+    @Override
+    public void leaderChanged(long group) {}
+
+    @Override
+    public void fatal(String what, Throwable cause) {
+      throw new AssertionError(what, cause);
+    }
+  }
 
   private RaftConfigs() {}
 

@@ -71,6 +71,7 @@ public final class RaftNodes implements AutoCloseable {
     final Store store;
     public final RaftHost host;
     final AddressBook addresses;
+    volatile long votesFrom = -1;
 
     Node(
         Path dir,
@@ -90,7 +91,12 @@ public final class RaftNodes implements AutoCloseable {
               addresses,
               store,
               group -> new Counter(group, applyTakes),
-              RaftConfigs.QUIET,
+              new RaftConfigs.Quiet() {
+                @Override
+                public long votesFrom(long group) {
+                  return votesFrom;
+                }
+              },
               NodeSecurity.none());
       host.rebuildFrom(source);
       host.start();

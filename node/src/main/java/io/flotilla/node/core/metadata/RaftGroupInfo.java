@@ -84,6 +84,15 @@ public record RaftGroupInfo(
     return peers.contains(peer) || target.contains(peer);
   }
 
+  /**
+   * The index that the log of a peer must have reached for it to vote; -1: none. One that is no
+   * member yet may have been one before, and has deleted its log since. With the last change of
+   * members it has again all that it confirmed then.
+   */
+  public long votesFrom(String peer) {
+    return peers.contains(peer) ? -1 : membersIndex;
+  }
+
   /** It carries partitions of several topics. */
   public boolean shared() {
     return !partitions.isEmpty()

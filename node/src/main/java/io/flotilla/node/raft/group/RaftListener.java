@@ -20,4 +20,9 @@ public interface RaftListener {
 
   /** That is over, well or not: what is in the store is valid. */
   default void rebuilt(long group) {}
+
+  /** The index that the group's log here must have reached for its replica to vote; -1: none. */
+  default long votesFrom(long group) {
+    return -1;
+  }
 }

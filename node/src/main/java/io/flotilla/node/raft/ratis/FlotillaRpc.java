@@ -2,14 +2,17 @@ package io.flotilla.node.raft.ratis;
 
 import io.flotilla.node.raft.group.RaftGroupIds;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
@@ -28,6 +31,8 @@ public final class FlotillaRpc implements RpcType {
 
   /** Under load the next entry comes sooner and brings the news along. */
   private static final long NEWS_MS = 25;
+
+  private static final long FLUSH_PAUSE_NANOS = 1_000_000;
 
   @Override
   public String name() {
@@ -62,7 +67,7 @@ public final class FlotillaRpc implements RpcType {
   }
 
   /**
-   * Six departures from Ratis 3.3.0.
+   * Seven departures from Ratis 3.3.0.
    *
    * <p>An entry is sent with the term of the one before it, and of the first one of a purged log
    * nobody knows that. Ratis 3.3.0 calls it available all the same; a follower that stopped just
@@ -85,6 +90,10 @@ public final class FlotillaRpc implements RpcType {
    * <p>A heartbeat that was asked for is sent behind the asking. Ratis forgets the wish with the
    * next request that it sends, also one that it had begun before, and has who asked look out for
    * an answer behind one that may have been sent already; the next heartbeat then has to do.
+   *
+   * <p>While members change, an entry is sent only when the leader has it on disk. Otherwise a
+   * member that leaves can have the longest log after a crash. It then votes for nobody, and Ratis
+   * does not let it stand for election.
    *
    * <p>Who wakes the appender while it does not wait has woken it; see {@link WakeupSignal}.
    */
@@ -170,6 +179,9 @@ public final class FlotillaRpc implements RpcType {
       // While entries are unconfirmed a heartbeat says nothing of what is committed.
       boolean confirmed = !hasPendingDataRequests();
       AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, heartbeat);
+      if (request != null && changesMembers(request)) {
+        request = flushedPart(request);
+      }
       if (request == null && newsLeftMs() <= 0) {
         request = super.newAppendEntriesRequest(callId, true);
       }
@@ -180,6 +192,26 @@ public final class FlotillaRpc implements RpcType {
         news = false;
       }
       return request;
+    }
+
+    private boolean changesMembers(AppendEntriesRequestProto request) {
+      // The entry that begins a change is in the log a moment before Ratis takes its members.
+      return request.getEntriesCount() > 0
+          && (!getServer().getRaftConf().getPreviousPeers().isEmpty()
+              || request.getEntriesList().stream()
+                  .anyMatch(entry -> entry.getConfigurationEntry().getOldPeersCount() > 0));
+    }
+
+    /** The request with those entries that are on disk here; null when none is. */
+    private @Nullable AppendEntriesRequestProto flushedPart(AppendEntriesRequestProto request) {
+      long flushed = getRaftLog().getFlushIndex();
+      List<LogEntryProto> entries =
+          request.getEntriesList().stream().filter(entry -> entry.getIndex() <= flushed).toList();
+      if (entries.isEmpty()) {
+        LockSupport.parkNanos(FLUSH_PAUSE_NANOS); // Ratis asks again at once.
+        return null;
+      }
+      return request.toBuilder().clearEntries().addAllEntries(entries).build();
     }
 
     /** Until the follower is told; Long.MAX_VALUE = it knows, or an entry will tell it. */

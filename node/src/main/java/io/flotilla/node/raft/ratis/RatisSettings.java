@@ -176,6 +176,7 @@ public final class RatisSettings {
    * Which calls the Raft port takes, and how it is encrypted.
    *
    * @param closed groups that are being closed or opened
+   * @param votes which replicas vote
    * @param isOpen whether a group is open here, for certain
    * @param flushed the index up to which a group's log is on disk; negative when it is not open
    * @param connections told of those that begin and end
@@ -183,6 +184,7 @@ public final class RatisSettings {
   public static Parameters port(
       String peerId,
       ClosedGroupInterceptor closed,
+      VoteInterceptor votes,
       Predicate<RaftGroupId> isOpen,
       ToLongFunction<RaftGroupId> flushed,
       ServerTransportFilter connections,
@@ -194,6 +196,7 @@ public final class RatisSettings {
         (builder, types) ->
             builder
                 .intercept(new FlushedReplyInterceptor(flushed))
+                .intercept(votes)
                 .intercept(closed)
                 .intercept(new PeerIdInterceptor(peerId, isOpen))
                 .intercept(new PeerServiceInterceptor())

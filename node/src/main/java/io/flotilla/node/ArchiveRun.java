@@ -24,64 +24,103 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
  * What a build runs once to learn which classes a node needs, for Java's class-data archive (JEP
- * 350), with which a node starts on less than half of the processor time: a node alone, in a folder
- * that is deleted again, and one event through it. Java writes the archive when this ends.
+ * 350), with which a node starts on less than half of the processor time: three nodes, in a folder
+ * that is deleted again, and one event through them. One node alone would load nothing of
+ * replication. Java writes the archive when this ends.
  */
 public final class ArchiveRun {
 
   private static final String TOPIC = "first";
 
   /** Whoever waits for this start must not wait for ever. */
-  private static final long SECONDS_MAX = 30;
+  private static final long SECONDS_MAX = 60;
 
   private ArchiveRun() {}
 
-  public static void main(String[] ignored) throws IOException, InterruptedException {
+  public static void main(String[] ignored)
+      throws IOException, InterruptedException, ExecutionException {
     CompletableFuture.delayedExecutor(SECONDS_MAX, TimeUnit.SECONDS)
         .execute(() -> Runtime.getRuntime().halt(1));
     Path folder = Files.createTempDirectory("flotilla-archive-");
     ClusterFile cluster = ClusterFile.create(Instant.now());
     cluster.write(folder.resolve(ClusterFile.NAME));
 
-    Files.writeString(
-        folder.resolve("node.yaml"),
-        """
-        node: {id: 1, dir: "%s"}
-        cluster:
-          nodes: ["1@127.0.0.1:%d:%d"]
-        http: {port: %d}
-        security.cluster-file: "%s"
-        """
-            .formatted(
-                folder.resolve("data"),
-                FreePorts.take(),
-                FreePorts.take(),
-                FreePorts.take(),
-                folder.resolve(ClusterFile.NAME)));
-    NodeConfig config = ConfigLoader.load(folder.resolve("node.yaml"), Map.of());
-    try (FlotillaNode node =
-        new FlotillaNode(
-            config,
-            (what, why) -> {
-              throw new IllegalStateException(what, why);
-            })) {
-      node.start();
-      useOnce(config.self().host() + ":" + config.self().grpcPort(), cluster);
+    String members =
+        IntStream.rangeClosed(1, 3)
+            .mapToObj(id -> id + "@127.0.0.1:" + FreePorts.take() + ":" + FreePorts.take())
+            .collect(Collectors.joining(","));
+    NodeConfig config = configure(folder, 1, members);
+    try (FlotillaNode first = new FlotillaNode(config, ArchiveRun::fail);
+        FlotillaNode second = new FlotillaNode(configure(folder, 2, members), ArchiveRun::fail);
+        FlotillaNode third = new FlotillaNode(configure(folder, 3, members), ArchiveRun::fail)) {
+      startTogether(List.of(first, second, third));
+      String server = config.self().host() + ":" + config.self().grpcPort();
+      useOnce(server, cluster);
+
       askOnce(config.http().port());
     } finally {
       delete(folder);
     }
     // Threads of libraries that end by and by are not waited for.
     System.exit(0);
+  }
+
+  private static NodeConfig configure(Path folder, int id, String members) throws IOException {
+    Path file = folder.resolve("node-" + id + ".yaml");
+    Files.writeString(
+        file,
+        """
+        node: {id: %d, dir: "%s"}
+        cluster.nodes: "%s"
+        disk.reserve-bytes: 0
+        http: {port: %d}
+        raft.stop-wait-max: 0s
+        security.cluster-file: "%s"
+        """
+            .formatted(
+                id,
+                folder.resolve("data-" + id),
+                members,
+                FreePorts.take(),
+                folder.resolve(ClusterFile.NAME)));
+    return ConfigLoader.load(file, Map.of());
+  }
+
+  /** Founders wait for each other. */
+  private static void startTogether(List<FlotillaNode> nodes)
+      throws InterruptedException, ExecutionException {
+    List<FutureTask<FlotillaNode>> starts = new ArrayList<>();
+    for (FlotillaNode node : nodes) {
+      FutureTask<FlotillaNode> start =
+          new FutureTask<>(
+              () -> {
+                node.start();
+                return node;
+              });
+      starts.add(start);
+      new Thread(start, "flotilla-start").start();
+    }
+    for (FutureTask<FlotillaNode> start : starts) {
+      start.get();
+    }
+  }
+
+  private static void fail(String what, Throwable why) {
+    throw new IllegalStateException(what, why);
   }
 
   private static void useOnce(String server, ClusterFile cluster) {

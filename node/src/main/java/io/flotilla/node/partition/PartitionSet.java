@@ -195,13 +195,9 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     return List.copyOf(open.values());
   }
 
-  /** The groups that are led by somebody for the sake of partitions or consumer groups. */
+  /** The replicas of all Raft groups here, that of the metadata included. */
   List<Replica> groups() {
-    return raft.groups().stream()
-        .filter(group -> group != RaftGroupIds.METADATA)
-        .map(raft::replica)
-        .filter(Objects::nonNull)
-        .toList();
+    return raft.groups().stream().map(raft::replica).filter(Objects::nonNull).toList();
   }
 
   @Override

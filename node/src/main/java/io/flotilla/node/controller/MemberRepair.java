@@ -97,7 +97,7 @@ public final class MemberRepair implements AutoCloseable {
     }
     if (info != null && info.moves() && isNews(now, info, members)) {
       report(group, members, index);
-    } else {
+    } else if (!Set.copyOf(members).equals(Set.copyOf(wanted))) {
       // A founder of the cluster that has yet to register has its vote all the same.
       step(
           replica,

@@ -8,7 +8,9 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,6 +29,7 @@ public final class DiskGuard implements AutoCloseable {
   private final DiskConfig config;
   private final Watermarks watermarks;
   private final List<Path> folders;
+  private final Map<Path, FileStore> disks = new HashMap<>();
   private final ReserveFile reserve;
   private final TaskThread thread =
       new TaskThread("flotilla-disk", "the disk cannot be watched; its state stays as it was");
@@ -80,7 +83,11 @@ public final class DiskGuard implements AutoCloseable {
     DiskStatus worst = null;
     for (Path folder : folders) {
       if (Files.exists(folder)) {
-        FileStore disk = Files.getFileStore(folder);
+        FileStore disk = disks.get(folder);
+        if (disk == null) {
+          disk = Files.getFileStore(folder); // Reads the table of mounts.
+          disks.put(folder, disk);
+        }
         DiskStatus one = watermarks.next(before, disk.getUsableSpace(), disk.getTotalSpace());
         if (worst == null || spare(one) < spare(worst)) {
           worst = one;

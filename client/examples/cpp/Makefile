@@ -4,7 +4,8 @@ OUT ?= target
 PROTOS := ../../../proto/src/main/proto
 FILES := $(patsubst $(PROTOS)/%,%,$(wildcard $(PROTOS)/flotilla/v1/*.proto))
 SERVICES := $(filter %_service.proto,$(FILES))
-STUBS := $(FILES:%.proto=$(OUT)/%.pb.o) $(SERVICES:%.proto=$(OUT)/%.grpc.pb.o)
+MESSAGES := $(FILES:%.proto=$(OUT)/%.pb.o)
+STUBS := $(OUT)/services.o $(MESSAGES)
 PROGRAMS := $(addprefix $(OUT)/,publish subscribe consume)
 CXXFLAGS += -std=c++17 -I$(OUT) $(shell pkg-config --cflags grpc++ protobuf)
 LDLIBS += $(shell pkg-config --libs grpc++ protobuf)
@@ -17,7 +18,12 @@ $(OUT)/generated: $(wildcard $(PROTOS)/flotilla/v1/*.proto)
 	  --plugin=protoc-gen-grpc="$$(command -v grpc_cpp_plugin)" $(FILES)
 	touch $@
 
-$(STUBS): %.o: $(OUT)/generated
+# All services in one piece: each by itself would compile gRPC's templates again.
+$(OUT)/services.o: $(OUT)/generated
+	cat $(SERVICES:%.proto=$(OUT)/%.grpc.pb.cc) > $(OUT)/services.cc
+	$(CXX) $(CXXFLAGS) -c -o $@ $(OUT)/services.cc
+
+$(MESSAGES): %.o: $(OUT)/generated
 	$(CXX) $(CXXFLAGS) -c -o $@ $*.cc
 
 $(PROGRAMS): $(OUT)/%: %.cpp $(STUBS)

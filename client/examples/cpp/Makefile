@@ -1,12 +1,12 @@
 # make -j [OUT=FOLDER]: generates the stubs of the public protocol into a folder, by default target, and builds
-# the three programs there.
+# the programs there.
 OUT ?= target
 PROTOS := ../../../proto/src/main/proto
 FILES := $(patsubst $(PROTOS)/%,%,$(wildcard $(PROTOS)/flotilla/v1/*.proto))
 SERVICES := $(filter %_service.proto,$(FILES))
 MESSAGES := $(FILES:%.proto=$(OUT)/%.pb.o)
 STUBS := $(OUT)/services.o $(MESSAGES)
-PROGRAMS := $(addprefix $(OUT)/,publish subscribe consume)
+PROGRAMS := $(addprefix $(OUT)/,publish publish_secured subscribe consume)
 CXXFLAGS += -std=c++17 -I$(OUT) $(shell pkg-config --cflags grpc++ protobuf)
 LDLIBS += $(shell pkg-config --libs grpc++ protobuf)
 

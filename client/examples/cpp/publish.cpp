@@ -1,9 +1,6 @@
 // publish SERVER TOPIC KEY VALUE...   publishes each value under the key.
 #include <chrono>
-#include <cstdlib>
-#include <fstream>
 #include <iostream>
-#include <sstream>
 
 #include <grpcpp/grpcpp.h>
 
@@ -12,14 +9,7 @@
 using namespace flotilla::v1;
 
 int main(int, char** args) {
-  auto security = grpc::InsecureChannelCredentials();
-  if (const char* ca = std::getenv("FLOTILLA_CA")) {  // a secured cluster's CA, in a file
-    std::stringstream pem;
-    pem << std::ifstream(ca).rdbuf();
-    auto user = grpc::AccessTokenCredentials(std::getenv("FLOTILLA_TOKEN"));
-    security = grpc::CompositeChannelCredentials(grpc::SslCredentials({pem.str(), "", ""}), user);
-  }
-  auto channel = grpc::CreateChannel(args[1], security);
+  auto channel = grpc::CreateChannel(args[1], grpc::InsecureChannelCredentials());
   auto producer = ProducerService::NewStub(channel);
   PublishRequest request;
   request.set_topic(args[2]);

@@ -4,21 +4,15 @@ import com.google.rpc.ErrorInfo;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.PublishRequest;
-import io.grpc.*;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
-import io.grpc.stub.MetadataUtils;
-import java.io.File;
 import java.util.concurrent.TimeUnit;
 
 class Publish {
   public static void main(String[] args) throws Exception {
-    String ca = System.getenv("FLOTILLA_CA"), token = System.getenv("FLOTILLA_TOKEN"); // of a secured cluster
-    ChannelCredentials security = ca == null ? InsecureChannelCredentials.create()
-        : TlsChannelCredentials.newBuilder().trustManager(new File(ca)).build();
-    var headers = new Metadata();
-    headers.put(Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), "Bearer " + token);
-    var channel = Grpc.newChannelBuilder(args[0], security)
-        .intercept(MetadataUtils.newAttachHeadersInterceptor(headers)).build();
+    var channel = Grpc.newChannelBuilder(args[0], InsecureChannelCredentials.create()).build();
     var producer = ProducerServiceGrpc.newBlockingStub(channel);
     var key = ByteString.copyFromUtf8(args[2]);
     var request = PublishRequest.newBuilder().setTopic(args[1]);

@@ -1,11 +1,11 @@
-// How the programs here connect. A secured cluster needs its CA, in the file FLOTILLA_CA, and a user's FLOTILLA_TOKEN.
-import { readFileSync } from 'node:fs';
+// How the readers here connect: with FLOTILLA_TOKEN to a secured cluster, without it to an open one.
+// They trust the CA in GRPC_DEFAULT_SSL_ROOTS_FILE_PATH.
 import grpc from '@grpc/grpc-js';
 
-const { FLOTILLA_CA: ca, FLOTILLA_TOKEN: token } = process.env;
+const token = process.env.FLOTILLA_TOKEN;
 const headers = grpc.Metadata.fromHttp2Headers({ authorization: `Bearer ${token}` });
 const user = grpc.credentials.createFromMetadataGenerator((call, done) => done(null, headers));
 
-export const credentials = ca
-  ? grpc.credentials.combineChannelCredentials(grpc.credentials.createSsl(readFileSync(ca)), user)
+export const credentials = token
+  ? grpc.credentials.combineChannelCredentials(grpc.credentials.createSsl(), user)
   : grpc.credentials.createInsecure();

@@ -1,5 +1,4 @@
 """python3 publish.py SERVER TOPIC KEY VALUE...   publishes each value under the key, once."""
-import os
 import sys
 import time
 
@@ -24,12 +23,7 @@ def until_answered(call, request, attempts=6):
             time.sleep(0.2 * attempt)
 
 
-channel = grpc.insecure_channel(server)
-if "FLOTILLA_CA" in os.environ:  # a secured cluster: a file with its CA, and the token of a user
-    tls = grpc.ssl_channel_credentials(open(os.environ["FLOTILLA_CA"], "rb").read())
-    user = grpc.access_token_call_credentials(os.environ["FLOTILLA_TOKEN"])
-    channel = grpc.secure_channel(server, grpc.composite_channel_credentials(tls, user))
-with channel:
+with grpc.insecure_channel(server) as channel:
     stub = ProducerServiceStub(channel)
     producer = until_answered(stub.OpenProducer, OpenProducerRequest()).producer
     # Numbered, a request can be repeated: its events are stored once, and the answer is the same.

@@ -4,12 +4,7 @@ require 'google/rpc/error_details_pb'
 require 'flotilla/v1/producer_service_services_pb'
 
 server, topic, key, *values = ARGV
-security = :this_channel_is_insecure
-if ENV['FLOTILLA_CA'] # a secured cluster: a file with its CA, and the token of a user
-  user = GRPC::Core::CallCredentials.new(proc { { authorization: "Bearer #{ENV['FLOTILLA_TOKEN']}" } })
-  security = GRPC::Core::ChannelCredentials.new(File.read(ENV['FLOTILLA_CA'])).compose(user)
-end
-producer = Flotilla::V1::ProducerService::Stub.new(server, security)
+producer = Flotilla::V1::ProducerService::Stub.new(server, :this_channel_is_insecure)
 events = values.map { |value| Flotilla::V1::Event.new(key: key, value: value) }
 request = Flotilla::V1::PublishRequest.new(topic: topic, events: events)
 begin

@@ -52,6 +52,7 @@ enum Language {
 
   private static final Duration RUN_MAX = Duration.ofSeconds(60);
   private static final Pattern SPACE = Pattern.compile(" ");
+  private static final Pattern WORD_START = Pattern.compile("(?:^|_)(.)");
 
   private final String probe;
   private final String build;
@@ -75,6 +76,35 @@ enum Language {
 
   String folderName() {
     return name().toLowerCase(Locale.ROOT);
+  }
+
+  /** The variables that make its gRPC trust a CA. Java's trust store is made in the folder. */
+  Map<String, String> trusting(Path ca, Path out) {
+    return switch (this) {
+      case NODE, PYTHON, RUBY, CPP -> Map.of("GRPC_DEFAULT_SSL_ROOTS_FILE_PATH", ca.toString());
+      case GO -> Map.of("SSL_CERT_FILE", ca.toString());
+      case JAVA -> Map.of("JDK_JAVA_OPTIONS", trustStoreOptions(ca, out));
+    };
+  }
+
+  private static String trustStoreOptions(Path ca, Path out) {
+    String keytool = System.getProperty("java.home") + "/bin/keytool";
+    Script.Result made =
+        Script.in(out)
+            .run(
+                RUN_MAX,
+                keytool,
+                "-importcert",
+                "-noprompt",
+                "-file",
+                ca.toString(),
+                "-keystore",
+                "ca.p12",
+                "-storepass",
+                "changeit");
+    assertThat(made.exitCode()).as(made.output()).isZero();
+    return "-Djavax.net.ssl.trustStore=%s -Djavax.net.ssl.trustStorePassword=changeit"
+        .formatted(out.resolve("ca.p12"));
   }
 
   /** Builds what is to be built into the folder. */
@@ -116,8 +146,6 @@ enum Language {
   }
 
   private static String capitalised(String program) {
-    return program.isEmpty()
-        ? program
-        : program.substring(0, 1).toUpperCase(Locale.ROOT) + program.substring(1);
+    return WORD_START.matcher(program).replaceAll(start -> start.group(1).toUpperCase(Locale.ROOT));
   }
 }

@@ -21,9 +21,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -44,8 +46,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 class OtherLanguagesTest {
   private static final int LINES_MAX = 39;
 
-  /** What it may take beside to log in, as publish does. */
+  /** What it may take beside to log in, imports included. */
   private static final int LOGIN_LINES_MAX = 5;
+
+  private static final Pattern CHANGED_BY_LOGIN =
+      Pattern.compile("SERVER TOPIC|class Publish|[Ii]nsecure|grpc\\.Grpc;|client\\.Publish");
 
   private static final String GROUP = "readers";
 
@@ -88,7 +93,10 @@ class OtherLanguagesTest {
         .containsExactlyInAnyOrderElementsOf(events);
     assertThat(committed(topic)).isEqualTo(ends(topic));
 
-    assertThat(toSecured(language, out, topic)).containsExactly(topic + "-0@0");
+    publishesToTheSecuredNodeOnlyWithItsCa(language, out, topic);
+    if (language == Language.NODE) {
+      subscribesAtTheSecuredNode(language, out, topic);
+    }
 
     Script.Result refused = language.run(out, "publish", cluster.server(1), "nowhere", "1", "Ella");
     assertThat(refused.exitCode()).as(refused.output()).isNotZero();
@@ -104,24 +112,42 @@ class OtherLanguagesTest {
     String[] all =
         Stream.concat(Stream.of(cluster.server(node), topic), Stream.of(arguments))
             .toArray(String[]::new);
-    Script.Result result = language.run(out, program, all);
+    return said(language.run(out, program, all), topic);
+  }
+
+  private static List<String> said(Script.Result result, String topic) {
     assertThat(result.exitCode()).as(result.output()).isZero();
     return result.lines().stream().filter(line -> line.startsWith(topic)).toList();
   }
 
-  /** With the CA and a token, as a user that may do this and nothing else. */
-  private static List<String> toSecured(Language language, Path out, String topic) {
+  private static void publishesToTheSecuredNodeOnlyWithItsCa(
+      Language language, Path out, String topic) {
     try (FlotillaClient admin = secured.client()) {
       admin.admin().createTopic(NewTopic.of(topic, 1));
-      AccessRule rule =
-          new AccessRule(Operation.OPERATION_WRITE, Resource.RESOURCE_TOPIC, topic, false);
-      String token = admin.access().createUser(topic, List.of(), List.of(rule));
-      Map<String, String> login =
-          Map.of("FLOTILLA_CA", secured.ca().toString(), "FLOTILLA_TOKEN", token);
-      Script.Result result =
-          language.run(login, out, "publish", secured.server(), topic, "1", "Bruno");
-      assertThat(result.exitCode()).as(result.output()).isZero();
-      return result.lines().stream().filter(line -> line.startsWith(topic)).toList();
+    }
+    String[] arguments = {secured.server(), topic, "1", "Bruno"};
+    Map<String, String> login = new HashMap<>();
+    login.put("FLOTILLA_TOKEN", token("writer", Operation.OPERATION_WRITE, topic));
+    Script.Result untrusted = language.run(login, out, "publish_secured", arguments);
+    assertThat(untrusted.exitCode()).as(untrusted.output()).isNotZero();
+
+    login.putAll(language.trusting(secured.ca(), out));
+    Script.Result result = language.run(login, out, "publish_secured", arguments);
+    assertThat(said(result, topic)).containsExactly(topic + "-0@0");
+  }
+
+  private static void subscribesAtTheSecuredNode(Language language, Path out, String topic) {
+    Map<String, String> login = new HashMap<>(language.trusting(secured.ca(), out));
+    login.put("FLOTILLA_TOKEN", token("reader", Operation.OPERATION_READ, topic));
+    Script.Result result = language.run(login, out, "subscribe", secured.server(), topic, "1");
+    assertThat(said(result, topic)).containsExactly(topic + "-0@0: 1 Bruno");
+  }
+
+  /** Of a new user that may do this and nothing else. */
+  private static String token(String user, Operation operation, String topic) {
+    try (FlotillaClient admin = secured.client()) {
+      AccessRule rule = new AccessRule(operation, Resource.RESOURCE_TOPIC, topic, false);
+      return admin.access().createUser(topic + "-" + user, List.of(), List.of(rule));
     }
   }
 
@@ -163,13 +189,31 @@ class OtherLanguagesTest {
       for (Path program : programs) {
         assertThat(Files.readAllLines(program))
             .as("%s", program)
-            .hasSizeLessThanOrEqualTo(LINES_MAX + (logsIn(program) ? LOGIN_LINES_MAX : 0));
+            .hasSizeLessThanOrEqualTo(LINES_MAX);
       }
     }
   }
 
-  private static boolean logsIn(Path program) throws IOException {
-    return Files.readString(program).contains("FLOTILLA_TOKEN");
+  @ParameterizedTest
+  @EnumSource
+  void loggingInTakesAtMostFiveMoreLines(Language language) throws IOException {
+    List<String> open = source(language, "publish");
+    List<String> loggingIn = source(language, "publish_?secured");
+    assertThat(loggingIn).hasSizeLessThanOrEqualTo(open.size() + LOGIN_LINES_MAX);
+    assertThat(open)
+        .as("no line is saved elsewhere: only those about the name and the connection may change")
+        .filteredOn(line -> !loggingIn.contains(line))
+        .allMatch(line -> CHANGED_BY_LOGIN.matcher(line).find());
+  }
+
+  private static List<String> source(Language language, String name) throws IOException {
+    try (Stream<Path> files = Files.list(language.folder())) {
+      return Files.readAllLines(
+          files
+              .filter(file -> file.getFileName().toString().matches("(?i)" + name + "\\.\\w+"))
+              .findAny()
+              .orElseThrow());
+    }
   }
 
   private static boolean isProgram(Path file) {

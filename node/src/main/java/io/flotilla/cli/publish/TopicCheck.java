@@ -1,5 +1,6 @@
 package io.flotilla.cli.publish;
 
+import io.flotilla.cli.error.Advice;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.Admin;
@@ -25,7 +26,7 @@ final class TopicCheck {
     } catch (FlotillaClientException e) {
       if (!is(e, ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND)
           || !admin.describeCluster(false).topicAutoCreate()) {
-        throw e;
+        throw Advice.toAllow("publish", e);
       }
     }
     try {

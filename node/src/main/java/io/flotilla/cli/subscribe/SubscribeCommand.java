@@ -4,12 +4,14 @@ import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.Interruption;
 import io.flotilla.cli.command.PositionConverter;
+import io.flotilla.cli.error.Advice;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Format;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.GroupOptions;
 import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.StartPosition;
@@ -127,7 +129,7 @@ public final class SubscribeCommand extends ClusterAction {
     EventWriter writer = EventWriter.of(printer, utc(), false);
     SubscribeOptions options = options();
     String topic = topics.get(0);
-    client.admin().describeTopic(topic); // Fails early, and within --timeout, when it cannot work.
+    demand(client, topic);
     try (Interruption interruption = Interruption.heeded();
         Subscriber subscriber = client.subscribe(options)) {
       if (printer.terminal().outIsTerminal() && !untilEnd && max == NO_MAX) {
@@ -147,6 +149,15 @@ public final class SubscribeCommand extends ClusterAction {
       }
       writer.end();
       printer.terminal().flush();
+    }
+  }
+
+  /** Fails early, and within --timeout, when it cannot work. */
+  private static void demand(FlotillaClient client, String topic) {
+    try {
+      client.admin().describeTopic(topic);
+    } catch (FlotillaClientException e) {
+      throw Advice.toAllow("subscribe", e);
     }
   }
 

@@ -1,0 +1,76 @@
+package io.flotilla.node.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.cli.error.ExitCode;
+import io.flotilla.cli.settings.Logins;
+import io.flotilla.client.FlotillaClient;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A user without any right is refused; an administrator types what the refusal suggests. */
+class RefusalAdviceTest {
+
+  @TempDir Path folder;
+
+  @Test
+  void theSuggestedRulesLetAUserPublishAndSubscribe() throws Exception {
+    try (SecuredNodes nodes = SecuredNodes.of(1, folder)) {
+      nodes.flotilla("topic", "create", "orders", "--partitions", "1");
+      assertThat(follow(nodes, "anna", "publish orders --value books", "publish topic:orders"))
+          .contains("orders");
+      assertThat(
+              follow(
+                  nodes,
+                  "bruno",
+                  "subscribe orders --from earliest --max 1",
+                  "subscribe topic:orders"))
+          .contains("books");
+      assertThat(
+              follow(
+                  nodes,
+                  "carla",
+                  "subscribe orders --from earliest --max 1 --group mailers",
+                  "read group:mailers",
+                  "read topic:orders"))
+          .contains("books");
+    }
+  }
+
+  /** What the command says once it has suggested these rules in turn, and they were added. */
+  private String follow(SecuredNodes nodes, String user, String command, String... rules)
+      throws IOException {
+    Map<String, String> login = logIn(nodes, user);
+    for (String rule : rules) {
+      String advice = "acl allow " + user + " " + rule;
+      assertThat(nodes.flotilla(ExitCode.FORBIDDEN.number(), login, command.split(" ", -1)))
+          .contains("flotilla " + advice);
+      nodes.flotilla(advice.split(" ", -1));
+    }
+    return nodes.flotilla(0, login, command.split(" ", -1));
+  }
+
+  private Map<String, String> logIn(SecuredNodes nodes, String user) throws IOException {
+    Path token = folder.resolve(user + ".token");
+    try (FlotillaClient admin = nodes.admin()) {
+      Files.writeString(token, admin.access().createUser(user, List.of(), List.of()));
+    }
+    Map<String, String> login =
+        Map.of(Logins.CLUSTER_FILE, "", "XDG_CONFIG_HOME", folder.resolve(user).toString());
+    nodes.flotilla(
+        0,
+        login,
+        "login",
+        nodes.servers(),
+        "--ca",
+        nodes.cluster.fingerprint(),
+        "--token-file",
+        token.toString());
+    return login;
+  }
+}

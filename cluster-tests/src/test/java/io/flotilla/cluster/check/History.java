@@ -129,11 +129,17 @@ public final class History {
    * writers stood still.
    */
   public long longestPauseMillis(Collection<Integer> partitions) {
+    return longestPauseMillis(partitions, Long.MIN_VALUE);
+  }
+
+  /** The same from a moment of System.nanoTime on. */
+  public long longestPauseMillis(Collection<Integer> partitions, long sinceNanos) {
     long[] times =
         writes().stream()
             .filter(write -> write.outcome() == Outcome.OK)
             .filter(write -> partitions.contains(write.partition()))
             .mapToLong(Write::completedNanos)
+            .filter(completed -> completed >= sinceNanos)
             .sorted()
             .toArray();
     long longest = 0;

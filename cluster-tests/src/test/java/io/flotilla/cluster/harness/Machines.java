@@ -11,7 +11,9 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +26,8 @@ final class Machines implements AutoCloseable {
   private static final int RAFT_PORT = 9097;
   private static final String LOOPBACK = "127.0.0.1";
 
-  private final Map<Integer, NodeProcess> nodes = new LinkedHashMap<>();
+  private final Map<Integer, NodeProcess> nodes = new ConcurrentSkipListMap<>();
+  private final List<Integer> removed = new CopyOnWriteArrayList<>();
   private final Map<Integer, LoopDisk> disks = new LinkedHashMap<>();
   private final Map<Integer, FakeClock> clocks = new LinkedHashMap<>();
   private final Map<Integer, SlowDisk> slow = new LinkedHashMap<>();
@@ -160,6 +163,23 @@ final class Machines implements AutoCloseable {
 
   NodeProcess node(int node) {
     return demand(nodes.get(node), "no node " + node + " in " + nodes.keySet());
+  }
+
+  Stream<Integer> members() {
+    return nodes.keySet().stream().filter(node -> !removed.contains(node));
+  }
+
+  /** One more node, not started, that is to join at these servers and to get the next id. */
+  NodeProcess joiner(String servers) {
+    int id = nodes.size() + 1;
+    NodeProcess joiner = node(1).joiner(id, folder.resolve("node-" + id), servers);
+    nodes.put(id, joiner);
+    return joiner;
+  }
+
+  /** It is no member any more. Its log stays for a report. */
+  void remove(int node) {
+    removed.add(node);
   }
 
   /** See {@link TestCluster#stranger}. */

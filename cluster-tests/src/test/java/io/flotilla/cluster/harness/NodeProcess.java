@@ -41,6 +41,7 @@ public final class NodeProcess {
   private final Path folder;
   private final NodeLaunch launch;
   private List<String> clusterNodes = List.of();
+  private List<String> arguments = List.of();
   private String extraYaml = "";
   private volatile @Nullable Process process;
   private volatile boolean paused;
@@ -67,6 +68,10 @@ public final class NodeProcess {
         %s\
         """
             .formatted(id, data(), nodes, extraYaml);
+    write(yaml);
+  }
+
+  private void write(String yaml) {
     try {
       Files.createDirectories(folder);
       Files.writeString(config(), yaml);
@@ -113,6 +118,17 @@ public final class NodeProcess {
     return stranger;
   }
 
+  /** Another node with the same settings, not started. It is told neither its id nor the nodes. */
+  NodeProcess joiner(int expectedId, Path home, String servers) {
+    List<Integer> ports = FreePorts.take(2);
+    NodeProcess joiner = new NodeProcess(expectedId, host, ports.get(0), home, launch);
+    joiner.arguments = List.of("--join", servers, "--data", joiner.data().toString());
+    joiner.write(
+        "grpc.port: %d\nraft.port: %d\nsecurity.mode: none\n%s"
+            .formatted(ports.get(0), ports.get(1), extraYaml));
+    return joiner;
+  }
+
   /** Starts it and returns at once. */
   public void start() {
     assertThat(isRunning()).as("node %d runs already", id).isFalse();
@@ -128,6 +144,7 @@ public final class NodeProcess {
     command.addAll(launch.javaOptions());
     command.addAll(List.of("-cp", classPath()));
     command.addAll(List.of("io.flotilla.node.Main", "--config", config().toString()));
+    command.addAll(arguments);
     ProcessBuilder builder = new ProcessBuilder(command).directory(folder.toFile());
     builder.environment().putAll(launch.environment());
     builder.redirectErrorStream(true);

@@ -312,12 +312,12 @@ public final class TestCluster
 
   /** How many nodes it has, running or not. */
   public int size() {
-    return size;
+    return (int) ids().count();
   }
 
-  /** Node ids, 1 to size. */
+  /** Node ids: 1 to size, until its {@link Membership} changes. */
   public Stream<Integer> ids() {
-    return IntStream.rangeClosed(1, size).boxed();
+    return machines == null ? IntStream.rangeClosed(1, size).boxed() : machines.members();
   }
 
   Collection<NodeProcess> nodes() {
@@ -336,7 +336,7 @@ public final class TestCluster
     return machines().folder();
   }
 
-  private Machines machines() {
+  Machines machines() {
     if (machines == null) {
       throw new IllegalStateException("the cluster was not started");
     }

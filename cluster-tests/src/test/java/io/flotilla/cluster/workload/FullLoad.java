@@ -2,6 +2,7 @@ package io.flotilla.cluster.workload;
 
 import io.flotilla.cluster.check.Fact;
 import io.flotilla.cluster.check.History;
+import io.flotilla.cluster.check.Write;
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.proto.types.v1.Position;
@@ -99,6 +100,13 @@ public final class FullLoad implements AutoCloseable {
     return workload.history();
   }
 
+  /** The writes of the Java client so far. */
+  public List<Write> clientWrites() {
+    return history().writes().stream()
+        .filter(write -> write.writer() >= 1 && write.writer() <= CLIENT_WRITERS)
+        .toList();
+  }
+
   /** Notes a fault. */
   public void fault(String what) {
     System.out.println("  " + what);
@@ -147,7 +155,7 @@ public final class FullLoad implements AutoCloseable {
   /** As soon as all hold the same. */
   private void dump() {
     cluster.awaitCaughtUp();
-    ReplicaDump.record(cluster::wire, target.topic(), history());
+    ReplicaDump.record(cluster.anyWire(), cluster::wire, target.topic(), history());
   }
 
   private List<Long> ends() {

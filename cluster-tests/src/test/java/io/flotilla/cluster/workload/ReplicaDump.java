@@ -36,7 +36,12 @@ public final class ReplicaDump {
    * @param wires to each node, all of which run
    */
   public static void record(IntFunction<Wire> wires, String topic, History history) {
-    for (Partition partition : partitions(wires.apply(1), topic)) {
+    record(wires.apply(1), wires, topic, history);
+  }
+
+  /** The same where node 1 may have left: {@code any} says where the replicas are. */
+  static void record(Wire any, IntFunction<Wire> wires, String topic, History history) {
+    for (Partition partition : partitions(any, topic)) {
       for (int node : partition.getReplicasList()) {
         List<ReceivedEvent> events = read(wires.apply(node), topic, partition.getPartition());
         history.holds(

@@ -136,7 +136,7 @@ final class TopicAdmin extends Client {
   void settle() {
     List<String> names = IntStream.range(0, NAMES).mapToObj(n -> prefix + n).toList();
     long end = System.nanoTime() + KNOWN_WITHIN.toNanos();
-    for (int node = 1; node <= nodes(); node++) {
+    for (int node : cluster.ids().toList()) {
       for (String name : names) {
         look(node, name, end);
       }
@@ -147,10 +147,10 @@ final class TopicAdmin extends Client {
   private void look(int node, String name, long end) {
     insist(
         () -> {
-          long id = id(wire(node), name);
+          long id = id(cluster.wire(node), name);
           while (id != there.getOrDefault(name, 0L) && System.nanoTime() < end) {
             waitABit();
-            id = id(wire(node), name);
+            id = id(cluster.wire(node), name);
           }
           history.saw(new Fact.TopicSeen(node, name, id));
         });

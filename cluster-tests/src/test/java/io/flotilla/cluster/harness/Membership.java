@@ -1,0 +1,56 @@
+package io.flotilla.cluster.harness;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.client.Admin;
+import io.flotilla.client.NodeDrain;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * Adds nodes to a cluster on loopback without HTTP and takes them out, as an operator does.
+ * Confined to the test's thread.
+ */
+public final class Membership {
+  private static final Duration SOON = Duration.ofMinutes(2);
+
+  private final TestCluster cluster;
+  private final Admin admin;
+
+  public Membership(TestCluster cluster, Admin admin) {
+    this.cluster = cluster;
+    this.admin = admin;
+  }
+
+  /** Starts a node by {@code --join}; answers its id once the cluster knows it. */
+  public int join() {
+    NodeProcess joiner = cluster.machines().joiner(cluster.servers());
+    joiner.start();
+    Await.until(
+        "node " + joiner.id() + " has joined",
+        SOON,
+        () ->
+            admin.describeCluster(false).nodes().stream()
+                .anyMatch(node -> node.nodeId() == joiner.id()));
+    return joiner.id();
+  }
+
+  /** Returns when these nodes hold nothing. */
+  public void drain(List<Integer> nodes, Duration atMost) {
+    var unused = admin.drainNodes(nodes, false);
+    Await.untilNone(
+        "nodes " + nodes + " hold nothing",
+        atMost,
+        () -> {
+          NodeDrain left = admin.drainNodes(nodes, true);
+          return left.isDone() ? List.of() : List.of(left.toString());
+        });
+  }
+
+  /** Removes a drained node. Its process must end by itself. */
+  public void remove(int node) {
+    admin.removeNode(node);
+    assertThat(cluster.node(node).awaitEnd(SOON)).as("exit code of node %d", node).isZero();
+    cluster.machines().remove(node);
+  }
+}

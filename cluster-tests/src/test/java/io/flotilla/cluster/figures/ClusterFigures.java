@@ -32,8 +32,10 @@ import java.util.concurrent.TimeUnit;
  *   <li>Only when named: {@code memory} (many partitions under load), {@code groups} (very many
  *       members), {@code takeover} (a consumer is killed), {@code churn} (topics come and go),
  *       {@code idle} (clients that do nothing), {@code topics} (thousands of them), {@code
- *       neighbour} (a quiet topic beside a busy one).
- *   <li>By itself: {@code watch}, what metrics, console and traces cost.
+ *       neighbour} (a quiet topic beside a busy one), {@code topics-kill} and {@code topics-delete}
+ *       (a node is killed, a topic is deleted, among thousands).
+ *   <li>By itself: {@code watch}, what metrics, console and traces cost; {@code drain} of a node
+ *       that holds gigabytes.
  * </ul>
  */
 public final class ClusterFigures {
@@ -58,7 +60,8 @@ public final class ClusterFigures {
       WatchFigures.run(nodes);
       return;
     }
-    try (TestCluster cluster = TestCluster.of(nodes).start()) {
+    String settings = List.of(args).contains("drain") ? DiskFigures.NO_BALANCING : "";
+    try (TestCluster cluster = TestCluster.of(nodes).with(settings).start()) {
       cluster.awaitReady();
       ClusterFigures figures = new ClusterFigures(cluster, nodes);
       try {
@@ -83,6 +86,9 @@ public final class ClusterFigures {
         case "churn" -> new ChurnFigures(cluster).run();
         case "idle" -> new IdleFigures(cluster).run();
         case "topics" -> new TopicFigures(cluster).manyTopics();
+        case "topics-kill" -> new TopicFigures(cluster).kills();
+        case "topics-delete" -> new TopicFigures(cluster).deletions();
+        case "drain" -> new DiskFigures(cluster).drain();
         case "neighbour" -> new TopicFigures(cluster).neighbour();
         case "memory" -> new MemoryUnderLoad(cluster).run();
         default -> throw new IllegalArgumentException(figure + " is no figure");

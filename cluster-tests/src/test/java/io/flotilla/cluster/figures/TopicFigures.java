@@ -6,22 +6,33 @@ import io.flotilla.cli.bench.Measurement;
 import io.flotilla.cli.bench.Payloads;
 import io.flotilla.cli.bench.Percentiles;
 import io.flotilla.cli.bench.Processes;
+import io.flotilla.cli.bench.Spread;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.Leader;
 import io.flotilla.client.NewTopic;
+import io.flotilla.client.PartitionDescription;
 import io.flotilla.client.Producer;
+import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.TestCluster;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** What thousands of topics cost, and what topics that share a Raft group cost each other. */
 final class TopicFigures {
 
   private static final int TOPICS = Integer.getInteger("figures.topics", 2_000);
+  private static final int KILLS = Integer.getInteger("figures.kills", 6);
+  private static final int DELETIONS = 2;
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final int SETTLE_SECONDS = 60; // Code is compiled, logs are purged.
   private static final int REST_SECONDS = 20;
@@ -75,6 +86,71 @@ final class TopicFigures {
     }
   }
 
+  /** Creates all topics; answers those of each Raft group. */
+  private static Collection<List<String>> createByGroup(FlotillaClient client, List<String> names) {
+    client.admin().createTopics(names.stream().map(name -> NewTopic.of(name, 1)).toList());
+    return names.stream().collect(Collectors.groupingBy(name -> group(client, name))).values();
+  }
+
+  /**
+   * Nodes are killed in turn. One topic stands for its Raft group: an event to each takes seconds.
+   */
+  void kills() {
+    if (cluster.size() == 1) {
+      return;
+    }
+    try (FlotillaClient client = client();
+        Producer producer = client.producer()) {
+      List<String> names = names("kill");
+      List<String> probes =
+          createByGroup(client, names).stream().map(all -> all.get(all.size() - 1)).toList();
+      List<Double> seconds = new ArrayList<>();
+      for (int kill = 0; kill < KILLS; kill++) {
+        seconds.add(kill(1 + kill % cluster.size(), client, producer, probes));
+      }
+      Spread spread = Spread.of(seconds.stream().mapToDouble(Double::doubleValue));
+      say(
+          "a node killed: all writable",
+          "median %.2f s, worst %.2f s",
+          spread.median(),
+          spread.most());
+      client.admin().deleteTopics(names);
+    }
+  }
+
+  private double kill(int victim, FlotillaClient client, Producer producer, List<String> probes) {
+    Await.until(
+        "each node leads its share",
+        PATIENCE,
+        () -> probes.stream().allMatch(topic -> isLedAsPreferred(client, topic)));
+    publishToEach(producer, probes); // The producer learns who leads.
+    time(probes.size() + " groups, nobody killed", () -> publishToEach(producer, probes));
+    long begun = System.nanoTime();
+    cluster.kill(victim);
+    publishToEach(producer, probes);
+    double seconds = (System.nanoTime() - begun) / 1e9;
+    say("node " + victim + " killed", "%.2f s", seconds);
+    cluster.start(victim);
+    cluster.awaitReady();
+    return seconds;
+  }
+
+  private static boolean isLedAsPreferred(FlotillaClient client, String topic) {
+    PartitionDescription partition = client.admin().describeTopic(topic).partitions().get(0);
+    Leader leader = partition.leader();
+    return leader != null && leader.nodeId() == partition.replicas().get(0);
+  }
+
+  /** Some topics of one Raft group get data, and all but one of them are deleted. */
+  void deletions() {
+    try (FlotillaClient client = client()) {
+      List<String> names = names("delete");
+      List<String> sharing =
+          Collections.max(createByGroup(client, names), Comparator.comparingInt(List::size));
+      new DiskFigures(cluster).delete(client, sharing.subList(0, DELETIONS + 1));
+    }
+  }
+
   private void restart() {
     cluster.ids().forEach(cluster::start);
     cluster.awaitReady();
@@ -82,12 +158,16 @@ final class TopicFigures {
 
   private static void publishToEach(FlotillaClient client, List<String> topics) {
     try (Producer producer = client.producer()) {
-      CompletableFuture.allOf(
-              topics.stream()
-                  .map(topic -> producer.publish(topic, Event.of("tick")))
-                  .toArray(CompletableFuture<?>[]::new))
-          .join();
+      publishToEach(producer, topics);
     }
+  }
+
+  private static void publishToEach(Producer producer, List<String> topics) {
+    CompletableFuture.allOf(
+            topics.stream()
+                .map(topic -> producer.publish(topic, Event.of("tick")))
+                .toArray(CompletableFuture<?>[]::new))
+        .join();
   }
 
   private Processes processes() {

@@ -1,27 +1,40 @@
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
+import java.util.Random;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.ElectionType;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
  * What cluster-tests/figures measures with thousands of topics, of a running Kafka:
  *
  * <pre>
- * java -cp 'cluster-tests/target/kafka/*' cluster-tests/bench/KafkaTopics.java SERVERS STEP
+ * java -cp 'cluster-tests/target/kafka/lib/*' cluster-tests/bench/KafkaTopics.java SERVERS STEP
  * </pre>
  *
- * STEP is one of together, turn, led.
+ * STEP is one of together, turn, led, "kill PID" (of a broker, after together; start it again
+ * yourself), "drain GB" (off broker 4 of four).
  */
 public final class KafkaTopics {
-  private static final int TOPICS = 2_000;
+  private static final int TOPICS = Integer.getInteger("figures.topics", 2_000);
+  private static final int PROBES = 32;
+  private static final int DRAINED = 4;
+  private static final int DRAINED_PARTITIONS = 6;
+  private static final int EVENT_BYTES = 100_000;
 
   private static void time(String what, Step step) throws Exception {
     long begun = System.nanoTime();
@@ -65,6 +78,71 @@ public final class KafkaTopics {
     }
   }
 
+  /** As many topics are probed as Flotilla has Raft groups; others may be writable later. */
+  private static void kill(
+      Admin admin, KafkaProducer<String, String> producer, List<String> topics, long pid)
+      throws Exception {
+    awaitWhole(admin, topics);
+    while (!admin.describeTopics(topics).allTopicNames().get().values().stream()
+        .map(topic -> topic.partitions().get(0))
+        .allMatch(p -> p.replicas().get(0).equals(p.leader()))) {
+      admin.electLeaders(ElectionType.PREFERRED, null).partitions().get();
+    }
+    List<String> probes =
+        IntStream.range(0, PROBES).mapToObj(i -> topics.get(i * TOPICS / PROBES)).toList();
+    publish(producer, probes);
+    time("nobody killed", () -> publish(producer, probes));
+    ProcessHandle broker = ProcessHandle.of(pid).orElseThrow();
+    time(
+        "a broker killed: all writable",
+        () -> {
+          broker.destroyForcibly();
+          publish(producer, probes);
+        });
+  }
+
+  /** Partitions of one replica are reassigned to the three other brokers, without a throttle. */
+  private static void drain(Admin admin, Properties config, double gigabytes) throws Exception {
+    Map<Integer, List<Integer>> before = new HashMap<>();
+    Map<TopicPartition, Optional<NewPartitionReassignment>> after = new HashMap<>();
+    for (int p = 0; p < DRAINED_PARTITIONS; p++) {
+      before.put(p, List.of(DRAINED));
+      after.put(
+          new TopicPartition("drain", p),
+          Optional.of(new NewPartitionReassignment(List.of(1 + p % (DRAINED - 1)))));
+    }
+    NewTopic topic = new NewTopic("drain", before).configs(Map.of("min.insync.replicas", "1"));
+    admin.createTopics(List.of(topic)).all().get();
+    awaitWhole(admin, List.of("drain"));
+    fill(config, gigabytes);
+    long begun = System.nanoTime();
+    admin.alterPartitionReassignments(after).all().get();
+    while (!admin.listPartitionReassignments().reassignments().get().isEmpty()) {
+      TimeUnit.MILLISECONDS.sleep(200);
+    }
+    double seconds = (System.nanoTime() - begun) / 1e9;
+    System.out.printf(
+        "%.1f GB drained in %.1f s, %.0f MB/s%n", gigabytes, seconds, 1e3 * gigabytes / seconds);
+  }
+
+  private static void fill(Properties config, double gigabytes) throws Exception {
+    byte[] value = new byte[EVENT_BYTES];
+    new Random(1).nextBytes(value);
+    List<Future<?>> sent = new ArrayList<>();
+    try (KafkaProducer<byte[], byte[]> producer =
+        new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
+      for (int i = 0; i < gigabytes * 1e9 / EVENT_BYTES; i++) {
+        sent.add(producer.send(new ProducerRecord<>("drain", i % DRAINED_PARTITIONS, null, value)));
+        if (i < DRAINED_PARTITIONS) {
+          producer.flush(); // Or a batch may overtake one that a new partition refused.
+        }
+      }
+    }
+    for (Future<?> each : sent) {
+      each.get();
+    }
+  }
+
   public static void main(String[] args) throws Exception {
     Properties config = new Properties();
     config.put("bootstrap.servers", args[0]);
@@ -99,6 +177,8 @@ public final class KafkaTopics {
                 }
               });
         }
+        case "kill" -> kill(admin, producer, together, Long.parseLong(args[2]));
+        case "drain" -> drain(admin, config, Double.parseDouble(args[2]));
         default -> time("whole after a restart", () -> awaitWhole(admin, turn));
       }
     }

@@ -26,10 +26,13 @@ final class LocalMetadata {
     return opened;
   }
 
-  /** What the machine has applied, also while that is held back. */
+  /** The newest image, also while it is held back. After a recovery the machine may be behind. */
   MetadataImage image() {
     MetadataMachine opened = machine;
-    return opened == null ? MetadataImage.EMPTY : opened.image();
+    MetadataImage published = images.get();
+    return opened == null || opened.image().revision() < published.revision()
+        ? published
+        : opened.image();
   }
 
   /** All groups are open: images are published from now on. */

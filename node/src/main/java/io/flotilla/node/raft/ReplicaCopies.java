@@ -88,6 +88,9 @@ public final class ReplicaCopies {
         listener.rebuilding(group);
         try {
           lifecycle.close(group).reopen().run();
+        } catch (RuntimeException e) { // Ratis has forgotten it then; the next start opens it.
+          listener.fatal("group " + group + " could not be opened again", e);
+          throw e;
         } finally {
           listener.rebuilt(group);
         }

@@ -227,7 +227,8 @@ final class StateMachineAdapter extends BaseStateMachine {
         .begin(
             group,
             peers,
-            first.getIndex() - 1,
+            // An older copy would be followed by old members, among which this one may have been.
+            Math.max(first.getIndex() - 1, listener.votesFrom(group)),
             "the leader has purged entries that are missing here")
         .thenApply(at -> TermIndex.valueOf(at.term(), at.index()));
   }

@@ -177,8 +177,10 @@ public final class CallErrors {
     }
     return switch (status.getCode()) {
       case UNAVAILABLE -> Reached.CONNECTED;
+      // With the address it was sent, however long it had waited for the connection.
       case DEADLINE_EXCEEDED, CANCELLED ->
-          said.contains("connecting") || said.contains("buffered")
+          (said.contains("connecting") || said.contains("buffered"))
+                  && !said.contains("remote_addr")
               ? Reached.NAME_RESOLVED
               : Reached.CONNECTED;
       // What grpc-java says of a call that was sent while its connection broke.

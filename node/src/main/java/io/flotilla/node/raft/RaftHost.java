@@ -164,6 +164,7 @@ public final class RaftHost implements AutoCloseable {
       tls.start(() -> PeerConnections.replace(server));
       ServerStart.start(server, config);
       server.getGroupIds().forEach(id -> open(RaftGroupIds.fromRatis(id)));
+      RatisSettings.started(properties);
       leaderWatch.start(server);
     } catch (IOException e) {
       throw new UncheckedIOException("the Raft server could not start", e);

@@ -37,8 +37,8 @@ import org.slf4j.LoggerFactory;
  *   <li>A leader's process is gone: a connection to the Raft port broke, and the leader's port
  *       refuses a new one. Then a follower asks to be elected, the first one at once and the others
  *       later, should it not succeed; who has less in its log than the others leaves it to them.
- *   <li>A group is new: the first of its members, who is to lead it, asks as soon as the others can
- *       have opened it, too.
+ *   <li>A group is new: the first of its members, who is to lead it, asks as soon as a majority has
+ *       opened it.
  *   <li>A group has one member: it asks whenever it opens the group.
  *   <li>A node connects, is lost, or has moved: so that votes can be asked for, this node at once
  *       tries to connect to all that it could not reach; see {@link PeerConnections}.
@@ -97,7 +97,27 @@ public final class LeaderWatch implements AutoCloseable {
   public void added(RaftGroupId group, List<String> members) {
     RaftServer here = server;
     if (here != null && !members.isEmpty() && members.get(0).equals(here.getId().toString())) {
-      thread.after(members.size() == 1 ? Duration.ZERO : OPEN_MAX, () -> elect(group, false));
+      thread.after(
+          members.size() == 1 ? Duration.ZERO : OPEN_MAX, () -> electWhenOpen(here, group, LOOKS));
+    }
+  }
+
+  private void electWhenOpen(RaftServer here, RaftGroupId group, int looks) {
+    try {
+      var unused =
+          preVote
+              .isOpen(here, here.getDivision(group))
+              .thenAcceptAsync(
+                  open -> {
+                    if (open) {
+                      elect(group, false);
+                    } else if (looks > 1) {
+                      thread.after(TURN, () -> electWhenOpen(here, group, looks - 1));
+                    }
+                  },
+                  thread);
+    } catch (IOException e) {
+      LOG.debug("group {} was closed meanwhile", group, e);
     }
   }
 

@@ -15,6 +15,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.util.ProtoUtils;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -79,6 +80,23 @@ final class PreVote implements AutoCloseable {
             });
   }
 
+  /** Whether a majority has opened a new group. Before that an election would fail. */
+  CompletableFuture<Boolean> isOpen(RaftServer here, RaftServer.Division division) {
+    var members = division.getRaftConf().getCurrentPeers();
+    return CompletableFuture.supplyAsync(
+        () ->
+            members.stream()
+                    .map(RaftPeer::getId)
+                    .filter(id -> !id.equals(division.getId()))
+                    .filter(
+                        id ->
+                            reply(here, question(division, id, 0, TermIndex.valueOf(0, 0))) != null)
+                    .limit(members.size() / 2)
+                    .count()
+                == members.size() / 2,
+        threads);
+  }
+
   /** Whether the vote would be refused. */
   private CompletableFuture<Boolean> ask(RaftServer here, RequestVoteRequestProto question) {
     CompletableFuture<Boolean> refused = new CompletableFuture<>();
@@ -92,15 +110,22 @@ final class PreVote implements AutoCloseable {
   }
 
   private static boolean refuses(RaftServer here, RequestVoteRequestProto question) {
+    RequestVoteReplyProto reply = reply(here, question);
+    // In a later term it has begun to stand itself, or has promised its vote.
+    return reply != null
+        && (reply.getTerm() > question.getCandidateTerm()
+            || TermIndex.valueOf(reply.getLastEntry())
+                    .compareTo(TermIndex.valueOf(question.getCandidateLastEntry()))
+                > 0);
+  }
+
+  private static @Nullable RequestVoteReplyProto reply(
+      RaftServer here, RequestVoteRequestProto question) {
     try {
-      RequestVoteReplyProto reply = here.getServerRpc().requestVote(question);
-      TermIndex theirs = TermIndex.valueOf(reply.getLastEntry());
-      // In a later term it has begun to stand itself, or has promised its vote.
-      return reply.getTerm() > question.getCandidateTerm()
-          || theirs.compareTo(TermIndex.valueOf(question.getCandidateLastEntry())) > 0;
+      return here.getServerRpc().requestVote(question);
     } catch (IOException | RuntimeException e) {
       LOG.debug("a follower does not say where its log ends", e);
-      return false;
+      return null;
     }
   }
 

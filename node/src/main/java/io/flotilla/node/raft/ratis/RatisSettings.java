@@ -151,6 +151,18 @@ public final class RatisSettings {
         p, TimeDuration.valueOf(1, TimeUnit.SECONDS));
   }
 
+  /**
+   * Ends the short timeouts of first elections, once the groups of earlier runs are open. In a new
+   * group they would have all members stand against the one that is to lead. A candidate also gives
+   * up its round after that time, so on a busy machine it never won.
+   */
+  public static void started(RaftProperties p) {
+
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(p, RaftServerConfigKeys.Rpc.timeoutMax(p));
+    // Second, so that no group ever reads a minimum above the maximum.
+    RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(p, RaftServerConfigKeys.Rpc.timeoutMin(p));
+  }
+
   private static void limits(RaftProperties p) {
     // The group committer keeps far below both.
     RaftServerConfigKeys.Write.setElementLimit(p, 1024);

@@ -69,6 +69,8 @@ public final class Main {
     System.setProperty(NAMES_KEPT, "5");
     // Or anybody at the console's port could make the node repeat handshakes without end.
     System.setProperty("jdk.tls.rejectClientInitiatedRenegotiation", "true");
+    // Netty's events for the flight recorder cost a fortieth of a start, also when none runs.
+    System.setProperty("io.grpc.netty.shaded.io.netty.jfr.enabled", "false");
     // The networking library under Ratis logs by the JDK's own logger, to standard error.
     RATIS_NETWORK.setLevel(Level.WARNING);
     NetworkLogFilter.install();

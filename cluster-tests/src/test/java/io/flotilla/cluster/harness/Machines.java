@@ -142,6 +142,9 @@ final class Machines implements AutoCloseable {
 
   private NodeLaunch launch(int node, Path home, Wanted wanted) {
     NodeLaunch launch = NodeLaunch.PLAIN.with(wanted.javaOptions);
+    if (wanted.diskBytes == 0) { // Writing the usual reserve takes a tenth of a first start.
+      launch = launch.with(Map.of("FLOTILLA_DISK_RESERVE_BYTES", "1MiB"));
+    }
     if (network != null) {
       launch = launch.inside(network.enter(node));
     }

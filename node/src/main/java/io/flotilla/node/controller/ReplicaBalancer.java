@@ -1,6 +1,7 @@
 package io.flotilla.node.controller;
 
 import io.flotilla.node.config.PartitionConfig;
+import io.flotilla.node.core.metadata.EnoughNodes;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
@@ -19,7 +20,6 @@ import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.MoveGroups;
 import io.flotilla.proto.state.v1.RemoveNode;
-import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
@@ -27,7 +27,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -242,7 +241,10 @@ public final class ReplicaBalancer implements AutoCloseable {
       MetadataImage now = image.get();
       List<NodeInfo> nodes = chosen(now, wanted, above);
       if (!cancelled && !nodes.isEmpty()) {
-        demandNodes(now, nodes);
+        EnoughNodes.demandWithout(
+            nodes.stream().map(NodeInfo::nodeId).toList(),
+            now.nodes().values(),
+            now.topics().values());
       }
       boolean draining = nodes.stream().allMatch(NodeInfo::draining);
       if (validateOnly || nodes.stream().allMatch(node -> node.draining() != cancelled)) {
@@ -311,35 +313,6 @@ public final class ReplicaBalancer implements AutoCloseable {
             .filter(peer -> NodeIdentity.nodeIdOf(peer) == nodeId)
             .anyMatch(voters::contains)) {
       throw FlotillaException.notLeader("node " + nodeId + " still votes on the metadata", null);
-    }
-  }
-
-  /** Topics keep as many replicas as they have. */
-  private static void demandNodes(MetadataImage now, List<NodeInfo> drained) {
-    long left =
-        now.nodes().values().stream()
-            .filter(node -> !node.draining() && !drained.contains(node))
-            .count();
-    String without =
-        "without nodes " + drained.stream().map(NodeInfo::nodeId).toList() + " there are " + left;
-    if (left == 0) {
-      throw new FlotillaException(
-          ErrorReason.ERROR_REASON_TOO_FEW_NODES, without + " that may hold replicas");
-    }
-    TreeSet<String> topics = new TreeSet<>();
-    now.groups().values().stream()
-        .filter(group -> isOn(group, drained))
-        .flatMap(group -> group.partitions().stream())
-        .map(partition -> now.topic(partition.topicId()))
-        .filter(topic -> topic != null && topic.replicationFactor() > left)
-        .forEach(topic -> topics.add("\"" + topic.name() + "\" has " + topic.replicationFactor()));
-    if (!topics.isEmpty()) {
-      throw new FlotillaException(
-          ErrorReason.ERROR_REASON_TOO_FEW_NODES,
-          without
-              + " nodes to hold replicas, and topic "
-              + topics.first()
-              + (topics.size() > 1 ? ", so do " + (topics.size() - 1) + " others" : ""));
     }
   }
 

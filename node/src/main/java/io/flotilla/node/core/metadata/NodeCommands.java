@@ -131,6 +131,10 @@ record NodeCommands(MetadataState state) {
       throw FlotillaException.invalid(
           "node_ids is " + command.getNodeIdsList() + "; the nodes are " + state.nodes().keySet());
     }
+    if (!command.getCancelled()) {
+      EnoughNodes.demandWithout(
+          command.getNodeIdsList(), state.nodes().values(), state.topics().values());
+    }
     boolean changed = false;
     for (int nodeId : command.getNodeIdsList()) {
       NodeInfo node = Objects.requireNonNull(state.nodes().get(nodeId));

@@ -61,6 +61,7 @@ record TopicCommands(MetadataState state) {
       return existing.topicId();
     }
     checkPartitions(command);
+    EnoughNodes.demandFor(command.getReplicationFactor(), state.nodes().values());
     command.getGroupsList().forEach(group -> groups.check(group, command.getOwnGroups()));
     SettingRules.check(command.getSettings());
     return write(command, groups, timeMs, batch);
@@ -147,6 +148,9 @@ record TopicCommands(MetadataState state) {
         command.getReplicationFactor() == 0
             ? topic.replicationFactor()
             : command.getReplicationFactor();
+    if (factor > topic.replicationFactor()) {
+      EnoughNodes.demandFor(factor, state.nodes().values());
+    }
     if (added > 0 || factor != topic.replicationFactor() || !after.equals(topic.settings())) {
       TopicState.Builder row =
           row(topic, batch).toBuilder().setSettings(after).setReplicationFactor(factor);

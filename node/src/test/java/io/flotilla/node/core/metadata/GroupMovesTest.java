@@ -9,6 +9,8 @@ import static io.flotilla.node.core.metadata.Metadata.register;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.proto.state.v1.AlterTopic;
+import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.types.v1.ErrorReason;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -110,5 +112,26 @@ class GroupMovesTest {
     assertThat(requireNonNull(metadata.image().node(2)).draining()).isTrue();
     metadata.done(drain(2, true));
     assertThat(requireNonNull(metadata.image().node(2)).draining()).isFalse();
+  }
+
+  @Test
+  void ofTwoCommandsThatTogetherLeaveTooFewNodesTheSecondIsRefused() {
+    ErrorReason tooFew = ErrorReason.ERROR_REASON_TOO_FEW_NODES;
+    MetadataCommand.Builder raise =
+        MetadataCommand.newBuilder()
+            .setAlterTopic(AlterTopic.newBuilder().setName("orders").setReplicationFactor(4));
+    MetadataCommand.Builder create = newTopic("audit", 1, "");
+    create.getCreateTopicsBuilder().getTopicsBuilder(0).setReplicationFactor(4);
+    metadata.done(drain(1, false));
+    metadata.done(drain(1, false));
+    metadata.refused(tooFew, drain(2, false));
+    metadata.refused(tooFew, drain(4, false)); // It holds nothing yet, but is needed.
+    metadata.refused(tooFew, raise);
+    metadata.refused(tooFew, create);
+
+    metadata.done(drain(1, true));
+    metadata.done(raise);
+    assertThat(metadata.apply(drain(4, false)).getMessage())
+        .endsWith("there are 3 nodes to hold replicas, and topic \"orders\" has 4");
   }
 }

@@ -1,7 +1,6 @@
 package io.flotilla.node.controller;
 
 import io.flotilla.node.config.PartitionConfig;
-import io.flotilla.node.controller.MovePlan.NodeState;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
@@ -91,5 +90,27 @@ record Destinations(
         && others.stream()
             .map(image::node)
             .anyMatch(other -> other != null && other.rack().equals(info.rack()));
+  }
+
+  /** It has answered for long enough; a node that is new gets its first replicas at once. */
+  boolean isSettled(NodeLoad load) {
+    Duration answering = state(load.id()).answering();
+    return !limits.balanceAfter().isZero()
+        && (answering.compareTo(limits.balanceAfter()) >= 0
+            || (load.groups == 0 && answering.compareTo(MovePlan.NEW_AFTER) >= 0));
+  }
+
+  boolean mayMove(RaftGroupInfo group, int from, NodeLoad to) {
+    List<Integer> others = group.nodeIds().stream().filter(node -> node != from).toList();
+    return !others.contains(to.id())
+        && takes(to, group)
+        && (!sharesRack(to.id(), others) || sharesRack(from, others));
+  }
+
+  boolean isLost(NodeState state) {
+    long silent = states.values().stream().filter(each -> !each.answers()).count();
+    return !limits.replaceAfter().isZero()
+        && state.silent().compareTo(limits.replaceAfter()) > 0
+        && 3 * silent <= states.size();
   }
 }

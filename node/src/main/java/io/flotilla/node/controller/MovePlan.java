@@ -57,22 +57,8 @@ final class MovePlan {
   /** A node that is new gets its first replicas after so long. */
   static final Duration NEW_AFTER = Duration.ofSeconds(3);
 
-  /**
-   * How a node is.
-   *
-   * @param silent for how long it has not answered; zero: it answers
-   * @param answering for how long it has answered without a gap
-   */
-  record NodeState(boolean drained, boolean full, Duration silent, Duration answering) {
-
-    boolean answers() {
-      return silent.isZero();
-    }
-  }
-
   private final MetadataImage image;
   private final Map<Integer, NodeState> states;
-  private final PartitionConfig limits;
   private final GroupShares shares;
   private final Map<Integer, NodeLoad> loads;
   private final Destinations destinations;
@@ -92,7 +78,6 @@ final class MovePlan {
       Map<Long, GroupTraffic.Use> uses) {
     this.image = image;
     this.states = states;
-    this.limits = limits;
     this.shares = new GroupShares(image, uses);
     this.loads = NodeLoad.of(image, image.nodes().values(), shares::of);
     this.destinations = new Destinations(image, states, limits, loads);
@@ -197,7 +182,7 @@ final class MovePlan {
       next.removeIf(node -> node == spare);
     }
     NodeLoad more = next.size() < wanted ? destinations.best(group, next, 0) : null;
-    while (more != null && (!isCoordinator(group) || isSettled(more))) {
+    while (more != null && (!isCoordinator(group) || destinations.isSettled(more))) {
       next.add(more.id());
       more = next.size() < wanted ? destinations.best(group, next, 0) : null;
     }
@@ -230,23 +215,8 @@ final class MovePlan {
     NodeState state = state(node);
     boolean arrived = group.nodeIds().contains(node);
     return state.drained()
-        || isLost(state)
+        || destinations.isLost(state)
         || (!arrived && (state.full() || state.silent().compareTo(DESTINATION_SILENT_MAX) > 0));
-  }
-
-  private boolean isLost(NodeState state) {
-    long silent = states.values().stream().filter(each -> !each.answers()).count();
-    return !limits.replaceAfter().isZero()
-        && state.silent().compareTo(limits.replaceAfter()) > 0
-        && 3 * silent <= states.size();
-  }
-
-  /** It has answered for long enough; a node that is new gets its first replicas at once. */
-  private boolean isSettled(NodeLoad load) {
-    Duration answering = state(load.id()).answering();
-    return !limits.balanceAfter().isZero()
-        && (answering.compareTo(limits.balanceAfter()) >= 0
-            || (load.groups == 0 && answering.compareTo(NEW_AFTER) >= 0));
   }
 
   /** It does not move, and nothing keeps it from moving. */
@@ -264,7 +234,7 @@ final class MovePlan {
       if (sharesRack(node, next)) {
         List<Integer> others = next.stream().filter(other -> other != node).toList();
         NodeLoad to = destinations.best(group, others, node);
-        if (to != null && isSettled(to) && !destinations.sharesRack(to.id(), others)) {
+        if (to != null && destinations.isSettled(to) && !destinations.sharesRack(to.id(), others)) {
           next.set(i, to.id());
           move(group, next);
           return;
@@ -286,7 +256,10 @@ final class MovePlan {
     boolean moved = true;
     while (moved) {
       List<NodeLoad> settled =
-          loads.values().stream().filter(this::isSettled).sorted(NodeLoad.LIGHTEST).toList();
+          loads.values().stream()
+              .filter(destinations::isSettled)
+              .sorted(NodeLoad.LIGHTEST)
+              .toList();
       Shares mean = Shares.NONE;
       for (NodeLoad load : settled) {
         mean = mean.plus(load.shares, 1.0 / settled.size());
@@ -315,7 +288,7 @@ final class MovePlan {
         if ((better ? gain * LEADER_BONUS : gain) > most
             && shares.of(group).times(beyond) >= 0
             && !moves.containsKey(group.group())
-            && mayMove(group, from.id(), to)) {
+            && destinations.mayMove(group, from.id(), to)) {
           best = group;
           source = from.id();
           most = better ? gain * LEADER_BONUS : gain;
@@ -328,13 +301,6 @@ final class MovePlan {
     List<Integer> next = new ArrayList<>(best.nodeIds());
     next.set(next.indexOf(source), to.id());
     return move(best, next);
-  }
-
-  private boolean mayMove(RaftGroupInfo group, int from, NodeLoad to) {
-    List<Integer> others = group.nodeIds().stream().filter(node -> node != from).toList();
-    return !others.contains(to.id())
-        && destinations.takes(to, group)
-        && (!destinations.sharesRack(to.id(), others) || destinations.sharesRack(from, others));
   }
 
   /**

@@ -161,12 +161,12 @@ public final class ReplicaBalancer implements AutoCloseable {
     }
   }
 
-  private Map<Integer, MovePlan.NodeState> states(MetadataImage now) {
-    Map<Integer, MovePlan.NodeState> states = new HashMap<>();
+  private Map<Integer, NodeState> states(MetadataImage now) {
+    Map<Integer, NodeState> states = new HashMap<>();
     for (NodeInfo node : now.nodes().values()) {
       states.put(
           node.nodeId(),
-          new MovePlan.NodeState(
+          new NodeState(
               node.draining(),
               disks.isFull(node.nodeId()),
               nodes.silent(node),
@@ -324,14 +324,13 @@ public final class ReplicaBalancer implements AutoCloseable {
    * @param drained as if they were
    */
   private Drain left(MetadataImage now, List<NodeInfo> nodes, boolean drained, boolean draining) {
-    Map<Integer, MovePlan.NodeState> states = states(now);
+    Map<Integer, NodeState> states = states(now);
     nodes.forEach(
         node ->
             states.computeIfPresent(
                 node.nodeId(),
                 (id, state) ->
-                    new MovePlan.NodeState(
-                        drained, state.full(), state.silent(), state.answering())));
+                    new NodeState(drained, state.full(), state.silent(), state.answering())));
     MovePlan plan = new MovePlan(now, states, limits, traffic.uses());
     List<RaftGroupInfo> held =
         now.groups().values().stream().filter(group -> isOn(group, nodes)).toList();

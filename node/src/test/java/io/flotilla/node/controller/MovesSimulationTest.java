@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.config.PartitionConfig;
-import io.flotilla.node.controller.MovePlan.NodeState;
 import io.flotilla.node.core.metadata.Metadata;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;

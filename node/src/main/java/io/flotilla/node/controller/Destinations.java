@@ -1,5 +1,7 @@
 package io.flotilla.node.controller;
 
+import static java.util.Objects.requireNonNull;
+
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
@@ -92,17 +94,24 @@ record Destinations(
             .anyMatch(other -> other != null && other.rack().equals(info.rack()));
   }
 
-  /** It has answered for long enough; a node that is new gets its first replicas at once. */
+  /** It has answered for long enough; a node that is new or empty need not wait. */
   boolean isSettled(NodeLoad load) {
+    return isSettled(load, load.groups == 0 || state(load.id()).isNew());
+  }
+
+  /** The same; in a hurry a few seconds are enough. */
+  boolean isSettled(NodeLoad load, boolean hurry) {
     Duration answering = state(load.id()).answering();
     return !limits.balanceAfter().isZero()
         && (answering.compareTo(limits.balanceAfter()) >= 0
-            || (load.groups == 0 && answering.compareTo(MovePlan.NEW_AFTER) >= 0));
+            || (hurry && answering.compareTo(MovePlan.NEW_AFTER) >= 0));
   }
 
   boolean mayMove(RaftGroupInfo group, int from, NodeLoad to) {
     List<Integer> others = group.nodeIds().stream().filter(node -> node != from).toList();
     return !others.contains(to.id())
+        && isSettled(to)
+        && isSettled(requireNonNull(loads.get(from)), state(to.id()).isNew() || state(from).isNew())
         && takes(to, group)
         && (!sharesRack(to.id(), others) || sharesRack(from, others));
   }

@@ -253,11 +253,12 @@ final class MovePlan {
                     .nodeIds()
                     .forEach(
                         node -> held.computeIfAbsent(node, n -> new ArrayList<>()).add(group)));
+    boolean joins = states.values().stream().anyMatch(NodeState::isNew);
     boolean moved = true;
     while (moved) {
       List<NodeLoad> settled =
           loads.values().stream()
-              .filter(destinations::isSettled)
+              .filter(load -> destinations.isSettled(load, joins))
               .sorted(NodeLoad.LIGHTEST)
               .toList();
       Shares mean = Shares.NONE;

@@ -7,8 +7,18 @@ import java.time.Duration;
  *
  * @param silent for how long it has not answered; zero: it answers
  * @param answering for how long it has answered without a gap
+ * @param isNew it has just joined the cluster
  */
-record NodeState(boolean drained, boolean full, Duration silent, Duration answering) {
+record NodeState(
+    boolean drained, boolean full, Duration silent, Duration answering, boolean isNew) {
+
+  NodeState(boolean drained, boolean full, Duration silent, Duration answering) {
+    this(drained, full, silent, answering, false);
+  }
+
+  NodeState asIfDrained(boolean is) {
+    return new NodeState(is, full, silent, answering, isNew);
+  }
 
   boolean answers() {
     return silent.isZero();

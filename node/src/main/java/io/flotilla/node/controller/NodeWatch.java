@@ -1,12 +1,12 @@
 package io.flotilla.node.controller;
 
+import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +24,8 @@ final class NodeWatch {
   private final RaftHost raft;
   private final Time time;
   private final Map<String, Seen> seen = new ConcurrentHashMap<>();
+  private final Map<Integer, Long> joinedNanos = new ConcurrentHashMap<>();
+  private volatile @Nullable MetadataImage looked;
 
   NodeWatch(RaftHost raft, Time time) {
     this.raft = raft;
@@ -39,8 +41,13 @@ final class NodeWatch {
   }
 
   /** Compares with what was seen before. */
-  void look(Collection<NodeInfo> nodes) {
-    for (NodeInfo node : nodes) {
+  void look(MetadataImage now) {
+    MetadataImage last = looked;
+    looked = now;
+    for (NodeInfo node : now.nodes().values()) {
+      if (last != null && !last.groups().isEmpty() && last.node(node.nodeId()) == null) {
+        joinedNanos.put(node.nodeId(), time.nanos());
+      }
       boolean answers = answers(node);
       seen.compute(
           node.peerId(),
@@ -54,6 +61,14 @@ final class NodeWatch {
   /** This node does not lead the metadata. */
   void forget() {
     seen.clear();
+    joinedNanos.clear();
+    looked = null;
+  }
+
+  /** It was seen to join a cluster that had replicas. Coming back, even with a new disk, is not. */
+  boolean joinedWithin(NodeInfo node, Duration span) {
+    Long joined = joinedNanos.get(node.nodeId());
+    return joined != null && Duration.ofNanos(time.nanos() - joined).compareTo(span) < 0;
   }
 
   /** For how long it has answered without a gap; zero when it does not. */

@@ -113,7 +113,7 @@ public final class ReplicaBalancer implements AutoCloseable {
       return;
     }
     MetadataImage now = image.get();
-    nodes.look(now.nodes().values());
+    nodes.look(now);
     traffic.look(now.groups().keySet());
     PartitionConfig known = traffic.isKnown() ? limits : limits.balancingAfter(Duration.ZERO);
     MovePlan plan = new MovePlan(now, states(now), known, traffic.uses());
@@ -170,7 +170,8 @@ public final class ReplicaBalancer implements AutoCloseable {
               node.draining(),
               disks.isFull(node.nodeId()),
               nodes.silent(node),
-              nodes.answering(node)));
+              nodes.answering(node),
+              nodes.joinedWithin(node, limits.balanceAfter())));
     }
     return states;
   }
@@ -326,11 +327,7 @@ public final class ReplicaBalancer implements AutoCloseable {
   private Drain left(MetadataImage now, List<NodeInfo> nodes, boolean drained, boolean draining) {
     Map<Integer, NodeState> states = states(now);
     nodes.forEach(
-        node ->
-            states.computeIfPresent(
-                node.nodeId(),
-                (id, state) ->
-                    new NodeState(drained, state.full(), state.silent(), state.answering())));
+        node -> states.computeIfPresent(node.nodeId(), (id, state) -> state.asIfDrained(drained)));
     MovePlan plan = new MovePlan(now, states, limits, traffic.uses());
     List<RaftGroupInfo> held =
         now.groups().values().stream().filter(group -> isOn(group, nodes)).toList();

@@ -283,4 +283,19 @@ class MovePlanTest {
       go(plan().moves(), random);
     }
   }
+
+  @Test
+  void aNewNodeGetsItsWholeShareAtOnceButOneThatComesBackWaits() {
+    nodes("", "", "", "");
+    IntStream.range(0, 11).forEach(i -> group(1000 + i, 1, List.of(1, 2, 3)));
+    group(1011, 1, List.of(4, 1, 2)); // Of a topic that was just created.
+    NodeState back = new NodeState(false, false, Duration.ZERO, MovePlan.NEW_AFTER);
+    states.put(4, back);
+    assertThat(plan().moves()).isEmpty();
+
+    states.replaceAll((node, state) -> back); // The cluster is young, too.
+    states.put(4, new NodeState(false, false, Duration.ZERO, MovePlan.NEW_AFTER, true));
+    settle(new Random(1));
+    assertThat(held(4)).isEqualTo(9);
+  }
 }

@@ -1,6 +1,5 @@
 package io.flotilla.node.controller;
 
-import static java.util.Objects.requireNonNull;
 
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.core.metadata.MetadataImage;
@@ -23,7 +22,8 @@ record Destinations(
     MetadataImage image,
     Map<Integer, NodeState> states,
     PartitionConfig limits,
-    Map<Integer, NodeLoad> loads) {
+    Map<Integer, NodeLoad> loads,
+    DiskRoom disks) {
 
   private static final NodeState UNKNOWN =
       new NodeState(false, false, Duration.ZERO, Duration.ZERO);
@@ -67,6 +67,9 @@ record Destinations(
     if (state.full()) {
       return "has a full disk";
     }
+    if (!disks.fits(group, load.id(), DiskRoom.FILLED_MAX)) {
+      return "would use over " + DiskRoom.FILLED_MAX + " % of its room on disk";
+    }
     if (load.groups >= limits.groupsMax()) {
       return "has " + load.groups + " Raft groups, as many as it may";
     }
@@ -107,13 +110,28 @@ record Destinations(
             || (hurry && answering.compareTo(MovePlan.NEW_AFTER) >= 0));
   }
 
+  /** A replica that could stay may go there, sooner or later. */
   boolean mayMove(RaftGroupInfo group, int from, NodeLoad to) {
     List<Integer> others = group.nodeIds().stream().filter(node -> node != from).toList();
-    return !others.contains(to.id())
-        && isSettled(to)
-        && isSettled(requireNonNull(loads.get(from)), state(to.id()).isNew() || state(from).isNew())
+    return !group.nodeIds().contains(to.id())
         && takes(to, group)
+        && disks.fits(group, to.id(), DiskRoom.BALANCED_MAX)
         && (!sharesRack(to.id(), others) || sharesRack(from, others));
+  }
+
+  /** Both have answered for long enough. A node that is new does not wait for the other. */
+  boolean areSettled(NodeLoad from, NodeLoad to) {
+    return isSettled(to) && (isSettled(from) || isSettled(from, state(to.id()).isNew()));
+  }
+
+  static String unrelieved(int node) {
+    return "node "
+        + node
+        + " uses over "
+        + DiskRoom.RELIEVED_ABOVE
+        + " % of its room on disk, and no node that may take this replica would stay below "
+        + DiskRoom.BALANCED_MAX
+        + " %";
   }
 
   boolean isLost(NodeState state) {

@@ -29,6 +29,7 @@ import java.util.stream.Collectors;
  *   <li>Replicas leave nodes that are drained, and nodes that have been silent for too long.
  *   <li>Groups get as many replicas as their topics want; coordinators of consumer groups three.
  *   <li>No two replicas of a group stay on one rack while another one is free.
+ *   <li>Replicas leave nodes that are short of {@link DiskRoom}.
  *   <li>Nodes are to have equal {@link Shares}. A replica moves for that only between nodes that
  *       differ by a fifth of the average, and only if that makes them more alike. So this comes to
  *       an end, and small changes move nothing.
@@ -61,6 +62,7 @@ final class MovePlan {
   private final Map<Integer, NodeState> states;
   private final GroupShares shares;
   private final Map<Integer, NodeLoad> loads;
+  private final DiskRoom disks;
   private final Destinations destinations;
   private final Map<Integer, Integer> moving = new HashMap<>(); // by node
   private final Map<Long, String> obstacles = new TreeMap<>();
@@ -80,7 +82,8 @@ final class MovePlan {
     this.states = states;
     this.shares = new GroupShares(image, uses);
     this.loads = NodeLoad.of(image, image.nodes().values(), shares::of);
-    this.destinations = new Destinations(image, states, limits, loads);
+    this.disks = new DiskRoom(image, states, uses);
+    this.destinations = new Destinations(image, states, limits, loads, disks);
     Collection<RaftGroupInfo> groups = image.groups().values();
     groups.stream()
         .filter(group -> group.moves() && awaited(group, group.wantedNodes()) == 0)
@@ -253,6 +256,7 @@ final class MovePlan {
                     .nodeIds()
                     .forEach(
                         node -> held.computeIfAbsent(node, n -> new ArrayList<>()).add(group)));
+    loads.values().forEach(load -> relieve(load, held.getOrDefault(load.id(), List.of())));
     boolean joins = states.values().stream().anyMatch(NodeState::isNew);
     boolean moved = true;
     while (moved) {
@@ -269,6 +273,28 @@ final class MovePlan {
       for (int i = 0; i < settled.size() && !moved; i++) {
         moved = fill(settled.get(i), settled, mean, held);
       }
+    }
+  }
+
+  /** With each plan one replica leaves a node whose disk is too full. */
+  private void relieve(NodeLoad from, List<RaftGroupInfo> held) {
+    List<RaftGroupInfo> groups =
+        disks.relieving(from.id(), held).stream().filter(this::isSteady).toList();
+    for (RaftGroupInfo group : groups) {
+      NodeLoad to =
+          loads.values().stream()
+              .filter(load -> destinations.mayMove(group, from.id(), load))
+              .min(NodeLoad.LIGHTEST)
+              .orElse(null);
+      if (to != null) {
+        if (destinations.areSettled(from, to)) {
+          move(group, from.id(), to);
+        }
+        return;
+      }
+    }
+    if (!groups.isEmpty()) {
+      obstacles.put(groups.get(0).group(), Destinations.unrelieved(from.id()));
     }
   }
 
@@ -289,6 +315,8 @@ final class MovePlan {
         if ((better ? gain * LEADER_BONUS : gain) > most
             && shares.of(group).times(beyond) >= 0
             && !moves.containsKey(group.group())
+            && !obstacles.containsKey(group.group())
+            && destinations.areSettled(from, to)
             && destinations.mayMove(group, from.id(), to)) {
           best = group;
           source = from.id();
@@ -296,12 +324,7 @@ final class MovePlan {
         }
       }
     }
-    if (best == null) {
-      return false;
-    }
-    List<Integer> next = new ArrayList<>(best.nodeIds());
-    next.set(next.indexOf(source), to.id());
-    return move(best, next);
+    return best != null && move(best, source, to);
   }
 
   /**
@@ -317,6 +340,11 @@ final class MovePlan {
     return moving.getOrDefault(node, 0) >= MOVES_A_NODE_MAX;
   }
 
+  private boolean move(RaftGroupInfo group, int from, NodeLoad to) {
+    return move(
+        group, group.nodeIds().stream().map(node -> node == from ? to.id() : node).toList());
+  }
+
   /** Plans a move, unless a node that it concerns has enough to do. */
   private boolean move(RaftGroupInfo group, List<Integer> next) {
     List<Integer> placed = group.wantedNodes();
@@ -324,6 +352,8 @@ final class MovePlan {
       return false;
     }
     take(placed, next);
+    disks.move(group, placed, -1);
+    disks.move(group, next, 1);
     NodeLoad.hold(group, placed, -1, loads, shares.of(group));
     NodeLoad.hold(group, next, 1, loads, shares.of(group));
     moves.put(

@@ -171,7 +171,8 @@ public final class ReplicaBalancer implements AutoCloseable {
               disks.isFull(node.nodeId()),
               nodes.silent(node),
               nodes.answering(node),
-              nodes.joinedWithin(node, limits.balanceAfter())));
+              nodes.joinedWithin(node, limits.balanceAfter()),
+              disks.spareBytes(node.nodeId())));
     }
     return states;
   }

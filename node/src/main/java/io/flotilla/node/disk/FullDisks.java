@@ -5,6 +5,7 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.Collection;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +24,7 @@ public final class FullDisks {
   private final int self;
   private final Supplier<DiskStatus> own;
   private volatile Map<Integer, DiskStatus> others = Map.of();
+  private final Map<Integer, DiskStatus> reported = new ConcurrentHashMap<>();
 
   public FullDisks(int self, Supplier<DiskStatus> own) {
     this.self = self;
@@ -37,6 +39,15 @@ public final class FullDisks {
       next.put(node, status);
     }
     others = next;
+    reported.compute(node, (id, before) -> status);
+  }
+
+  /** Bytes that the node's disk takes until it is full; Long.MAX_VALUE: not known. */
+  public long spareBytes(int node) {
+    DiskStatus disk = node == self ? own.get() : reported.get(node);
+    return disk == null || disk.totalBytes() == 0
+        ? Long.MAX_VALUE
+        : Math.max(0, disk.freeBytes() - disk.refuseBelow());
   }
 
   /** The node's disk takes no more writes. */

@@ -8,6 +8,9 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.disk.DiskState;
+import io.flotilla.node.disk.DiskStatus;
+import io.flotilla.node.disk.FullDisks;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.model.PartitionId;
@@ -294,8 +297,65 @@ class MovePlanTest {
     assertThat(plan().moves()).isEmpty();
 
     states.replaceAll((node, state) -> back); // The cluster is young, too.
-    states.put(4, new NodeState(false, false, Duration.ZERO, MovePlan.NEW_AFTER, true));
+    states.put(
+        4, new NodeState(false, false, Duration.ZERO, MovePlan.NEW_AFTER, true, Long.MAX_VALUE));
     settle(new Random(1));
     assertThat(held(4)).isEqualTo(9);
+  }
+
+  private void spare(int node, long bytes) {
+    states.put(node, new NodeState(false, false, Duration.ZERO, LONG, false, bytes));
+  }
+
+  /** Each of two nodes has four groups of 100 bytes. */
+  private void twoEqualNodes() {
+    nodes("", "");
+    for (int i = 0; i < 8; i++) {
+      group(1000 + i, 1, List.of(1 + i % 2));
+      uses.put(1000L + i, new GroupTraffic.Use(100, 0));
+    }
+  }
+
+  @Test
+  void aDrainFillsNoDiskBeyond85PercentAndSaysSo() {
+    twoEqualNodes();
+    states.put(1, DRAINED);
+    spare(2, 400);
+    assertThat(plan().moves()).hasSize(2);
+    go(plan().moves(), new Random(1));
+    assertThat(plan().moves()).as("what is on its way counts").isEmpty();
+    assertThat(plan().obstacles().values())
+        .hasSize(2)
+        .allMatch(why -> why.endsWith("node 2 would use over 85 % of its room on disk"));
+  }
+
+  @Test
+  void aDiskAbove80PercentIsRelievedOrItIsSaidWhyNot() {
+    twoEqualNodes();
+    spare(1, 90);
+    spare(2, 200);
+    assertThat(plan().moves()).isEmpty();
+    assertThat(plan().obstacles().values())
+        .singleElement()
+        .asString()
+        .startsWith("node 1 uses over 80 %");
+    spare(2, 400);
+    go(plan().moves(), new Random(1));
+    assertThat(groups.values()).filteredOn(RaftGroupInfo::moves).hasSize(1);
+    assertThat(plan().moves()).as("one is enough").isEmpty();
+  }
+
+  @Test
+  void aSharedDiskThatOthersHaveMostlyFilledHindersNothing() {
+    FullDisks disks =
+        new FullDisks(1, () -> new DiskStatus(DiskState.WARN, 30_000, 1_000_000, 5_000));
+    disks.told(2, new DiskStatus(DiskState.WARN, 30_000, 1_000_000, 5_000));
+    assertThat(disks.spareBytes(2)).isEqualTo(25_000);
+    twoEqualNodes();
+    nodes.keySet().forEach(node -> spare(node, disks.spareBytes(node)));
+    assertThat(plan().moves()).isEmpty();
+    assertThat(plan().obstacles()).isEmpty();
+    states.put(1, DRAINED);
+    assertThat(settle(new Random(1))).isEqualTo(4);
   }
 }

@@ -221,6 +221,8 @@ export interface NodesPage {
   metadataTerm: number;
   revision: number;
   replicas: ReplicaSum[];
+  runningMoves: string[];
+  stuckMoves: string[];
   changes: ClusterChange[];
 }
 

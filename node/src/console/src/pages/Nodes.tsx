@@ -61,6 +61,15 @@ function Whole({ page }: { page: NodesPage }) {
         </div>
       </div>
       <Table label="Nodes" columns={NODES} rows={page.nodes} rowKey={(node) => node.id} empty="None." />
+      {page.runningMoves.length + page.stuckMoves.length > 0 && <h2>Moves of replicas</h2>}
+      {page.stuckMoves.map((move) => (
+        <p key={move}>
+          <Status tone="warn">stuck</Status> {move}
+        </p>
+      ))}
+      {page.runningMoves.map((move) => (
+        <p key={move}>{move}</p>
+      ))}
       <h2>Raft: replicas of partitions</h2>
       <Table label="Raft replicas by node" columns={RAFT} rows={page.replicas} rowKey={({ node }) => node} empty="None." />
       <p class="muted">

@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  *     disk is missing until it has caught up
  * @param clock that of the node that answered, when it did; null unless replicas were asked for
  * @param features which ones may be used
+ * @param runningMoves which replicas are on their way to other nodes, in words; empty unless
+ *     replicas were asked for
  * @param stuckMoves which replicas cannot move that should, or are missing, and why, in words;
  *     empty unless replicas were asked for
  * @param securityWarnings such as a certificate that ends; empty unless replicas were asked for
@@ -39,12 +41,14 @@ public record ClusterDescription(
     List<Integer> metadataVoters,
     @Nullable Instant clock,
     FeatureLevels features,
+    List<String> runningMoves,
     List<String> stuckMoves,
     List<String> securityWarnings) {
 
   public ClusterDescription {
     nodes = List.copyOf(nodes);
     replicas = List.copyOf(replicas);
+    runningMoves = List.copyOf(runningMoves);
     stuckMoves = List.copyOf(stuckMoves);
     securityWarnings = List.copyOf(securityWarnings);
     metadataVoters = List.copyOf(metadataVoters);

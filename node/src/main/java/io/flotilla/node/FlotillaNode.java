@@ -229,6 +229,7 @@ public final class FlotillaNode implements AutoCloseable {
                 partitions,
                 coordinators,
                 scrubber,
+                replicas::stuckGroups,
                 security,
                 leaderChanges));
     web =

@@ -81,6 +81,7 @@ public final class Samples {
         null,
         new FeatureLevels(1, 1),
         List.of(),
+        List.of(),
         List.of());
   }
 

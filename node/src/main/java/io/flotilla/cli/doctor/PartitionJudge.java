@@ -58,7 +58,8 @@ final class PartitionJudge {
             .filter(each -> each.partition() == which.partition())
             .toList();
     this.told = !known.isEmpty();
-    this.cluster = alone(cluster, told ? known : guessed(which, partition, cluster));
+    this.cluster =
+        alone(cluster, partition.group(), told ? known : guessed(which, partition, cluster));
     this.replicas = this.cluster.replicas();
     this.leader =
         replicas.stream()
@@ -71,7 +72,7 @@ final class PartitionJudge {
 
   /** A cluster of this partition and the nodes that hold it. */
   private static ClusterDescription alone(
-      ClusterDescription all, List<ReplicaDescription> replicas) {
+      ClusterDescription all, long group, List<ReplicaDescription> replicas) {
     Set<Integer> holders =
         replicas.stream().map(ReplicaDescription::nodeId).collect(Collectors.toSet());
     return new ClusterDescription(
@@ -88,8 +89,18 @@ final class PartitionJudge {
         all.metadataVoters(),
         all.clock(),
         all.features(),
-        all.stuckMoves(),
+        about(group, all.runningMoves()),
+        about(group, all.stuckMoves()),
         all.securityWarnings());
+  }
+
+  /** What is said of the moves of one Raft group. */
+  private static List<String> about(long group, List<String> moves) {
+    String named = "Raft group " + group + ": ";
+    return moves.stream()
+        .filter(move -> move.contains(named))
+        .map(move -> move.substring(move.indexOf(named) + named.length()))
+        .toList();
   }
 
   /** One call tells of 10,000 replicas; of others it is known whether their nodes answer. */
@@ -122,7 +133,8 @@ final class PartitionJudge {
         which.topic(),
         which.partition(),
         verdict.text(),
-        message(verdict),
+        cluster.runningMoves().stream()
+            .reduce(message(verdict), (said, move) -> said + "; " + move),
         where(),
         reasons,
         writable,

@@ -59,6 +59,8 @@ public final class Pages {
       long metadataTerm,
       long revision,
       List<ReplicaSum> replicas,
+      List<String> runningMoves,
+      List<String> stuckMoves,
       List<ClusterChange> changes) {}
 
   /** One replica of a partition. */
@@ -206,6 +208,8 @@ public final class Pages {
         sample.cluster().metadataTerm(),
         sample.cluster().revision(),
         ReplicaSum.all(sample),
+        sample.cluster().runningMoves(),
+        sample.cluster().stuckMoves(),
         monitor.changes(Integer.MAX_VALUE));
   }
 }

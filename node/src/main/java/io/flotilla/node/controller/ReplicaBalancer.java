@@ -8,7 +8,6 @@ import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.disk.FullDisks;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.NodeIdentity;
-import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.RaftGroupIds;
@@ -80,6 +79,7 @@ public final class ReplicaBalancer implements AutoCloseable {
   private final NodeWatch nodes;
   private final GroupTraffic traffic;
   private volatile List<String> stuck = List.of();
+  private volatile int stuckGroups;
   private final TaskThread thread =
       new TaskThread("flotilla-moves", "moves of replicas could not be planned; it is tried again");
 
@@ -110,6 +110,7 @@ public final class ReplicaBalancer implements AutoCloseable {
       nodes.forget();
       traffic.forget();
       stuck = List.of();
+      stuckGroups = 0;
       return;
     }
     MetadataImage now = image.get();
@@ -118,6 +119,7 @@ public final class ReplicaBalancer implements AutoCloseable {
     PartitionConfig known = traffic.isKnown() ? limits : limits.balancingAfter(Duration.ZERO);
     MovePlan plan = new MovePlan(now, states(now), known, traffic.uses());
     stuck = obstacles(now, now.groups().values(), plan);
+    stuckGroups = plan.obstacles().size();
     if (!plan.moves().isEmpty()) {
       for (GroupMove move : plan.moves()) {
         LOG.info("replicas are to move group={} to={}", move.getGroup(), move.getTargetList());
@@ -136,12 +138,17 @@ public final class ReplicaBalancer implements AutoCloseable {
     return stuck;
   }
 
+  /** How many groups those are, also beyond those that are named. */
+  public int stuckGroups() {
+    return stuckGroups;
+  }
+
   private static List<String> obstacles(
       MetadataImage now, Collection<RaftGroupInfo> groups, MovePlan plan) {
     return groups.stream()
         .filter(group -> plan.obstacles().containsKey(group.group()))
         .limit(OBSTACLES_MAX)
-        .map(group -> name(now, group) + ": " + plan.obstacles().get(group.group()))
+        .map(group -> now.nameOfGroup(group) + ": " + plan.obstacles().get(group.group()))
         .toList();
   }
 
@@ -219,7 +226,7 @@ public final class ReplicaBalancer implements AutoCloseable {
   private ReplicaMove move(
       MetadataImage now, RaftGroupInfo group, @Nullable GroupMove next, MovePlan plan) {
     return new ReplicaMove(
-        name(now, group),
+        now.nameOfGroup(group),
         group.nodeIds(),
         next == null
             ? group.wantedNodes()
@@ -343,14 +350,6 @@ public final class ReplicaBalancer implements AutoCloseable {
             .sum(),
         drained ? obstacles(now, held, plan) : List.of(),
         draining);
-  }
-
-  private static String name(MetadataImage now, RaftGroupInfo group) {
-    List<PartitionId> partitions = group.partitions();
-    return partitions.isEmpty()
-        ? "Raft group " + group.group()
-        : now.nameOf(partitions.get(0))
-            + (partitions.size() == 1 ? "" : " and " + (partitions.size() - 1) + " more");
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.flotilla.node.partition.PartitionSet;
 import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.Store;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /** Everything of a node that has something to tell. Immutable. */
@@ -21,5 +22,6 @@ public record Observed(
     PartitionSet partitions,
     CoordinatorSet coordinators,
     Scrubber scrubber,
+    IntSupplier stuckGroups,
     NodeSecurity security,
     LeaderChanges leaderChanges) {}

@@ -45,6 +45,11 @@ final class ReplicaMetrics {
           "flotilla_raft_groups_moving",
           "Raft groups of the cluster whose replicas are on their way to other nodes; the same on"
               + " all nodes.");
+  private static final Metric STUCK =
+      Metric.gauge(
+          "flotilla_raft_groups_stuck",
+          "Raft groups of the cluster whose replicas should move and cannot; flotilla doctor says"
+              + " why. 0 on nodes that do not lead the metadata.");
   private static final Metric APPLY_LAG =
       Metric.gauge(
           "flotilla_raft_apply_lag_entries",
@@ -72,6 +77,7 @@ final class ReplicaMetrics {
           IN_FLIGHT,
           GROUPS,
           MOVING,
+          STUCK,
           APPLY_LAG,
           FOLLOWER_ENTRIES,
           FOLLOWER_SECONDS);
@@ -93,6 +99,7 @@ final class ReplicaMetrics {
     meters.gauge(
         MOVING,
         () -> of.images().get().groups().values().stream().filter(RaftGroupInfo::moves).count());
+    meters.gauge(STUCK, () -> of.stuckGroups().getAsInt());
     meters.gauge(APPLY_LAG, () -> now.get().applyLag());
     meters.gauge(FOLLOWER_ENTRIES, () -> now.get().followerEntries());
     meters.gauge(FOLLOWER_SECONDS, () -> now.get().followerSeconds());

@@ -46,6 +46,7 @@ final class ClusterHealthTest {
             Instant.EPOCH,
             new FeatureLevels(1, 1),
             List.of(),
+            List.of(),
             List.of());
     Map<String, @Nullable String> servers = new HashMap<>();
     servers.put("h:9001", connection);

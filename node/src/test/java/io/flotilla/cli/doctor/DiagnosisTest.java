@@ -85,6 +85,7 @@ final class DiagnosisTest {
             List.of(1, 2),
             Instant.EPOCH,
             new FeatureLevels(1, 1),
+            List.of(),
             stuck,
             List.of());
     Map<String, @Nullable String> servers = new HashMap<>();

@@ -34,6 +34,8 @@ final class PartitionJudgeTest {
               replica(1, Role.LEADER, 0),
               replica(2, Role.FOLLOWER, 0),
               replica(3, Role.FOLLOWER, 0)));
+  private final List<String> running = new ArrayList<>();
+  private final List<String> stuck = new ArrayList<>();
 
   private static NodeDescription up(int id, int freePercent) {
     return node(id, freePercent, LIGHT, null);
@@ -72,7 +74,8 @@ final class PartitionJudgeTest {
             List.of(1, 2, 3),
             Instant.EPOCH,
             new FeatureLevels(1, 1),
-            List.of(),
+            running,
+            stuck,
             List.of());
     PartitionDescription partition =
         new PartitionDescription(2, 5, List.of(1, 2, 3), new Leader(1, "h", 9001, 7));
@@ -194,5 +197,18 @@ final class PartitionJudgeTest {
     nodes.set(1, silent(2, null));
     nodes.set(2, silent(3, null));
     assertThat(judge().writable()).isFalse();
+  }
+
+  @Test
+  void movesOfItsOwnRaftGroupAreToldAndNoOthers() {
+    stuck.add("partition users-0 in Raft group 55: it lacks a replica");
+    running.add("partition users-1 in Raft group 6: replicas move from nodes [1] to [4]");
+    running.add("partition a-0 and 1 more in Raft group 5: replicas move from nodes [3] to [4]");
+    assertThat(judge().result()).isEqualTo("ok");
+    assertThat(judge().message()).endsWith("answer; replicas move from nodes [3] to [4]");
+    stuck.add("partition a-0 and 1 more in Raft group 5: node 4 does not answer");
+    assertThat(judge().reasons())
+        .extracting(Reason::because)
+        .containsExactly("node 4 does not answer");
   }
 }

@@ -210,6 +210,7 @@ class PagesTest {
             null,
             new FeatureLevels(1, 1),
             List.of(),
+            List.of(),
             List.of());
     Place seen = place.seenIn(cluster);
     assertThat(seen.others())

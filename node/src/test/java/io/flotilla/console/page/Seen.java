@@ -88,6 +88,7 @@ final class Seen {
         Instant.EPOCH,
         new FeatureLevels(1, 1),
         List.of(),
+        List.of(),
         List.of());
   }
 

@@ -123,6 +123,11 @@ class DrainNodeTest {
     }
     for (int replicas : new int[] {1, 4, 2}) {
       cluster.flotilla(0, "topic", "alter", "orders", "--replicas", String.valueOf(replicas));
+      if (replicas == 4) { // One member comes after the other, which takes seconds.
+        await()
+            .atMost(SOON)
+            .until(() -> !client.admin().describeCluster(true).runningMoves().isEmpty());
+      }
       await()
           .atMost(SOON)
           .until(

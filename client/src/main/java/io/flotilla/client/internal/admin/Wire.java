@@ -130,6 +130,7 @@ public final class Wire {
         answer.getMetadataVotersList(),
         answer.getClockUnixMs() == 0 ? null : Instant.ofEpochMilli(answer.getClockUnixMs()),
         new FeatureLevels(answer.getFeatureLevel(), answer.getKnownFeatureLevel()),
+        answer.getRunningMovesList(),
         answer.getStuckMovesList(),
         answer.getSecurityWarningsList());
   }

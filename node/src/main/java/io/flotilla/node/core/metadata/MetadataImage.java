@@ -121,6 +121,15 @@ public record MetadataImage(
     return "partition " + (topic == null ? id : topic.name() + "-" + id.partition());
   }
 
+  /** What a group carries, in words. Ends with its number, which {@code explain} looks for. */
+  public String nameOfGroup(RaftGroupInfo group) {
+    List<PartitionId> carried = group.partitions();
+    String more = carried.size() > 1 ? " and " + (carried.size() - 1) + " more" : "";
+    return (carried.isEmpty() ? "" : nameOf(carried.get(0)) + more + " in ")
+        + "Raft group "
+        + group.group();
+  }
+
   public @Nullable RaftGroupInfo group(long group) {
     return groups.get(group);
   }

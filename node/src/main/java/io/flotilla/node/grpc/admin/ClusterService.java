@@ -247,6 +247,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
     List<Replica> all =
         told.values().stream().flatMap(t -> t.answer().getReplicasList().stream()).toList();
     told.values().forEach(t -> picture.addAllStuckMoves(t.answer().getStuckMovesList()));
+    picture.addAllRunningMoves(Pictures.moves(image));
     told.forEach(
         (id, t) ->
             t.answer()

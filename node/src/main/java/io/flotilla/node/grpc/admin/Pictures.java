@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Pictures {
 
+  private static final int MOVES_MAX = 100;
+
   private Pictures() {}
 
   /** A topic without its partitions. */
@@ -67,6 +69,18 @@ final class Pictures {
       }
     }
     return true;
+  }
+
+  /** Which replicas are on their way, in words. */
+  static List<String> moves(MetadataImage image) {
+    return image.groups().values().stream()
+        .filter(RaftGroupInfo::moves)
+        .limit(MOVES_MAX)
+        .map(
+            group ->
+                "%s: replicas move from nodes %s to %s"
+                    .formatted(image.nameOfGroup(group), group.nodeIds(), group.wantedNodes()))
+        .toList();
   }
 
   /** All nodes, with how much each leads and holds. */

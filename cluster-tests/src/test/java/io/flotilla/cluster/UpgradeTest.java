@@ -6,24 +6,32 @@ import io.flotilla.cli.Main;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.client.FeatureLevels;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.cluster.check.Write.Outcome;
 import io.flotilla.cluster.harness.Await;
+import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.sabotage.Saboteur;
 import io.flotilla.cluster.workload.Seeds;
 import io.flotilla.cluster.workload.Verdict;
 import io.flotilla.cluster.workload.Workload;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Nodes of two versions run side by side, under load. Until somebody allows the new features every
- * node can go back to the older version. (The older one is this build, which is made to know only
- * the feature level before.)
+ * node can go back to the older version. No publish fails. The older one is this build, or the one
+ * in the folder {@code -Dflotilla.older.lib}; either is made to know only the feature level before.
  */
 @Tag("long")
 class UpgradeTest {
@@ -32,6 +40,9 @@ class UpgradeTest {
   private static final int SOME = 100;
   private static final int OLDER = 1;
   private static final int NEWER = 2;
+  private static final String OLDER_LIB = System.getProperty("flotilla.older.lib", "");
+
+  @TempDir Path folder;
 
   private static void run(TestCluster cluster, int exitCode, String says, String... words) {
     ByteArrayOutputStream said = new ByteArrayOutputStream();
@@ -48,16 +59,30 @@ class UpgradeTest {
     }
   }
 
-  private static void restart(TestCluster cluster, int node, int level) {
-    cluster.node(node).terminate(STOP_MAX);
+  /** Writes the file of Java's arguments that says which build the next node runs. */
+  private Path install(int level) throws IOException {
+    boolean other = level == OLDER && !OLDER_LIB.isEmpty();
+    String classPath = other ? NodeProcess.classPath(Path.of(OLDER_LIB)) : NodeProcess.classPath();
+    return Files.writeString(folder.resolve("build"), "-cp \"" + classPath + "\"\n");
+  }
+
+  private void start(TestCluster cluster, int node, int level) throws IOException {
+    install(level);
     Saboteur.setLevel(cluster.node(node), level);
     cluster.start(node);
+  }
+
+  private void restart(TestCluster cluster, int node, int level) throws IOException {
+    cluster.node(node).terminate(STOP_MAX);
+    start(cluster, node, level);
     cluster.awaitReady();
   }
 
   @Test
   void nodesAreUpgradedInTurnAndMayGoBackUntilTheNewFeaturesAreAllowed() throws Exception {
-    try (TestCluster cluster = TestCluster.of(3).withJava(Saboteur.options(OLDER)).start()) {
+    List<String> options = new ArrayList<>(Saboteur.options(OLDER));
+    options.add("@" + install(OLDER));
+    try (TestCluster cluster = TestCluster.of(3).withJava(options).start()) {
       cluster.createTopic("orders", 3);
       long seed = Seeds.next("UpgradeTest");
       try (Workload workload = Workload.start(cluster.servers(), "orders", 2, seed)) {
@@ -68,9 +93,10 @@ class UpgradeTest {
         restart(cluster, 1, OLDER);
         workload.awaitAcknowledged(SOME, SOON);
 
-        cluster.killAll();
-        cluster.ids().forEach(node -> Saboteur.setLevel(cluster.node(node), NEWER));
-        cluster.start();
+        for (int node : List.of(3, 2, 1)) {
+          restart(cluster, node, NEWER);
+          workload.awaitAcknowledged(SOME, SOON);
+        }
         Await.until(
             "all nodes have told that they know more",
             SOON,
@@ -81,17 +107,17 @@ class UpgradeTest {
         run(cluster, 0, "replicas", "topic", "alter", "orders", "--replicas", "2");
 
         cluster.node(1).terminate(STOP_MAX);
-        Saboteur.setLevel(cluster.node(1), OLDER);
-        cluster.start(1);
+        start(cluster, 1, OLDER);
         assertThat(cluster.node(1).awaitEnd(SOON)).isEqualTo(1);
         assertThat(cluster.node(1).log())
             .content()
             .contains("start this node with a newer version");
-        Saboteur.setLevel(cluster.node(1), NEWER);
-        cluster.start(1);
+        start(cluster, 1, NEWER);
         cluster.awaitReady();
         workload.awaitAcknowledged(SOME, SOON);
-        Verdict.sound(cluster, workload);
+        assertThat(Verdict.sound(cluster, workload).writes())
+            .filteredOn(write -> write.outcome() != Outcome.OK)
+            .isEmpty();
       }
     }
   }

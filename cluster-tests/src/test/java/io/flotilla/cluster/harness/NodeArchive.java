@@ -19,7 +19,7 @@ final class NodeArchive {
 
   /** Java's flags for it. */
   static List<String> flags() {
-    Path jar = NodeProcess.ownJar();
+    Path jar = NodeProcess.ownJar(NodeProcess.lib());
     Path archive = jar.resolveSibling("node-" + Runtime.version().feature() + ".jsa");
     try {
       boolean fresh =

@@ -141,8 +141,8 @@ public final class NodeProcess {
     }
     command.addAll(NodeArchive.flags());
     command.addAll(JAVA_OPTS);
-    command.addAll(launch.javaOptions());
     command.addAll(List.of("-cp", classPath()));
+    command.addAll(launch.javaOptions()); // May name another class path: the last one counts.
     command.addAll(List.of("io.flotilla.node.Main", "--config", config().toString()));
     command.addAll(arguments);
     ProcessBuilder builder = new ProcessBuilder(command).directory(folder.toFile());
@@ -157,15 +157,20 @@ public final class NodeProcess {
   }
 
   /** The node's own jar first, as the start script has it: some classes are in Ratis' place. */
-  static String classPath() {
-    return ownJar() + File.pathSeparator + lib().resolve("*");
+  public static String classPath() {
+    return classPath(lib());
   }
 
-  static Path ownJar() {
-    try (DirectoryStream<Path> own = Files.newDirectoryStream(lib(), "flotilla-node-*.jar")) {
+  /** The same, of the build in this folder. */
+  public static String classPath(Path lib) {
+    return ownJar(lib) + File.pathSeparator + lib.resolve("*");
+  }
+
+  static Path ownJar(Path lib) {
+    try (DirectoryStream<Path> own = Files.newDirectoryStream(lib, "flotilla-node-*.jar")) {
       return own.iterator().next();
     } catch (IOException e) {
-      throw new UncheckedIOException("no build in " + lib(), e);
+      throw new UncheckedIOException("no build in " + lib, e);
     }
   }
 
@@ -333,7 +338,8 @@ public final class NodeProcess {
     return Path.of(home);
   }
 
-  private Path config() {
+  /** Its configuration file. */
+  public Path config() {
     return folder.resolve("node.yaml");
   }
 

@@ -171,6 +171,10 @@ final class RecoverCommand extends ClusterAction {
     }
     lines.add("");
     lines.add("Events that came later and were on the lost nodes alone are gone for good.");
+    if (answer.partitions().stream().anyMatch(row -> row.node() != null)) {
+      lines.add("New events get their offsets: a reader that is past END may skip them silently.");
+      lines.add("Stop readers first. Set positions kept outside the cluster back to END at most.");
+    }
     return lines;
   }
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.config.PartitionConfig;
+import io.flotilla.proto.internal.v1.DescribeGroupsRequest;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
@@ -20,11 +21,13 @@ import io.flotilla.proto.v1.Topic;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two of five nodes are lost: the metadata goes on, some partitions have one replica left. */
+/** Of five nodes two are lost, so that the metadata goes on; or three, so that nothing does. */
 class RecoverPartitionsTest {
 
   private static final Duration SOON = Duration.ofSeconds(60);
@@ -35,7 +38,7 @@ class RecoverPartitionsTest {
   void partitionsWithOneReplicaLeftGoOnWithItAndTheOthersAreLeftAlone() throws Exception {
     try (LocalCluster cluster =
         LocalCluster.of(5, folder, GrpcConfig.defaults(), PartitionConfig.defaults())) {
-      Topic topic = create(cluster, "orders", 5);
+      Topic topic = create(cluster, "orders", 5, 3);
       for (int partition = 0; partition < 5; partition++) {
         assertThat(publish(cluster, 1, partition)).isZero();
       }
@@ -54,6 +57,8 @@ class RecoverPartitionsTest {
       await() // The last replicas have to notice that nobody leads.
           .atMost(SOON)
           .until(() -> partitions(recover(cluster, left, true, List.of())).equals(halted));
+      assertThat(cluster.flotilla(3, "cluster", "recover", "--dry-run"))
+          .contains("a reader that is past END may skip them silently");
       RecoverClusterResponse recovered = recover(cluster, left, false, lost);
 
       assertThat(recovered.getMetadataNode()).as("the metadata has its majority").isZero();
@@ -64,18 +69,68 @@ class RecoverPartitionsTest {
     }
   }
 
+  @Test
+  @Tag("campaign")
+  void ofTwoSurvivorsTheOneWithMoreGoesOnAndTheOtherJoinsIt() throws Exception {
+    try (LocalCluster cluster =
+        LocalCluster.of(5, folder, GrpcConfig.defaults(), PartitionConfig.defaults())) {
+      create(cluster, "orders", 1, 5);
+      GroupMoves orders = new GroupMoves(cluster, "orders");
+      assertThat(publish(cluster, 1, 0)).isZero();
+      await().atMost(SOON).ignoreExceptions().until(() -> orders.isWhole(1, 5, 1));
+      List.of(1, 5).forEach(cluster::stop);
+      assertThat(publish(cluster, 2, 0)).as("on nodes 2, 3 and 4").isOne();
+      List.of(3, 4, 2).forEach(cluster::kill);
+      var survivors = CompletableFuture.allOf(cluster.begin(1), cluster.begin(2));
+      List<Integer> lost = List.of(3, 4, 5);
+      await()
+          .atMost(SOON)
+          .ignoreExceptions()
+          .untilAsserted(
+              () -> {
+                RecoverClusterResponse plan = recover(cluster, 1, true, List.of());
+                assertThat(plan.getLostNodesList()).isEqualTo(lost);
+                assertThat(plan.getPartitions(0).getNodeId()).isEqualTo(2);
+              });
+
+      assertThat(recover(cluster, 1, false, lost).getMetadataNode()).isIn(1, 2);
+
+      survivors.get(SOON.toSeconds(), TimeUnit.SECONDS);
+      long next = // Node 1 refuses while it has no contact with the metadata's leader.
+          await().atMost(SOON).ignoreExceptions().until(() -> publish(cluster, 1, 0), any -> true);
+      assertThat(next).isEqualTo(2);
+      await()
+          .atMost(SOON)
+          .untilAsserted(
+              () ->
+                  assertThat(
+                          orders
+                              .peer(1)
+                              .describeGroups(DescribeGroupsRequest.getDefaultInstance())
+                              .getCopiesList())
+                      .hasSizeGreaterThan(1)
+                      .allSatisfy(copy -> assertThat(copy.getMembersList()).hasSize(2)));
+      for (int node : lost) {
+        cluster.wipe(node);
+      }
+      CompletableFuture.allOf(cluster.begin(3), cluster.begin(4), cluster.begin(5))
+          .get(SOON.toSeconds(), TimeUnit.SECONDS);
+      await().atMost(SOON).ignoreExceptions().until(() -> orders.isWhole(1, 5, 3));
+    }
+  }
+
   private static List<Integer> partitions(RecoverClusterResponse answer) {
     return answer.getPartitionsList().stream().map(RecoveredPartition::getPartition).toList();
   }
 
-  private static Topic create(LocalCluster cluster, String name, int partitions) {
+  private static Topic create(LocalCluster cluster, String name, int partitions, int replicas) {
     return AdminServiceGrpc.newBlockingStub(cluster.channel(1))
         .withDeadlineAfter(20, TimeUnit.SECONDS)
         .createTopic(
             CreateTopicRequest.newBuilder()
                 .setTopic(name)
                 .setPartitions(partitions)
-                .setReplicationFactor(3)
+                .setReplicationFactor(replicas)
                 .build())
         .getTopic();
   }

@@ -51,6 +51,11 @@ public final class Membership {
   public void remove(int node) {
     admin.removeNode(node);
     assertThat(cluster.node(node).awaitEnd(SOON)).as("exit code of node %d", node).isZero();
+    forget(node);
+  }
+
+  /** The node was removed, and is waited for no more. */
+  public void forget(int node) {
     cluster.machines().remove(node);
   }
 }

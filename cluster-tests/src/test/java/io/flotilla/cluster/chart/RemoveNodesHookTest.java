@@ -1,0 +1,102 @@
+package io.flotilla.cluster.chart;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.cluster.check.Write.Outcome;
+import io.flotilla.cluster.harness.Membership;
+import io.flotilla.cluster.harness.NodeProcess;
+import io.flotilla.cluster.harness.Script;
+import io.flotilla.cluster.harness.TestCluster;
+import io.flotilla.cluster.workload.Seeds;
+import io.flotilla.cluster.workload.Verdict;
+import io.flotilla.cluster.workload.Workload;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The command of the chart's hook, as it is rendered for five nodes that become three, against real
+ * nodes on loopback. Helm deletes pods when it ends with 0. The job's pod is not run, and a script
+ * answers in the place of Kubernetes' DNS.
+ */
+@Tag("campaign")
+class RemoveNodesHookTest {
+  private static final Duration SOON = Duration.ofMinutes(2);
+  private static final int SOME = 500;
+
+  @RegisterExtension static final TestCluster cluster = TestCluster.of(3);
+
+  @TempDir Path bin;
+
+  @Test
+  void theHookEndsWellOnlyWhenThePodsMayBeDeleted() throws IOException {
+    program(
+        "flotilla",
+        "exec \"$JAVA_HOME/bin/java\" -XX:TieredStopAtLevel=1 -cp '%s' io.flotilla.cli.Main \"$@\""
+            .formatted(NodeProcess.classPath()));
+    try (FlotillaClient client = FlotillaClient.connect(cluster.servers())) {
+      Membership membership = new Membership(cluster, client.admin());
+      List<Integer> surplus = List.of(membership.join(), membership.join());
+      cluster.awaitWhole();
+      cluster.createTopic("orders", 5);
+      assertThat(cluster.replicas())
+          .extracting(replica -> replica.getNodeId())
+          .containsAll(surplus);
+      run(0, List.of("flotilla", "topic", "create", "audit", "--replicas", "5"));
+      assertThat(hook(1, 5)).contains("audit");
+      client.admin().deleteTopic("audit");
+
+      long seed = Seeds.next("RemoveNodesHookTest");
+      try (Workload workload = Workload.start(cluster.servers(), "orders", 2, seed)) {
+        workload.awaitAcknowledged(SOME, SOON);
+        assertThat(hook(0, 5)).contains("are removed from the cluster");
+        surplus.forEach(cluster::kill);
+        workload.awaitAcknowledged(SOME, SOON);
+        surplus.forEach(membership::forget);
+        cluster.awaitWhole();
+        assertThat(hook(0, 5)).contains("there are no such nodes");
+        var history = Verdict.sound(cluster, workload);
+        assertThat(history.replicas()).hasSize(3 * 5);
+        assertThat(history.writes()).filteredOn(write -> write.outcome() != Outcome.OK).isEmpty();
+      }
+    }
+
+    cluster.killAll(); // That holds an upgrade up only if a pod would be deleted.
+    hook(1, 4);
+    hook(0, 3);
+  }
+
+  /** Runs it while so many pods have a name; answers what it said. */
+  private String hook(int exitCode, int pods) throws IOException {
+    program(
+        "getent",
+        "[[ $2 = prod-flotilla-[0-%d].prod-flotilla-nodes.events.svc ]]".formatted(pods - 1));
+    Job job = Chart.only(Job.class, Chart.renderUpgrade(5, Map.of()));
+    return run(exitCode, job.getSpec().getTemplate().getSpec().getContainers().get(0).getCommand());
+  }
+
+  private String run(int exitCode, List<String> command) {
+    List<String> words = new ArrayList<>(List.of("env", "FLOTILLA_SERVER=" + cluster.server(1)));
+    words.add("PATH=" + bin + ":" + System.getenv("PATH"));
+    words.addAll(command);
+    Script.Result ended = Script.in(bin).run(SOON, words.toArray(String[]::new));
+    assertThat(ended.exitCode()).as(ended.output()).isEqualTo(exitCode);
+    return ended.output();
+  }
+
+  private void program(String name, String line) throws IOException {
+    Path file = Files.writeString(bin.resolve(name), "#!/usr/bin/env bash\n" + line + "\n");
+    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
+  }
+}

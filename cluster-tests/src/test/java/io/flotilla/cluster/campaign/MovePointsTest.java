@@ -3,17 +3,21 @@ package io.flotilla.cluster.campaign;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.FlotillaClient;
-import io.flotilla.client.PartitionDescription;
 import io.flotilla.cluster.harness.Await;
+import io.flotilla.cluster.harness.Membership;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.sabotage.FailPoint;
 import io.flotilla.cluster.sabotage.Saboteur;
 import io.flotilla.cluster.workload.Seeds;
 import io.flotilla.cluster.workload.Verdict;
 import io.flotilla.cluster.workload.Workload;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -27,9 +31,26 @@ class MovePointsTest {
   private static final Duration SOON = Duration.ofMinutes(2);
   private static final int KILLED = 137;
   private static final int SOME = 100;
+  private static final List<FailPoint> POINTS =
+      Stream.of(FailPoint.values())
+          .filter(
+              point ->
+                  point.ofMovesOnly()
+                      || point == FailPoint.BEFORE_SWITCH
+                      || point == FailPoint.AFTER_SWITCH)
+          .toList();
 
-  @RegisterExtension
-  static final TestCluster cluster = TestCluster.of(5).withJava(Saboteur.options());
+  @RegisterExtension final TestCluster cluster = TestCluster.of(5).withJava(Saboteur.options());
+
+  @BeforeEach
+  void start() {
+    cluster.start();
+  }
+
+  @AfterEach
+  void close() {
+    cluster.close();
+  }
 
   @Test
   void aKillAtAnyStepOfAMoveLosesNothing() {
@@ -37,17 +58,9 @@ class MovePointsTest {
     long seed = Seeds.next("MovePointsTest");
     try (Workload workload = Workload.start(cluster.servers(), "orders", 2, seed);
         FlotillaClient client = FlotillaClient.connect(cluster.servers())) {
-      List<FailPoint> points =
-          Stream.of(FailPoint.values())
-              .filter(
-                  point ->
-                      point.ofMovesOnly()
-                          || point == FailPoint.BEFORE_SWITCH
-                          || point == FailPoint.AFTER_SWITCH)
-              .toList();
-      for (FailPoint point : points) {
+      for (FailPoint point : POINTS) {
         workload.awaitAcknowledged(SOME, SOON);
-        killAt(point, client);
+        killAt(point, client, false);
       }
       workload.awaitAcknowledged(SOME, SOON);
       cluster.awaitWhole();
@@ -55,11 +68,54 @@ class MovePointsTest {
     }
   }
 
-  /** A follower's replica moves away. */
-  private static void killAt(FailPoint point, FlotillaClient client) {
-    PartitionDescription partition = client.admin().describeTopic("orders").partitions().get(0);
+  /** One node stays drained, so a replica can only go to the node that the last one has left. */
+  @Test
+  void aReplicaReturnsThoughTheLeaderOfTheMetadataIsKilledToo() {
+    cluster.createTopic("orders", 1);
+    long seed = Seeds.next("MovePointsTest");
+    try (Workload workload = Workload.start(cluster.servers(), "orders", 1, seed);
+        FlotillaClient client = FlotillaClient.connect(cluster.servers())) {
+      List<Integer> first = holders(client);
+      int spare = cluster.ids().filter(node -> !first.contains(node)).findFirst().orElseThrow();
+      int left = first.get(2);
+      new Membership(cluster, client.admin()).drain(List.of(spare, left), SOON);
+      var unused = client.admin().cancelDrain(List.of(left));
+      for (FailPoint point :
+          List.of(
+              FailPoint.AFTER_OPENING,
+              FailPoint.BEFORE_MEMBER,
+              FailPoint.BEFORE_REPORT,
+              FailPoint.BEFORE_LEAVING)) {
+        int back = left;
+        awaitDeleted(back);
+        left = killAt(point, client, true);
+        Await.until("node " + back + " has it again", SOON, () -> holders(client).contains(back));
+        workload.awaitAcknowledged(SOME, SOON);
+      }
+      cluster.awaitWhole();
+      Verdict.sound(cluster, workload);
+    }
+  }
+
+  private static List<Integer> holders(FlotillaClient client) {
+    return client.admin().describeTopic("orders").partitions().get(0).replicas();
+  }
+
+  private void awaitDeleted(int node) {
+    Await.until(
+        "node " + node + " has only the metadata's log",
+        SOON,
+        () -> {
+          try (Stream<Path> logs = Files.list(cluster.node(node).data().resolve("raft/groups"))) {
+            return logs.count() == 1;
+          }
+        });
+  }
+
+  /** A follower's replica moves away; answers from which node. */
+  private int killAt(FailPoint point, FlotillaClient client, boolean metadataLeaderToo) {
     int leader = cluster.awaitLeader("orders", 0);
-    List<Integer> holders = partition.replicas();
+    List<Integer> holders = holders(client);
     int source = holders.stream().filter(node -> node != leader).findFirst().orElseThrow();
     List<Integer> victims =
         switch (point) {
@@ -81,6 +137,9 @@ class MovePointsTest {
     System.out.printf("%s: node %d died, from node %d%n", point, victim, source);
     assertThat(cluster.node(victim).awaitEnd(SOON)).isEqualTo(KILLED);
     assertThat(Saboteur.crossed(cluster.node(victim))).isEqualTo(point);
+    if (metadataLeaderToo) { // If the victim was that, its successor.
+      cluster.restart(cluster.awaitMetadataLeader());
+    }
     cluster.start(victim);
     cluster.awaitReady();
     Await.until(
@@ -89,5 +148,6 @@ class MovePointsTest {
         () -> client.admin().drainNodes(List.of(source), true).isDone());
     var back = client.admin().cancelDrain(List.of(source));
     assertThat(back.draining()).isFalse();
+    return source;
   }
 }

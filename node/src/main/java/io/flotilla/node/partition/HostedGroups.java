@@ -7,6 +7,7 @@ import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
+import io.flotilla.node.raft.group.CopyState;
 import io.flotilla.node.raft.group.RaftGroupStatus;
 import java.util.ArrayList;
 import java.util.List;
@@ -112,6 +113,17 @@ final class HostedGroups {
       return false;
     }
     RaftGroupStatus.Role role = replica.status().role();
-    return role == RaftGroupStatus.Role.CLOSED || role == RaftGroupStatus.Role.JOINING;
+    return role == RaftGroupStatus.Role.CLOSED
+        || role == RaftGroupStatus.Role.JOINING
+        || missedItsRemoval(group, replica);
+  }
+
+  /**
+   * Its log ends within the change of members that took it out, and that is over. Opened on such a
+   * log, Ratis waits for a leader for ever: it never stands for election, so nobody closes it.
+   */
+  private boolean missedItsRemoval(RaftGroupInfo group, Replica replica) {
+    CopyState copy = replica.copy();
+    return copy != null && !copy.members().contains(peerId) && copy.index() < group.membersIndex();
   }
 }

@@ -3,19 +3,16 @@ package io.flotilla.node.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.google.common.io.ByteStreams;
-import com.google.protobuf.ByteString;
-import com.google.protobuf.DynamicMessage;
-import com.google.protobuf.TextFormat;
 import io.flotilla.certs.ClusterFile;
 import io.flotilla.client.AccessRule;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.StartPosition;
+import io.flotilla.node.grpc.call.CallScope;
+import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
-import io.flotilla.proto.types.v1.Operation;
-import io.flotilla.proto.types.v1.Resource;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.AccessServiceGrpc;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
@@ -23,27 +20,18 @@ import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.GroupAdminServiceGrpc;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
 import io.flotilla.proto.v1.JoinServiceGrpc;
+import io.flotilla.proto.v1.OpenProducerRequest;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
-import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
-import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.grpc.reflection.v1.ServerReflectionGrpc;
 import io.grpc.reflection.v1.ServerReflectionRequest;
 import io.grpc.reflection.v1.ServerReflectionResponse;
 import io.grpc.reflection.v1.ServiceResponse;
-import io.grpc.stub.ClientCalls;
-import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
-import java.io.ByteArrayInputStream;
-import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -51,15 +39,15 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -69,10 +57,11 @@ import org.junit.jupiter.api.io.TempDir;
  * Calls every method of a running node with different rights. First without a token, and with wrong
  * ones. Then with each right that it needs but one, and with a rule that denies. At last with
  * exactly what it needs. The table of needs is written by hand, a second time.
+ *
+ * <p>Partitions have two replicas. So of the three nodes one leads, one follows, and one has none.
  */
 class AccessMatrixTest {
 
-  /** Method, request, needs. A stream of requests checks each one: see SecuredClusterTest. */
   private static final String TABLE = "/access-matrix.txt";
 
   private static final List<ServiceDescriptor> FOR_CLIENTS =
@@ -93,41 +82,12 @@ class AccessMatrixTest {
   private static final Set<Status.Code> REFUSED =
       Set.of(Status.Code.UNAUTHENTICATED, Status.Code.PERMISSION_DENIED);
 
-  private static final int CALL_SECONDS = 10;
-  private static final String WHO_AM_I = "flotilla.v1.AccessService/WhoAmI";
+  private static final List<Integer> NODES = List.of(1, 2, 3);
+  private static final MatrixRow WHO_AM_I =
+      MatrixRow.of(AccessServiceGrpc.getWhoAmIMethod(), "", "");
 
-  /** One line of the table. What "no rule" allows is tested apart, in JoinTokenTest. */
-  private record Row(String method, ByteString request, boolean apart, List<AccessRule> needs) {
-    static Row of(String line) {
-      String[] parts = line.split("\\|", -1);
-      MethodDescriptor<?, ?> method = named("flotilla.v1." + parts[0].strip());
-      boolean apart = Set.of("stream", "no rule").contains(parts[1].strip());
-      var supplier = (ProtoMethodDescriptorSupplier) method.getSchemaDescriptor();
-      DynamicMessage.Builder request =
-          DynamicMessage.newBuilder(supplier.getMethodDescriptor().getInputType());
-      try {
-        TextFormat.merge(apart ? "" : parts[1], request);
-      } catch (TextFormat.ParseException e) {
-        throw new IllegalArgumentException(line, e);
-      }
-      List<AccessRule> needs =
-          Stream.of(parts[2].split(",", -1))
-              .map(String::strip)
-              .filter(need -> !need.isEmpty())
-              .map(Row::need)
-              .toList();
-      return new Row(method.getFullMethodName(), request.build().toByteString(), apart, needs);
-    }
-
-    private static AccessRule need(String text) {
-      String[] words = text.split("[ :]", -1);
-      return new AccessRule(
-          Operation.valueOf("OPERATION_" + words[0].toUpperCase(Locale.ROOT)),
-          Resource.valueOf("RESOURCE_" + words[1].toUpperCase(Locale.ROOT)),
-          words.length == 3 ? words[2] : "",
-          false);
-    }
-  }
+  /** Within this a change reaches open streams. */
+  private static final int PROMISED_SECONDS = 5;
 
   private static final Map<String, MethodDescriptor<?, ?>> METHODS = new HashMap<>();
 
@@ -141,17 +101,22 @@ class AccessMatrixTest {
   @TempDir static Path folder;
   private static SecuredNodes nodes;
   private static FlotillaClient admin;
-  private static List<Row> rows;
+  private static List<MatrixRow> rows;
+  private static int users;
 
   @BeforeAll
   static void start() throws Exception {
     nodes = SecuredNodes.of(3, folder);
     admin = nodes.admin();
-    admin.admin().createTopic(NewTopic.of("t", 3));
+    admin.admin().createTopic(NewTopic.of("t", 3).withReplicationFactor(2));
     admin.access().createUser("kept", List.of(), List.of());
     try (InputStream table = AccessMatrixTest.class.getResourceAsStream(TABLE)) {
       byte[] text = Objects.requireNonNull(table, TABLE).readAllBytes();
-      rows = new String(text, StandardCharsets.UTF_8).lines().map(Row::of).toList();
+      rows =
+          new String(text, StandardCharsets.UTF_8)
+              .lines()
+              .map(line -> MatrixRow.parse(line, METHODS))
+              .toList();
     }
   }
 
@@ -161,72 +126,63 @@ class AccessMatrixTest {
     nodes.close();
   }
 
-  private static MethodDescriptor<?, ?> named(String name) {
-    return Objects.requireNonNull(METHODS.get(name), name);
+  private static ConditionFactory soon() {
+    return await().pollDelay(Duration.ZERO).atMost(Duration.ofSeconds(MatrixCall.SECONDS_MAX));
   }
 
-  /** The same name, with bytes for messages. */
-  private static MethodDescriptor<byte[], byte[]> raw(MethodDescriptor<?, ?> method) {
-    MethodDescriptor.Marshaller<byte[]> bytes =
-        new MethodDescriptor.Marshaller<>() {
-          @Override
-          public InputStream stream(byte[] value) {
-            return new ByteArrayInputStream(value);
-          }
-
-          @Override
-          public byte[] parse(InputStream stream) {
-            try {
-              return ByteStreams.toByteArray(stream);
-            } catch (IOException e) {
-              throw new UncheckedIOException(e);
-            }
-          }
-        };
-    return MethodDescriptor.newBuilder(bytes, bytes)
-        .setFullMethodName(method.getFullMethodName())
-        .setType(method.getType())
-        .build();
-  }
-
-  /** How a node answers. */
-  private static Status.Code call(int node, String method, byte[] request, String header) {
+  private static MatrixCall open(int node, String route, MatrixRow row, String header) {
     Metadata headers = new Metadata();
+    headers.put(CallScope.ROUTE, route);
     if (!header.isEmpty()) {
       headers.put(SecuredNodes.AUTHORIZATION, header);
     }
-    Channel channel =
-        ClientInterceptors.intercept(
-            nodes.channel(node), MetadataUtils.newAttachHeadersInterceptor(headers));
-    CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
-    try {
-      var answers =
-          ClientCalls.blockingServerStreamingCall(channel, raw(named(method)), options, request);
-      var unused = answers.hasNext(); // Streams go on; their first answer tells enough.
-      return Status.Code.OK;
-    } catch (StatusRuntimeException e) {
-      return e.getStatus().getCode();
+    return new MatrixCall(nodes.channel(node), row, headers);
+  }
+
+  /** How a node answers. */
+  private static Status.Code call(int node, MatrixRow row, String header) {
+    try (MatrixCall call = open(node, "any", row, header)) {
+      return call.outcome.join();
     }
   }
 
-  private static String bearer(String name, List<AccessRule> rules) {
-    return "Bearer " + admin.access().createUser(name, List.of(), rules);
+  /** By each node, whether it may forward the call or not. */
+  private static void assertRefused(MatrixRow row, String header, Status.Code code, Object who) {
+    for (int node : NODES) {
+      for (String route : List.of("any", "direct")) {
+        try (MatrixCall call = open(node, route, row, header)) {
+          assertThat(call.outcome.join())
+              .as("%s at node %d, route %s, with %s", row.name(), node, route, who)
+              .isEqualTo(code);
+        }
+      }
+    }
   }
 
-  private static List<AccessRule> without(List<AccessRule> rules, int one) {
-    List<AccessRule> others = new ArrayList<>(rules);
-    others.remove(one);
-    return others;
+  /** A node that has asked for newer users within the last second says: later. */
+  private static void awaitAtAllNodes(String header, Status.Code code) {
+    soon().until(() -> NODES.stream().allMatch(node -> call(node, WHO_AM_I, header) == code));
   }
 
-  private static AccessRule with(AccessRule rule, String name, boolean deny) {
-    return new AccessRule(rule.operation(), rule.resource(), name, deny);
+  private static String bearer(List<AccessRule> rules) {
+    users++;
+    return "Bearer " + admin.access().createUser("user-" + users, List.of(), rules);
+  }
+
+  private static Stream<MatrixRow> rowsOfNodes() {
+    return FOR_NODES.stream()
+        .flatMap(service -> service.getMethods().stream())
+        .map(method -> MatrixRow.of(method, "", ""));
+  }
+
+  private static String ends() {
+    return admin.admin().listOffsets("t", StartPosition.latest()).toString();
   }
 
   /** What any call could have changed. */
   private static String state() {
     return admin.admin().listTopics()
-        + admin.admin().listOffsets("t", StartPosition.latest()).toString()
+        + ends()
         + admin.admin().listGroups("")
         + admin.access().listUsers();
   }
@@ -247,7 +203,7 @@ class AccessMatrixTest {
                         "grpc.reflection.v1alpha.ServerReflection"))
                 .toList());
     served.removeIf(method -> method.startsWith("flotilla.internal."));
-    assertThat(rows.stream().map(Row::method)).containsExactlyInAnyOrderElementsOf(served);
+    assertThat(rows.stream().map(MatrixRow::name)).containsExactlyInAnyOrderElementsOf(served);
   }
 
   private static List<String> services() throws Exception {
@@ -273,7 +229,7 @@ class AccessMatrixTest {
     asked.onNext(ServerReflectionRequest.newBuilder().setListServices("").build());
     List<String> names =
         answer
-            .get(CALL_SECONDS, TimeUnit.SECONDS)
+            .get(MatrixCall.SECONDS_MAX, TimeUnit.SECONDS)
             .getListServicesResponse()
             .getServiceList()
             .stream()
@@ -299,98 +255,139 @@ class AccessMatrixTest {
             "Bearer " + foreign,
             "Bearer " + expired,
             "Bearer " + deleted);
-    // A node that has asked for newer users within the last second says: later.
-    await()
-        .until(
-            () ->
-                call(1, WHO_AM_I, new byte[0], "Bearer " + deleted) == Status.Code.UNAUTHENTICATED);
-    for (String method : METHODS.keySet()) {
-      for (String header : headers) {
-        assertThat(call(1, method, new byte[0], header))
-            .as("%s with \"%s\"", method, header)
-            .isEqualTo(Status.Code.UNAUTHENTICATED);
+    awaitAtAllNodes("Bearer " + deleted, Status.Code.UNAUTHENTICATED);
+    String join = "Bearer " + admin.access().createJoinToken();
+    for (MatrixRow row : Stream.concat(rows.stream(), rowsOfNodes()).toList()) {
+      headers.forEach(header -> assertRefused(row, header, Status.Code.UNAUTHENTICATED, header));
+      if (row.name().endsWith("/RedeemJoinToken")) {
+        assertThat(call(1, row, join)).isNotIn(REFUSED);
+      } else {
+        assertRefused(row, join, Status.Code.UNAUTHENTICATED, "a join token");
       }
     }
-    String join = "Bearer " + admin.access().createJoinToken();
-    assertThat(METHODS.keySet())
-        .filteredOn(method -> call(1, method, new byte[0], join) != Status.Code.UNAUTHENTICATED)
-        .containsExactly("flotilla.v1.JoinService/RedeemJoinToken");
     assertThat(state()).isEqualTo(before);
   }
 
   @Test
   void nodesAloneTalkToTheServicesOfNodes() {
-    for (ServiceDescriptor service : FOR_NODES) {
-      for (MethodDescriptor<?, ?> method : service.getMethods()) {
-        String name = method.getFullMethodName();
-        assertThat(call(2, name, new byte[0], "Bearer " + nodes.adminToken()))
-            .as(name)
-            .isEqualTo(Status.Code.PERMISSION_DENIED);
+    String root = "Bearer " + nodes.adminToken();
+    rowsOfNodes().forEach(row -> assertRefused(row, root, Status.Code.PERMISSION_DENIED, "admin"));
+  }
+
+  @Test
+  void eachMethodNeedsWhatTheTableSaysAndNoMore() {
+    Map<List<AccessRule>, String> callers = new HashMap<>();
+    for (MatrixRow row : rows) {
+      callers.computeIfAbsent(row.needs(), AccessMatrixTest::bearer);
+      row.notEnough().forEach(rules -> callers.computeIfAbsent(rules, AccessMatrixTest::bearer));
+    }
+    awaitAtAllNodes(bearer(List.of()), Status.Code.OK);
+    String before = state();
+    for (MatrixRow row : rows) {
+      for (List<AccessRule> rules : row.notEnough()) {
+        assertRefused(
+            row, Objects.requireNonNull(callers.get(rules)), Status.Code.PERMISSION_DENIED, rules);
+      }
+    }
+    assertThat(state()).as("after all that was refused").isEqualTo(before);
+    for (int node : NODES) {
+      for (MatrixRow row : rows) {
+        if (!row.apart()) {
+          assertThat(call(node, row, Objects.requireNonNull(callers.get(row.needs()))))
+              .as("%s at node %d with %s", row.name(), node, row.needs())
+              .isNotIn(REFUSED);
+        }
       }
     }
   }
 
   @Test
-  void eachMethodNeedsWhatTheTableSaysAndNoMore() {
-    Map<Row, List<String>> refused = new HashMap<>();
-    Map<Row, String> allowed = new HashMap<>();
-    String last = "";
-    for (int i = 0; i < rows.size(); i++) {
-      Row row = rows.get(i);
-      List<String> lacking = new ArrayList<>();
-      List<AccessRule> needs = row.needs();
-      for (int one = 0; one < needs.size(); one++) {
-        String name = "row-" + i + "-" + one;
-        AccessRule need = needs.get(one);
-        lacking.add(bearer(name + "-without", without(needs, one)));
-        List<AccessRule> denied = new ArrayList<>(needs);
-        denied.add(with(need, need.name().isEmpty() ? "" : "*", true));
-        lacking.add(bearer(name + "-denied", denied));
-        if (!need.name().isEmpty()) {
-          List<AccessRule> near = without(needs, one);
-          near.add(with(need, need.name() + "x*", false));
-          lacking.add(bearer(name + "-near", near));
-        }
-      }
-      refused.put(row, lacking);
-      last = bearer("row-" + i, needs);
-      allowed.put(row, last);
-    }
-    String newest = last;
-    await()
-        .atMost(Duration.ofSeconds(10))
-        .until(
-            () ->
-                Stream.of(1, 2, 3)
-                    .allMatch(node -> call(node, WHO_AM_I, new byte[0], newest) == Status.Code.OK));
-    String before = state();
-    refused.forEach(
-        (row, callers) -> {
-          for (int node = 1; node <= 3 && !row.apart(); node++) {
-            for (String caller : callers) {
-              assertThat(call(node, row.method(), row.request().toByteArray(), caller))
-                  .as("%s at node %d", row.method(), node)
-                  .isEqualTo(Status.Code.PERMISSION_DENIED);
-            }
-          }
-        });
-    assertThat(state()).as("after all that was refused").isEqualTo(before);
-    for (int node = 1; node <= 3; node++) {
-      for (Row row : rows) {
-        if (!row.apart()) {
-          assertThat(
-                  call(
-                      node,
-                      row.method(),
-                      row.request().toByteArray(),
-                      Objects.requireNonNull(allowed.get(row))))
-              .as("%s at node %d with %s", row.method(), node, row.needs())
-              .isNotIn(REFUSED);
+  void aRefusedProducerFencesNobody() {
+    var owner =
+        SecuredNodes.with(
+            nodes.adminToken(), ProducerServiceGrpc.newBlockingStub(nodes.channel(1)));
+    OpenProducerRequest named = OpenProducerRequest.newBuilder().setName("p").build();
+    int epoch = owner.openProducer(named).getProducer().getEpoch();
+    String other = bearer(List.of(MatrixRow.rule("write topic:t")));
+    awaitAtAllNodes(other, Status.Code.OK);
+
+    rows.stream()
+        .filter(row -> row.needs().contains(MatrixRow.rule("write producer:p")))
+        .forEach(row -> assertRefused(row, other, Status.Code.PERMISSION_DENIED, "no name"));
+
+    assertThat(owner.openProducer(named).getProducer().getEpoch()).isEqualTo(epoch + 1);
+  }
+
+  @Test
+  void eachStreamEndsWhenItsCallerLosesARight() {
+    List<Revocation> all = new ArrayList<>();
+    for (MatrixRow row : rows) {
+      // VerifyPartition ends by itself.
+      if (!row.method().getType().serverSendsOneMessage()
+          && !row.name().endsWith("/VerifyPartition")) {
+        all.add(Revocation.of(row, "locked", user -> admin.access().lockUser(user, true)));
+        all.add(Revocation.of(row, "deleted", admin.access()::deleteUser));
+        for (AccessRule need : row.needs()) {
+          all.add(
+              Revocation.of(
+                  row,
+                  "without " + need,
+                  user -> admin.access().changeRules(user, List.of(), List.of(need))));
+          all.add(
+              Revocation.of(
+                  row,
+                  "denied " + need,
+                  user ->
+                      admin
+                          .access()
+                          .changeRules(user, List.of(MatrixRow.denial(need)), List.of())));
         }
       }
     }
-    System.out.println(
-        "callers that were refused: "
-            + refused.values().stream().collect(Collectors.summingInt(List::size)));
+    String before = ends();
+    assertThat(all).flatMap(Revocation::streams).isNotEmpty().noneMatch(call -> call.end.isDone());
+
+    all.forEach(Revocation::carryOut);
+
+    for (Revocation one : all) {
+      for (MatrixCall stream : one.streams()) {
+        assertThat(stream.end.thenApply(end -> StatusMapper.fromPeer(end).reason()))
+            .as("%s, %s", one.row().name(), one.how())
+            .succeedsWithin(Duration.ofSeconds(PROMISED_SECONDS))
+            .isEqualTo(ErrorReason.ERROR_REASON_STREAM_ENDED);
+      }
+    }
+    assertThat(ends()).as("after batches that came too late").isEqualTo(before);
+    soon().until(() -> admin.admin().describeGroup("g").members().isEmpty());
+  }
+
+  /** A user who is served on a stream at each node, and the change that is to end them. */
+  private record Revocation(MatrixRow row, String how, Runnable change, List<MatrixCall> streams) {
+    static Revocation of(MatrixRow row, String how, Consumer<String> change) {
+      String header = bearer(row.needs());
+      String user = "user-" + users;
+      return new Revocation(
+          row,
+          how,
+          () -> change.accept(user),
+          NODES.stream().map(node -> served(node, row, header)).toList());
+    }
+
+    private static MatrixCall served(int node, MatrixRow row, String header) {
+      return soon()
+          .until(
+              () -> open(node, "any", row, header), call -> call.outcome.join() == Status.Code.OK);
+    }
+
+    void carryOut() {
+      change.run();
+      for (MatrixCall stream : streams) {
+        var unused = stream.end.orTimeout(PROMISED_SECONDS, TimeUnit.SECONDS);
+      }
+      // Who loses only the producer's name may still write to the topic.
+      if (row.name().endsWith("/PublishStream") && !how.contains("PRODUCER")) {
+        streams.forEach(MatrixCall::publishInGrace);
+      }
+    }
   }
 }

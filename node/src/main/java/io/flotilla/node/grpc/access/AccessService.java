@@ -82,6 +82,10 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
 
   @Override
   public void alterUser(AlterUserRequest request, StreamObserver<AlterUserResponse> observer) {
+    if (!request.getDeleteTokensList().stream().allMatch(UserTokens::isId)) {
+      throw FlotillaException.invalid(
+          "a token is deleted by its id: the ten characters after flt_");
+    }
     AlterAccess.Builder change =
         AlterAccess.newBuilder()
             .setWho(request.getName())

@@ -93,7 +93,7 @@ public final class Audit {
 
   private void log(Map<String, Object> line) {
     try {
-      LOG.info("{}", json.writeValueAsString(line));
+      LOG.info("{}", UserTokens.hidden(json.writeValueAsString(line)));
     } catch (JsonProcessingException e) {
       throw new IllegalStateException("texts and numbers are always JSON", e);
     }

@@ -30,7 +30,19 @@ final class UserTokens {
       Pattern.compile(
           "flt_([0-9a-z]{" + ID_CHARS + "})_[0-9a-z]{" + (SECRET_CHARS + CHECK_CHARS) + "}");
 
+  private static final Pattern SECRET =
+      Pattern.compile("(flt_[0-9a-z]{" + ID_CHARS + "}_)[0-9a-z]{40,}");
+
   private UserTokens() {}
+
+  static boolean isId(String text) {
+    return text.matches("[0-9a-z]{" + ID_CHARS + "}");
+  }
+
+  /** The text without the secrets of tokens that somebody has put into it by mistake. */
+  static String hidden(String text) {
+    return SECRET.matcher(text).replaceAll("$1...");
+  }
 
   static String create(SecureRandom random) {
     String token =

@@ -14,6 +14,8 @@ import io.flotilla.node.partition.Waiter;
 import io.flotilla.node.router.Route;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.Traces;
+import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.FetchResponse;
@@ -53,7 +55,16 @@ final class FetchCall {
     ReadChecks.fetch(request);
     TopicInfo topic = router.topic(request.getTopic(), request.getTopicId());
     PartitionId id = router.partition(topic, request.getPartition());
-    return new Retrying(scope, true, executor).run(() -> attempt(request, topic, id));
+    return new Retrying(scope, true, executor)
+        .run(() -> attempt(request, topic, id))
+        .thenApply(
+            read -> {
+              // The caller may have lost its right during the wait.
+              scope
+                  .caller()
+                  .demand(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic.name());
+              return read;
+            });
   }
 
   private CompletableFuture<FetchResponse> attempt(

@@ -2,8 +2,10 @@ package io.flotilla.node.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.client.AccessRule;
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
@@ -12,9 +14,12 @@ import io.flotilla.client.GroupConsumer;
 import io.flotilla.client.GroupOptions;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
+import io.flotilla.client.Quota;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
+import io.flotilla.node.config.FreePorts;
+import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
@@ -22,21 +27,20 @@ import io.flotilla.proto.v1.AccessServiceGrpc;
 import io.flotilla.proto.v1.AlterUserRequest;
 import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.FetchRequest;
+import io.flotilla.proto.v1.ProducerServiceGrpc;
+import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.WhoAmIRequest;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -51,12 +55,23 @@ class SecuredClusterTest {
   /** Within this a change of rules reaches open streams. */
   private static final Duration PROMISED = Duration.ofSeconds(5);
 
+  private static final int HTTP = FreePorts.take();
+  private static final int CONSOLE = FreePorts.take();
+
   @TempDir static Path folder;
   private static SecuredNodes nodes;
 
   @BeforeAll
   static void start() throws Exception {
-    nodes = SecuredNodes.of(3, folder);
+    Map<String, String> web =
+        Map.of(
+            "http.port",
+            "" + HTTP,
+            "http.console.port",
+            "" + CONSOLE,
+            "metrics.partitions",
+            "true");
+    nodes = SecuredNodes.of(3, folder, id -> id == 1 ? web : Map.of());
     try (FlotillaClient admin = nodes.admin()) {
       admin.admin().createTopic(NewTopic.of("orders", 3));
       admin.admin().createTopic(NewTopic.of("payroll", 1));
@@ -200,38 +215,70 @@ class SecuredClusterTest {
     }
   }
 
-  /** Neither a token nor the CA's key is in anything that nodes have written. */
   @Test
-  void noSecretIsStored() throws Exception {
-    String token;
-    try (FlotillaClient admin = nodes.admin()) {
-      token = admin.access().createUser("planted", List.of("viewer"), List.of());
+  void noSecretIsPrintedOrStored(@TempDir Path home) throws Exception {
+    try (PlantedSecrets secrets = new PlantedSecrets(nodes)) {
+      secrets.useInCalls();
+      secrets.useInCommands(home);
+      secrets.useInConsole(CONSOLE);
+      secrets.useForMetrics(HTTP);
+
+      secrets.assertNoneSaid();
+      secrets.assertNoneIn(folder);
     }
-    try (FlotillaClient planted = nodes.client(token)) {
-      assertThat(planted.access().whoAmI().name()).isEqualTo("planted");
-    }
-    List<String> lines = Files.readAllLines(nodes.file);
-    List<String> secrets = List.of(token.split("_", -1)[2], lines.get(lines.size() - 3));
-    // A file may be renamed while the folder is searched; then the search begins again.
-    await()
-        .atMost(SOON)
-        .ignoreExceptionsMatching(
-            e -> e instanceof NoSuchFileException || e.getCause() instanceof NoSuchFileException)
-        .until(() -> filesWithout(secrets) > 10);
   }
 
-  private static int filesWithout(List<String> secrets) throws IOException {
-    int files = 0;
-    try (Stream<Path> all = Files.walk(folder)) {
-      for (Path file : all.filter(Files::isRegularFile).toList()) {
-        if (!file.equals(nodes.file) && !file.toString().contains("native")) {
-          String text = Files.readString(file, StandardCharsets.ISO_8859_1);
-          assertThat(secrets).as("%s", file).noneMatch(text::contains);
-          files++;
-        }
+  @Test
+  void aForwardedPublishCountsOnceAndOnlyAtTheNodeThatWasCalled() throws Exception {
+    try (FlotillaClient admin = nodes.admin()) {
+      admin.access().changeQuota("role:slow", Quota.NONE.withPublishRate(1_000));
+      String token = admin.access().createUser("shop", List.of("admin", "slow"), List.of());
+      var topic = await().until(() -> admin.admin().describeTopic("payroll"), now -> now.ready());
+      int leader = Objects.requireNonNull(topic.partitions().get(0).leader()).nodeId();
+      PublishRequest.Builder large = PublishRequest.newBuilder().setTopic("payroll");
+      large.addEventsBuilder().setValue(ByteString.copyFrom(new byte[200_000]));
+      for (int node : List.of(leader % 3 + 1, (leader + 1) % 3 + 1, leader)) {
+        awaitKnown(token, node);
+        var shop =
+            SecuredNodes.with(token, ProducerServiceGrpc.newBlockingStub(nodes.channel(node)));
+        assertThat(shop.publish(large.build()).getPositionsList()).hasSize(1);
+
+        var refusal = StatusMapper.fromPeer(catchThrowable(() -> shop.publish(large.build())));
+
+        assertThat(refusal.reason()).isEqualTo(ErrorReason.ERROR_REASON_QUOTA);
+        assertThat(refusal.retryAfter())
+            .isBetween(Duration.ofSeconds(100), Duration.ofSeconds(200));
       }
     }
-    return files;
+  }
+
+  private static void awaitKnown(String token, int node) {
+    var stub = SecuredNodes.with(token, AccessServiceGrpc.newBlockingStub(nodes.channel(node)));
+    await()
+        .ignoreExceptions()
+        .until(() -> !stub.whoAmI(WhoAmIRequest.getDefaultInstance()).getName().isEmpty());
+  }
+
+  @Test
+  void aFetchThatWaitsGetsNoEventAfterItsRightIsGone() throws Exception {
+    List<AccessRule> read =
+        List.of(rule(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, "news"));
+    try (FlotillaClient admin = nodes.admin();
+        Producer producer = admin.producer()) {
+      admin.admin().createTopic(NewTopic.of("news", 1));
+      String token = admin.access().createUser("lurker", List.of(), read);
+      awaitKnown(token, 1);
+      var stub = SecuredNodes.with(token, ConsumerServiceGrpc.newFutureStub(nodes.channel(1)));
+      FetchRequest now = FetchRequest.newBuilder().setTopic("news").build();
+      var waiting = stub.fetch(now.toBuilder().setMaxWaitMs(25_000).build());
+      assertThat(stub.fetch(now)).as("the call before has arrived").succeedsWithin(SOON);
+
+      admin.access().changeRules("lurker", List.of(), read);
+      await().untilAsserted(() -> assertThatThrownBy(stub.fetch(now)::get));
+      producer.publish("news", Event.of("k", "v")).join();
+
+      assertThatThrownBy(waiting::get).hasMessageContaining("lurker may not read topic");
+    }
   }
 
   @Test

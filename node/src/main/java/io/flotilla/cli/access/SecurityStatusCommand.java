@@ -100,12 +100,23 @@ final class SecurityStatusCommand extends LookAction {
                 refused.putIfAbsent(
                     List.of(one.user(), one.address(), one.message()),
                     new Refused(one.user(), one.address(), one.message(), one.last())));
+    dropImplied(refused);
     printer.one(
         new Answer(
             nodes.stream().map(SecurityStatusCommand::node).toList(),
             administrators(client),
             List.copyOf(refused.values())),
         answer -> text(answer, printer.wide()));
+  }
+
+  /** Clients describe a topic before they use it. The rule to write or read it allows both. */
+  private static void dropImplied(Map<List<String>, Refused> refused) {
+    for (Refused one : List.copyOf(refused.values())) {
+      String describe = one.message().replaceAll(" (write|read) topic", " describe topic");
+      if (!describe.equals(one.message()) && describe.contains("flotilla acl allow")) {
+        refused.remove(List.of(one.user(), one.address(), describe));
+      }
+    }
   }
 
   private static Node node(SecurityDescription node) {

@@ -59,7 +59,8 @@ class SecureInTurnTest {
       try (SteadyPublisher billing = new SteadyPublisher(nodes.client(token), "new")) {
         billing.awaitProgress();
         assertThat(nodes.flotilla("security", "status"))
-            .contains("flotilla acl allow billing write topic:new");
+            .contains("flotilla acl allow billing write topic:new")
+            .doesNotContain("billing describe topic:new");
         nodes.flotilla("acl", "allow", "billing", "all", "new");
         await()
             .atMost(SOON)

@@ -2,6 +2,7 @@ package io.flotilla.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.certs.ClusterFile;
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Script;
@@ -18,13 +19,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The README's first three commands, read from it and run as they stand: from nothing to the first
@@ -44,6 +48,10 @@ class FirstEventTest {
 
   private final List<Typed> started = new ArrayList<>();
   private final int port = freePort();
+  private final Map<String, String> environment =
+      new HashMap<>(
+          Map.of(
+              "FLOTILLA_BASE_PORT", String.valueOf(port), "FLOTILLA_SERVER", "localhost:" + port));
 
   @AfterEach
   void endProcesses() {
@@ -54,10 +62,7 @@ class FirstEventTest {
   void theFirstEventTakesThreeCommands() throws Exception {
     List<String> commands = quickStart();
     assertThat(commands).hasSize(3).allMatch(each -> each.length() <= COMMAND_CHARS_MAX);
-    // A build and its archives are no part of it: who has downloaded Flotilla has them.
-    assertThat(Script.in(NodeProcess.home()).run(Duration.ofMinutes(5), "./flotilla", "prepare"))
-        .extracting(Script.Result::exitCode)
-        .isEqualTo(0);
+    prepare();
 
     long begin = System.nanoTime();
     Typed up = type(commands.get(0));
@@ -96,6 +101,51 @@ class FirstEventTest {
     Await.until("the temporary folder is gone", STEP_MAX, () -> !Files.exists(data));
   }
 
+  @Test
+  @Tag("campaign")
+  void theSameCommandsWorkOnThreeSecuredNodes(@TempDir Path folder) throws Exception {
+    prepare();
+    environment.put("XDG_CONFIG_HOME", folder.resolve("settings").toString());
+    environment.put("FLOTILLA_BASE_PORT", "0"); // Any that are free.
+    try (Typed up = Typed.in(folder, environment, "FLOTILLA_LOG=DEBUG flotilla up --secure")) {
+      String[] servers = up.awaitLine("ready: ", STEP_MAX).split(" ", -1)[1].split(",", -1);
+      assertThat(servers).hasSize(3);
+      environment.put("FLOTILLA_SERVER", servers[0].replace("127.0.0.1", "localhost"));
+
+      String publish = quickStart().get(1);
+      Typed early = type(publish);
+      assertThat(early.awaitEnd(STEP_MAX)).as("only --dev creates topics").isNotZero();
+      assertThat(early.said()).contains("flotilla topic create notifications");
+      for (String command :
+          List.of(
+              "./flotilla topic create notifications", publish, "flotilla verify notifications")) {
+        Typed typed = type(command);
+        assertThat(typed.awaitEnd(STEP_MAX)).as(typed::said).isZero();
+      }
+      type(quickStart().get(2)).awaitLine("Bruno started following you.", STEP_MAX);
+
+      Typed stranger = type("XDG_CONFIG_HOME=" + folder.resolve("stranger") + " " + publish);
+      assertThat(stranger.awaitEnd(STEP_MAX)).isNotZero();
+      assertThat(stranger.said()).contains("encrypted connections only");
+
+      // Unlike the logs in SecuredClusterTest, these have the lines of libraries, too.
+      Path data = folder.resolve("flotilla-data");
+      List<String> key = Files.readAllLines(data.resolve(ClusterFile.NAME));
+      for (int node = 1; node <= 3; node++) {
+        assertThat(up.said() + Files.readString(data.resolve("node-" + node + "/log.txt")))
+            .contains("DEBUG")
+            .doesNotContain(ClusterFile.ADMIN_TOKEN, key.get(key.size() - 3));
+      }
+    }
+  }
+
+  /** A build and its archives are no part of a walk: who has downloaded Flotilla has them. */
+  private static void prepare() {
+    assertThat(Script.in(NodeProcess.home()).run(Duration.ofMinutes(5), "./flotilla", "prepare"))
+        .extracting(Script.Result::exitCode)
+        .isEqualTo(0);
+  }
+
   /** The commands of the first block below the heading, without their comments. */
   private static List<String> quickStart() throws IOException {
     String readme = Files.readString(NodeProcess.home().resolve("README.md"));
@@ -106,8 +156,6 @@ class FirstEventTest {
   }
 
   private Typed type(String command) {
-    Map<String, String> environment =
-        Map.of("FLOTILLA_BASE_PORT", String.valueOf(port), "FLOTILLA_SERVER", "localhost:" + port);
     Typed typed = Typed.in(NodeProcess.home(), environment, command);
     started.add(typed);
     return typed;

@@ -30,7 +30,7 @@ public interface Access {
    */
   String createJoinToken();
 
-  /** Makes a token invalid at once. */
+  /** Makes a token invalid at once. Refused if the user has no token of this id. */
   void deleteToken(String user, String tokenId);
 
   /** Locks a user out, or lets it in again. Its streams end within five seconds. */

@@ -365,6 +365,8 @@ class SecuredClusterTest {
           AlterUserRequest.newBuilder().setName("robbed").setCreateToken(true).build());
       assertThat(stub.whoAmI(who).getName()).as("the call before has arrived").isEqualTo("robbed");
 
+      assertThatThrownBy(() -> root.access().deleteToken("robbed", "0123456789"))
+          .hasMessageContaining("still valid are [" + token.substring(4, 14));
       root.access().deleteToken("robbed", token.substring(4, 14));
       await().untilAsserted(() -> assertThatThrownBy(() -> stub.whoAmI(who)));
       call.halfClose();

@@ -86,6 +86,7 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
       throw FlotillaException.invalid(
           "a token is deleted by its id: the ten characters after flt_");
     }
+    request.getDeleteTokensList().forEach(id -> demandToken(request.getName(), id));
     AlterAccess.Builder change =
         AlterAccess.newBuilder()
             .setWho(request.getName())
@@ -144,6 +145,32 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
           ErrorReason.ERROR_REASON_SECURITY_OFF,
           "this cluster has no users: security.mode is none");
     }
+  }
+
+  /** Or who mistypes the id of a stolen token would believe it deleted. */
+  private void demandToken(String name, String id) {
+    demandEnforced();
+    demandRow(name);
+    if (!tokenIds(name).contains(id)) {
+      router.refresh();
+    }
+    List<String> valid = tokenIds(name);
+    if (!valid.contains(id)) {
+      throw FlotillaException.invalid(
+          "user \"" + name + "\" has no token " + id + "; still valid are " + valid);
+    }
+  }
+
+  private List<String> tokenIds(String name) {
+    return router
+        .image()
+        .access()
+        .rows()
+        .getOrDefault(name, AccessState.getDefaultInstance())
+        .getTokensList()
+        .stream()
+        .map(token -> token.getId())
+        .toList();
   }
 
   private void demandRow(String name) {

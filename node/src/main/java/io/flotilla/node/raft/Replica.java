@@ -344,7 +344,9 @@ public final class Replica {
 
   /** On the leader: the peer answers and has nearly everything, so it could lead soon. */
   public boolean isCaughtUp(String follower) {
-    return isCaughtUp(follower, config.heardWithin().toMillis(), BEHIND_ENTRIES_MAX);
+    // To a new leader a dead peer looks freshly heard. But it has confirmed no entry at all.
+    long behindMax = Math.min(BEHIND_ENTRIES_MAX, lastApplied());
+    return isCaughtUp(follower, config.heardWithin().toMillis(), behindMax);
   }
 
   /**

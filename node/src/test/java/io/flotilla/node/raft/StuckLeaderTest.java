@@ -107,4 +107,16 @@ class StuckLeaderTest {
     member.setAccessible(true);
     return member;
   }
+
+  /** A transfer to it would hold up all writes until its timeout. */
+  @Test
+  void aNewLeaderOfAShortLogDoesNotTakeTheDeadOneForCaughtUp() throws Exception {
+
+    int dead = nodes.leader();
+    nodes.close(dead);
+
+    Replica next = Objects.requireNonNull(nodes.node(nodes.leader()).host.replica(GROUP));
+
+    assertThat(next.isCaughtUp(RaftNodes.peer(dead, "aa"))).isFalse();
+  }
 }

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.core.metadata.RaftGroupInfo;
+import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -95,13 +96,23 @@ class MovesSimulationTest {
         for (int node : world.disks.keySet()) {
           if (i == 7 && node == 2 && world.used(node) > 0) {
             assertThat(said).contains("its replica on node 2 has nowhere to go");
-          } else if (world.used(node) > 0.8 * world.disk(node)) {
+          } else if (world.used(node) > 0.8 * world.disk(node)
+              && !hasReasonForEachReplica(world, node)) {
             assertThat(said).contains("node " + node + " uses over 80 %");
           }
         }
       }
       world.demandQuietHour();
     }
+  }
+
+  /** A group has one reason at a time; that of a drain that is stuck comes first. */
+  private static boolean hasReasonForEachReplica(MovesWorld world, int node) {
+    Map<Long, String> reasons = world.plan().obstacles();
+    return world.metadata.image().groups().values().stream()
+        .filter(group -> group.nodeIds().contains(node))
+        .filter(group -> requireNonNull(world.uses.get(group.group())).stored() > 0)
+        .allMatch(group -> reasons.containsKey(group.group()));
   }
 
   private static MovesWorld fourNodesAtRest(Random random) {

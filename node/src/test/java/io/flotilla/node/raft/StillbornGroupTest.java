@@ -2,6 +2,7 @@ package io.flotilla.node.raft;
 
 import static io.flotilla.node.raft.RaftNodes.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.nio.file.Path;
 import java.util.List;
@@ -63,6 +64,25 @@ class StillbornGroupTest {
     for (int id = 1; id <= 3; id++) {
       nodes.open(id, "aa").host.addGroup(GROUP, founders);
     }
+
+    assertThat(nodes.count()).isEqualTo(2);
+  }
+
+  /** Ratis 3.3.0 does not count the vote of a member whose log is empty. */
+  @Test
+  void aFounderThatGotNoEntryBeforeTheLeaderDiedElectsTheNextOne() throws Exception {
+    for (int id = 1; id <= 3; id++) {
+      nodes.close(id);
+      nodes.wipe(id);
+    }
+    nodes.open(1, "aa").host.addGroup(GROUP, founders);
+    nodes.open(2, "aa").host.addGroup(GROUP, founders);
+    nodes.count();
+    int leader = nodes.leader();
+    await().atMost(RaftNodes.SOON).until(() -> nodes.node(3 - leader).counted() == 1);
+
+    nodes.close(leader);
+    nodes.open(3, "aa").host.addGroup(GROUP, founders);
 
     assertThat(nodes.count()).isEqualTo(2);
   }

@@ -7,10 +7,12 @@ import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
@@ -49,7 +51,24 @@ public final class VoteInterceptor implements ServerInterceptor {
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    return new CheckedListener<>(next.startCall(call, headers), call, this::refusal);
+    ServerCall<Q, A> answering =
+        new SimpleForwardingServerCall<>(call) {
+          @Override
+          @SuppressWarnings("unchecked") // The same message with other values.
+          public void sendMessage(A message) {
+            super.sendMessage(
+                message instanceof RequestVoteReplyProto reply ? (A) counted(reply) : message);
+          }
+        };
+    return new CheckedListener<>(next.startCall(answering, headers), call, this::refusal);
+  }
+
+  /**
+   * Ratis counts no vote that shows an empty log, for the voter may have lost its disk. Here that
+   * one has another name, and an empty log is that of a founder that no leader has reached yet.
+   */
+  private static RequestVoteReplyProto counted(RequestVoteReplyProto reply) {
+    return reply.getLastEntry().getTerm() > 0 ? reply : reply.toBuilder().clearLastEntry().build();
   }
 
   private @Nullable Status refusal(Object message) {

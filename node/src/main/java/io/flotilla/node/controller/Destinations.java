@@ -1,6 +1,5 @@
 package io.flotilla.node.controller;
 
-
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;

@@ -88,6 +88,7 @@ class ExamplesTest {
             .run(
                 EXAMPLE_MAX,
                 JAVA,
+                "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("java.class.path"),
                 example.getName(),

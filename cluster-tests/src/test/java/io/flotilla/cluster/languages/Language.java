@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * a folder, and how one is run. As the README beside the examples tells it. Stateless.
  */
 enum Language {
-  JAVA("true", "true", "{java} -cp {lib} {Program}.java"),
+  JAVA("true", "true", "{java} -XX:TieredStopAtLevel=1 -cp {lib} {Program}.java"),
   NODE(
       "node --version && npm --version",
       "npm ci --prefer-offline --no-audit --no-fund",

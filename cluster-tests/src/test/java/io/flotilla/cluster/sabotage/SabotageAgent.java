@@ -1,5 +1,8 @@
 package io.flotilla.cluster.sabotage;
 
+import static net.bytebuddy.matcher.ElementMatchers.any;
+import static net.bytebuddy.matcher.ElementMatchers.isBootstrapClassLoader;
+import static net.bytebuddy.matcher.ElementMatchers.nameStartsWith;
 import static net.bytebuddy.matcher.ElementMatchers.named;
 
 import io.flotilla.cluster.sabotage.FailPoint.When;
@@ -35,9 +38,14 @@ public final class SabotageAgent {
         new AgentBuilder.Default()
             .disableClassFormatChanges()
             .with(AgentBuilder.TypeStrategy.Default.DECORATE)
-            .with(new Loud());
-    for (FailPoint point : FailPoint.values()) {
-      agent = weave(agent, point.type(), advice(point).on(named(point.method())));
+            .with(new Loud())
+            // By name alone: the default parses each class that a node loads.
+            .ignore(any(), isBootstrapClassLoader())
+            .or(nameStartsWith("net.bytebuddy."));
+    if (System.getProperty(Sabotage.LEVEL) == null) { // Older versions are not made to die.
+      for (FailPoint point : FailPoint.values()) {
+        agent = weave(agent, point.type(), advice(point).on(named(point.method())));
+      }
     }
     agent =
         weave(agent, FailPoint.Names.STORE, advice(Weaves.AfterWrite.class).on(named("commit")));

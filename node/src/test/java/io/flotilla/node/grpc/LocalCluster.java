@@ -386,6 +386,6 @@ final class LocalCluster implements AutoCloseable {
   @Override
   public void close() {
     channels.values().forEach(ManagedChannel::shutdownNow);
-    nodes.values().forEach(FlotillaNode::close);
+    Teardown.killAll(nodes.values());
   }
 }

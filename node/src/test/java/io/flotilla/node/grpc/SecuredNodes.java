@@ -180,6 +180,6 @@ final class SecuredNodes implements AutoCloseable {
   @Override
   public void close() {
     channels.forEach(ManagedChannel::shutdownNow);
-    nodes.forEach(FlotillaNode::close);
+    Teardown.killAll(nodes);
   }
 }

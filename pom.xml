@@ -78,6 +78,8 @@
     <skipTests>false</skipTests>
     <tests.groups/>
     <tests.groups.excluded>long | container | campaign</tests.groups.excluded>
+    <!-- Tests at full size: see TESTING.md. -->
+    <flotilla.night>false</flotilla.night>
     <flotilla.lint>-Xlint:all,-processing,-serial,-try,-options</flotilla.lint>
   </properties>
 
@@ -281,6 +283,8 @@
             <forkCount>3</forkCount>
             <!-- A test ends before what a second compiler compiles pays. -->
             <argLine>-Xmx1g -XX:+ExitOnOutOfMemoryError -XX:TieredStopAtLevel=1</argLine>
+            <!-- The same on every machine, and the longest classes, in node.grpc, do not come last. -->
+            <runOrder>alphabetical</runOrder>
             <groups>${tests.groups}</groups>
             <excludedGroups>${tests.groups.excluded}</excludedGroups>
           </configuration>
@@ -353,13 +357,14 @@
       <id>long</id>
       <properties>
         <tests.groups>long</tests.groups>
-        <tests.groups.excluded/>
+        <tests.groups.excluded>campaign</tests.groups.excluded>
       </properties>
     </profile>
     <!-- Those of the night. -->
     <profile>
       <id>campaign</id>
       <properties>
+        <flotilla.night>true</flotilla.night>
         <tests.groups>campaign</tests.groups>
         <tests.groups.excluded/>
       </properties>

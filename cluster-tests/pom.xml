@@ -136,8 +136,11 @@
           <includes>
             <include>**/*Test.java</include>
           </includes>
+          <!-- The nodes need the processors more than a second compiler does. -->
+          <argLine>-XX:TieredStopAtLevel=1</argLine>
           <systemPropertyVariables>
             <flotilla.home>${maven.multiModuleProjectDirectory}</flotilla.home>
+            <flotilla.night>${flotilla.night}</flotilla.night>
             <!-- A test ends before what a second compiler compiles pays. -->
             <flotilla.node.java-opts>-XX:TieredStopAtLevel=1</flotilla.node.java-opts>
           </systemPropertyVariables>

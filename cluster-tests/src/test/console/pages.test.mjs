@@ -33,6 +33,9 @@ const READY = {
   doctor: 'text=GroupLagging',
   nowhere: 'text=no such page',
 };
+/** By day each page is seen in each theme once; only the overview is seen in all six ways. */
+const BY_DAY = { light: 1280, dark: 360 };
+const NIGHT = process.env.NIGHT === 'true';
 let browser;
 before(async () => (browser = await launch()));
 after(() => browser.close());
@@ -40,6 +43,7 @@ after(() => browser.close());
 for (const scheme of ['light', 'dark']) {
   for (const width of [360, 1280, 1920]) {
     for (const [name, path] of Object.entries(PAGES)) {
+      if (!NIGHT && name !== 'overview' && width !== BY_DAY[scheme]) continue;
       test(`${name}, ${scheme}, ${width} px`, async () => {
         const page = await open(browser, path, { width, scheme, height: width === 360 ? 740 : 900 });
         await page.waitForSelector(READY[name]);

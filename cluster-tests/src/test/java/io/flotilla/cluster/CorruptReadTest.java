@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * A reader meets events that a disk has falsified: it is told, and the next one finds them whole.
  */
-@Tag("long")
+@Tag("campaign")
 class CorruptReadTest {
   private static final Duration SOON = Duration.ofSeconds(60);
   private static final int SOME = 500;

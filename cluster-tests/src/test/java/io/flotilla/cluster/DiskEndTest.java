@@ -67,6 +67,7 @@ class DiskEndTest {
   }
 
   @Test
+  @Tag("campaign")
   void aNodeWhoseStoreCannotBeSyncedEndsAndComesBack() throws IOException {
     endsAfterFailedSync("refunds", "store", "MANIFEST-");
   }

@@ -88,6 +88,7 @@ class DisksInTurnTest {
   }
 
   @Test
+  @Tag("campaign")
   void whereItIsKilledBeforePublishingResumesWithIt() throws Exception {
     cluster.createTopic("payments", 3);
     publish("payments", EVENTS);

@@ -10,6 +10,7 @@ import io.flotilla.cli.Main;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cluster.HelpExample.Kind;
 import io.flotilla.cluster.harness.Await;
+import io.flotilla.cluster.harness.Night;
 import io.flotilla.cluster.harness.SecuredNode;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.harness.Typed;
@@ -82,9 +83,6 @@ class HelpExamplesTest {
 
   /** For commands that start nodes, which themselves wait two minutes for those. */
   private static final Duration WITHIN = Duration.ofMinutes(4);
-
-  /** They wait most of the time, but their nodes start at once. */
-  private static final int THROW_AWAYS_AT_ONCE = 2;
 
   @RegisterExtension static final TestCluster cluster = TestCluster.of(3);
 
@@ -245,12 +243,10 @@ class HelpExamplesTest {
   void throwAwayClustersLoseALeaderAndNothingElse() throws IOException {
     List<HelpExample> examples = examples(Kind.THROW_AWAY);
     assertThat(examples).hasSizeGreaterThan(2);
-    for (int next = 0; next < examples.size(); next += THROW_AWAYS_AT_ONCE) {
-      List<Typed> together = new ArrayList<>();
-      for (int i = next; i < Math.min(next + THROW_AWAYS_AT_ONCE, examples.size()); i++) {
-        together.add(type(examples.get(i).shortened().text()));
-      }
-      for (Typed each : together) {
+    for (HelpExample example : examples) {
+      // Those in JSON are the second examples of their commands.
+      if (Night.ON || !example.words().contains("json")) {
+        Typed each = type(example.shortened().text());
         assertThat(each.awaitEnd(WITHIN)).as(each.said()).isZero();
       }
     }

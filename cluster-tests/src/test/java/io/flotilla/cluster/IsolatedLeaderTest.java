@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A leader hears of no other node for a while, and clients reach it. */
-@Tag("long")
+@Tag("campaign")
 class IsolatedLeaderTest {
   @RegisterExtension static final TestCluster cluster = TestCluster.of(3).onNetwork();
 

@@ -27,7 +27,7 @@ class LeaderLossTest {
   void killedLeaderLosesNothingAndWritesResume() {
     cluster.createTopic("orders", 3);
     long seed = Seeds.next("LeaderLossTest");
-    try (Workload workload = Workload.start(cluster.servers(), "orders", 3, seed)) {
+    try (Workload workload = Workload.startDense(cluster.servers(), "orders", 3, seed)) {
       workload.awaitAcknowledged(WARM, SOON);
 
       int killed = cluster.awaitLeader("orders", 0);

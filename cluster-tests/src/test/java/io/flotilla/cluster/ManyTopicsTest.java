@@ -66,6 +66,7 @@ class ManyTopicsTest {
   }
 
   @Test
+  @Tag("long")
   void topicsThatShareGroupsComeAndGoAndTheOthersStayWhole() {
     List<String> stay = names("stay", 30);
     List<String> go = names("go", 30);
@@ -106,7 +107,7 @@ class ManyTopicsTest {
 
   /** As many as a small cluster should hold; how fast is in docs/performance.md. */
   @Test
-  @Tag("long")
+  @Tag("campaign")
   void twoThousandTopicsAreCreatedWrittenToAndDeleted() {
     List<String> topics = names("many", 2_000);
     try (FlotillaClient client =

@@ -39,6 +39,7 @@ class TotalLossTest {
   @RegisterExtension static final TestCluster cluster = TestCluster.of(3);
 
   @Test
+  @Tag("campaign")
   void nothingAcknowledgedIsLostWhenAllNodesAreKilled() {
     cluster.createTopic("orders", 3);
     long seed = Seeds.next("TotalLossTest");
@@ -56,6 +57,7 @@ class TotalLossTest {
   }
 
   @Test
+  @Tag("campaign")
   void nothingAcknowledgedIsLostWhenNodesAreKilledOneAfterTheOther() {
     cluster.createTopic("payments", 3);
     long seed = Seeds.next("TotalLossTest");

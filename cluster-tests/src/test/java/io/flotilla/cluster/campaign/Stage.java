@@ -3,6 +3,7 @@ package io.flotilla.cluster.campaign;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.Await;
+import io.flotilla.cluster.harness.Night;
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.FullLoad;
@@ -80,9 +81,10 @@ final class Stage {
     return random;
   }
 
-  /** Between these, by chance. */
+  /** Between these, by chance; by day a run without calm takes the shortest. */
   Duration about(int secondsMin, int secondsMax) {
-    return Duration.ofMillis(1000L * secondsMin + random.nextInt(1000 * (secondsMax - secondsMin)));
+    int more = random.nextInt(1000 * (secondsMax - secondsMin));
+    return Duration.ofSeconds(secondsMin).plusMillis(calms || Night.ON ? more : 0);
   }
 
   /** Lets so much time pass. */

@@ -8,6 +8,7 @@ import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.Producer;
 import io.flotilla.cluster.harness.Await;
+import io.flotilla.cluster.harness.Night;
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
@@ -58,7 +59,7 @@ class ConsoleTest {
 
   private static final Duration SNAPSHOT_WITHIN = Duration.ofMillis(500);
   private static final int TRIES = 5;
-  private static final int QUERIES = Integer.getInteger("flotilla.queries", 300);
+  private static final int QUERIES = Integer.getInteger("flotilla.queries", Night.ON ? 300 : 60);
   private static final int SAID_EACH = 100;
   private static final int FLOOD = Integer.getInteger("flotilla.flood", 300_000);
 
@@ -132,6 +133,7 @@ class ConsoleTest {
                 "PICTURES=" + PICTURES,
                 "CONTROL=http://127.0.0.1:" + control.getAddress().getPort(),
                 "FLOOD=" + FLOOD,
+                "NIGHT=" + Night.ON,
                 "node",
                 "--test",
                 script);
@@ -184,6 +186,7 @@ class ConsoleTest {
 
   @Test
   @Order(5)
+  @Tag("campaign")
   void pagesStaySmallAndQuickWithAThousandPartitions() throws Exception {
     cluster.createTopic("many", MANY);
     HttpClient client = HttpClient.newHttpClient();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.client.AccessRule;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
+import io.flotilla.cluster.harness.Night;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.SecuredNode;
 import io.flotilla.cluster.harness.TestCluster;
@@ -36,11 +37,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * The examples in all languages, on stock stubs: each publishes, subscribes, and is a member of a
- * group, through another node each time. Long for what C++ compiles. Languages whose tools are
- * missing are skipped, aloud; in CI none is.
+ * group, through another node each time. C++ compiles for so long that it is left to the night.
+ * Languages whose tools are missing are skipped, aloud; in CI none is.
  */
 @Tag("long")
 class OtherLanguagesTest {
@@ -58,7 +60,9 @@ class OtherLanguagesTest {
   private static final Set<Language> TELL_REASONS =
       EnumSet.of(Language.JAVA, Language.GO, Language.RUBY);
 
-  @RegisterExtension static final TestCluster cluster = TestCluster.shared();
+  /** Not the shared one, which would run on beside all later long tests. */
+  @RegisterExtension static final TestCluster cluster = TestCluster.of(3);
+
   private static SecuredNode secured;
 
   @BeforeAll
@@ -71,8 +75,12 @@ class OtherLanguagesTest {
     secured.close();
   }
 
+  static Stream<Language> languages() {
+    return Stream.of(Language.values()).filter(each -> Night.ON || each != Language.CPP);
+  }
+
   @ParameterizedTest
-  @EnumSource
+  @MethodSource("languages")
   void stockStubPublishesSubscribesAndIsAMemberOfAGroup(Language language, @TempDir Path out) {
     language.assumeTools();
     language.build(out);

@@ -84,6 +84,7 @@ class WorkersTest {
   }
 
   @Test
+  @Tag("campaign")
   void workersLeaveANodeThatHangs() throws IOException {
     List<Worker> workers = workers("hangs");
     try (FlotillaClient client = FlotillaClient.connect(cluster.servers());

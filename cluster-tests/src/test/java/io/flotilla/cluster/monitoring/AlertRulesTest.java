@@ -33,6 +33,13 @@ class AlertRulesTest {
               - {series: 'up{job="f"}', values: '1x10 0x300'}
               - {series: 'flotilla_nodes_expected{job="f"}', values: '1x10 stale'}
             promql_expr_test:
+              # Gone in minute 11, and told a minute later.
+              - expr: count(ALERTS{alertstate="pending", alertname="FlotillaNodeDown"})
+                eval_time: 11m
+                exp_samples: [{labels: "{}", value: 1}]
+              - expr: count(ALERTS{alertstate="firing", alertname="FlotillaNodeDown"})
+                eval_time: 12m
+                exp_samples: [{labels: "{}", value: 1}]
               - expr: count(ALERTS{alertstate="firing", alertname="FlotillaNodeDown"})
                 eval_time: 5h
                 exp_samples: [{labels: "{}", value: 1}]

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.cluster.harness.Await;
+import io.flotilla.cluster.harness.Night;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.harness.Tools;
@@ -64,6 +65,10 @@ class PrometheusTest {
         IntStream.rangeClosed(1, NODES)
             .mapToObj(node -> "\"127.0.0.1:" + cluster.httpPort(node) + "\"")
             .collect(Collectors.joining(", "));
+    // By day the rules' minute is shorter. AlertRulesTest has the whole one, in made-up time.
+    String shipped = Files.readString(Shipped.FOLDER.resolve("alerts.yaml"));
+    Path rules = folder.resolve("alerts.yaml");
+    Files.writeString(rules, Night.ON ? shipped : shipped.replace("for: 1m\n", "for: 10s\n"));
     Path config = folder.resolve("prometheus.yml");
     Files.writeString(
         config,
@@ -74,7 +79,7 @@ class PrometheusTest {
           - job_name: flotilla
             static_configs: [{targets: [%s]}]
         """
-            .formatted(Shipped.FOLDER.resolve("alerts.yaml").toAbsolutePath(), targets));
+            .formatted(rules, targets));
     Script.Result checked =
         Script.in(folder).run(SOON, "promtool", "check", "config", config.toString());
     assertThat(checked.exitCode()).as(checked.output()).isZero();
@@ -170,6 +175,10 @@ class PrometheusTest {
         () -> "firing".equals(alerts().get("FlotillaNodeDown")));
     assertThat(alerts().get("FlotillaPartitionsLeaderless")).isNotEqualTo("firing");
 
+    Await.until(
+        "all partitions are led",
+        SOON,
+        () -> "inactive".equals(alerts().get("FlotillaPartitionsLeaderless")));
     cluster.start(3);
     Await.until(
         "the page is taken back", SOON, () -> "inactive".equals(alerts().get("FlotillaNodeDown")));

@@ -10,6 +10,7 @@ import io.flotilla.client.ProducerOptions;
 import io.flotilla.cluster.check.History;
 import io.flotilla.cluster.check.History.Invocation;
 import io.flotilla.cluster.harness.Await;
+import io.flotilla.cluster.harness.Night;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +35,13 @@ public final class Workload implements AutoCloseable {
   private static final int KEYS_PER_WRITER = 20;
   private static final int EVENTS_PER_TICK = 5;
   private static final Duration TICK = Duration.ofMillis(10);
+
+  /**
+   * The events of so many ticks are published together. A request in each tick takes both of two
+   * processors, and a node then needs three times as long to start.
+   */
+  private static final int TICKS_AT_ONCE = Night.ON ? 1 : 5;
+
   private static final Duration FINISH_MAX = Duration.ofSeconds(60);
 
   private final String topic;
@@ -62,21 +70,30 @@ public final class Workload implements AutoCloseable {
     }
   }
 
-  /** Begins to write, some events every hundredth of a second, and to read. */
+  /** Begins to write, 500 events a second for each writer, and to read. */
   public static Workload start(String servers, String topic, int writerCount, long seed) {
+    return new Workload(servers, topic, writerCount, seed)
+        .begin(TICK.multipliedBy(TICKS_AT_ONCE), EVENTS_PER_TICK * TICKS_AT_ONCE);
+  }
+
+  /** The same with requests under way at nearly every moment, also by day. */
+  public static Workload startDense(String servers, String topic, int writerCount, long seed) {
     return start(servers, topic, writerCount, TICK, seed);
   }
 
   /** Begins to write, some events at each tick, and to read. */
   static Workload start(String servers, String topic, int writerCount, Duration tick, long seed) {
-    Workload workload = new Workload(servers, topic, writerCount, seed);
-    workload.reader.start();
-    for (Writer writer : workload.writers) {
-      workload.ticking.add(
-          workload.pace.scheduleAtFixedRate(
-              writer::tick, 0, tick.toMillis(), TimeUnit.MILLISECONDS));
+    return new Workload(servers, topic, writerCount, seed).begin(tick, EVENTS_PER_TICK);
+  }
+
+  private Workload begin(Duration tick, int events) {
+    reader.start();
+    for (Writer writer : writers) {
+      ticking.add(
+          pace.scheduleAtFixedRate(
+              () -> writer.tick(events), 0, tick.toMillis(), TimeUnit.MILLISECONDS));
     }
-    return workload;
+    return this;
   }
 
   /** Waits until this many more events have been acknowledged: the cluster takes writes. */
@@ -168,8 +185,8 @@ public final class Workload implements AutoCloseable {
       this.producer = producer;
     }
 
-    void tick() {
-      for (int i = 0; i < EVENTS_PER_TICK; i++) {
+    void tick(int events) {
+      for (int i = 0; i < events; i++) {
         publish();
       }
     }

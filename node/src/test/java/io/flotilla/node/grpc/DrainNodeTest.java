@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -92,6 +93,7 @@ class DrainNodeTest {
   }
 
   @Test
+  @Tag("long")
   void replicasOfADeadNodeAreRebuiltOnOthersAndItComesBackEmpty() throws Exception {
     client.admin().createTopic(NewTopic.of("orders", 1));
     int dead = client.admin().describeTopic("orders").partitions().get(0).replicas().get(0);
@@ -116,6 +118,7 @@ class DrainNodeTest {
   }
 
   @Test
+  @Tag("long")
   void aTopicGetsFewerReplicasAndMore() throws Exception {
     client.admin().createTopic(NewTopic.of("orders", 3));
     try (Producer producer = client.producer()) {

@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -95,6 +96,7 @@ class JoinedNodeTest {
   }
 
   @Test
+  @Tag("long")
   void aLostNodeOfThreeIsReplacedByANewOne() throws Exception {
     try (LocalCluster cluster =
             LocalCluster.of(3, folder, GrpcConfig.defaults(), PartitionConfig.defaults());
@@ -113,6 +115,7 @@ class JoinedNodeTest {
   }
 
   @Test
+  @Tag("long")
   void theOnlyNodeIsReplacedByAnother() throws Exception {
     try (LocalCluster cluster =
             LocalCluster.of(1, folder, GrpcConfig.defaults(), PartitionConfig.defaults());

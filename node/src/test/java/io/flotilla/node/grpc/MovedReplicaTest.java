@@ -18,10 +18,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The replicas of a group move to other nodes, and back, while events are published. */
+@Tag("long")
 class MovedReplicaTest {
 
   private static final Duration SOON = Duration.ofMinutes(3);

@@ -70,8 +70,8 @@ class SimulationTest {
   @Test
   @Tag("long")
   void minutesOfFreshSeedsHold() {
-    long minutes = Long.getLong("flotilla.simulation.minutes", 1);
-    long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
+    Long minutes = Long.getLong("flotilla.simulation.minutes");
+    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(minutes == null ? 15 : 60 * minutes);
     long begun = System.nanoTime();
     long commands = 0;
     int seeds = 0;

@@ -12,10 +12,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Most members of a group are lost for good; the last copy goes on, and others join it. */
+@Tag("long")
 class SingleCopyRecoveryTest {
 
   private static final int COUNTED = 5;

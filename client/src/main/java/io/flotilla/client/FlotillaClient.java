@@ -2,6 +2,7 @@ package io.flotilla.client;
 
 import io.flotilla.certs.NodeTls;
 import io.flotilla.certs.NodeTrust;
+import io.flotilla.certs.SavedLogin;
 import io.flotilla.certs.TlsKeys;
 import io.flotilla.client.internal.ClientParts;
 import io.flotilla.client.internal.common.Arguments;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * A connection to a cluster: knows its servers and hands out {@link Producer}, {@link Subscriber},
@@ -28,7 +30,7 @@ public final class FlotillaClient implements AutoCloseable {
 
   private FlotillaClient(Builder builder) {
     this.servers = builder.servers.stream().map(Address::toString).toList();
-    this.credentials = new Credentials(builder.trust, builder.keys, builder.token);
+    this.credentials = credentials(builder, servers);
     this.parts =
         new ClientParts(
             builder.servers,
@@ -41,10 +43,24 @@ public final class FlotillaClient implements AutoCloseable {
                 builder.onPassedOver));
   }
 
+  private static Credentials credentials(Builder builder, List<String> servers) {
+    SavedLogin saved =
+        builder.useSavedLogin && builder.trust == null
+            ? SavedLogin.find(System.getenv(), servers)
+            : null;
+    if (saved == null || saved.isOpen()) {
+      return new Credentials(builder.trust, builder.keys, builder.token, null);
+    }
+    LoggerFactory.getLogger(FlotillaClient.class)
+        .info("using a saved login folder={}", saved.folder());
+    return Credentials.of(saved);
+  }
+
   /**
    * Connects to {@code host:port,host:port}; any node of the cluster will do. These are for the
    * first contact: the client learns of the other nodes then, and goes on when the given ones are
-   * gone. It waits for a cluster that is about to start, each call as long as it may take.
+   * gone. It waits for a cluster that is about to start, each call as long as it may take. It uses
+   * the {@linkplain Builder#useSavedLogin saved login} of these servers, if there is one.
    */
   public static FlotillaClient connect(String servers) {
     return builder(servers).build();
@@ -57,7 +73,7 @@ public final class FlotillaClient implements AutoCloseable {
 
   /** Settings for a client of other servers that trusts the same CA, and is the same user. */
   public Builder sameUser(String otherServers) {
-    Builder other = new Builder(otherServers);
+    Builder other = new Builder(otherServers).useSavedLogin(false);
     other.trust = credentials.trust();
     other.keys = credentials.keys();
     other.token = credentials.token();
@@ -126,6 +142,7 @@ public final class FlotillaClient implements AutoCloseable {
     private @Nullable Supplier<String> token;
     private Duration requestTimeout = Duration.ofSeconds(30);
     private Duration connectTimeout = ChronoUnit.FOREVER.getDuration();
+    private boolean useSavedLogin = true;
     private boolean routeToLeaders = true;
     private Consumer<PassedOver> onPassedOver = what -> {};
 
@@ -143,7 +160,7 @@ public final class FlotillaClient implements AutoCloseable {
 
     /**
      * Encrypts all connections, and talks to nodes alone that the cluster's CA has certified.
-     * Default: no encryption.
+     * Default: that of a {@linkplain #useSavedLogin saved login}, or else no encryption.
      *
      * @param ca a PEM file with the CA's certificate: {@code flotilla certs ca} writes it. It is
      *     read again when it changes.
@@ -193,6 +210,17 @@ public final class FlotillaClient implements AutoCloseable {
     public Builder token(Supplier<String> source) {
       Arguments.notNull("source", source);
       this.token = source;
+      return this;
+    }
+
+    /**
+     * True (the default): a client without {@link #trust} uses the login that {@code flotilla
+     * login} or {@code flotilla up --secure} has saved for one of its servers. {@link #build} looks
+     * for it in {@code flotilla/logins} of {@code XDG_CONFIG_HOME} or {@code ~/.config}. False:
+     * only what the program gives counts.
+     */
+    public Builder useSavedLogin(boolean use) {
+      this.useSavedLogin = use;
       return this;
     }
 

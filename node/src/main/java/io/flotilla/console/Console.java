@@ -103,6 +103,7 @@ public final class Console implements HttpHandler, AutoCloseable {
     FlotillaClient.Builder builder =
         FlotillaClient.builder(options.server().get())
             .clientName("console")
+            .useSavedLogin(false)
             .requestTimeout(CALL_MAX)
             .routeToLeaders(false);
     NodeTls tls = options.tls();

@@ -1,5 +1,6 @@
 package io.flotilla.testing;
 
+import io.flotilla.certs.SavedLogin;
 import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.DiskConfig;
 import io.flotilla.node.config.FreePorts;
@@ -30,11 +31,19 @@ final class NodeSettings {
 
   private NodeSettings() {}
 
+  /** One without a saved login: the clients of the program under test would use that. */
+  private static int clientPort() {
+    int port = FreePorts.take();
+    return SavedLogin.find(System.getenv(), List.of(HOST + ":" + port)) == null
+        ? port
+        : clientPort();
+  }
+
   /** Addresses with two ports each that nobody uses now. */
   static List<ClusterNode> freeAddresses(int size) {
     List<ClusterNode> addresses = new ArrayList<>();
     for (int id = 1; id <= size; id++) {
-      addresses.add(new ClusterNode(id, HOST, FreePorts.take(), FreePorts.take()));
+      addresses.add(new ClusterNode(id, HOST, clientPort(), FreePorts.take()));
     }
     return addresses;
   }

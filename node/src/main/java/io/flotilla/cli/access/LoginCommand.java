@@ -33,7 +33,8 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "Asks for the token; a script pipes it in. Commands for this server use both from then on.",
-      "They are kept in flotilla/logins beside the profiles, for you alone to read."
+      "They are kept in flotilla/logins beside the profiles, for you alone to read.",
+      "Your Java programs use them, too, unless they name a CA themselves."
     })
 @Examples(
     value = {

@@ -90,6 +90,7 @@ public final class BenchFailoverCommand extends Action {
     try (LocalCluster cluster = new LocalCluster(folder, printer.terminal().environment());
         FlotillaClient client =
             FlotillaClient.builder(folder.servers())
+                .useSavedLogin(false)
                 .requestTimeout(ASK_TIMEOUT)
                 .connectTimeout(Duration.ZERO)
                 .build()) {

@@ -18,6 +18,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -39,6 +41,9 @@ public final class ClusterFolder {
 
   /** A node that was removed from its cluster leaves this file in its data folder. */
   private static final String REMOVED = "removed";
+
+  /** A token lasts ten minutes, but a laptop that wakes up needs a new one soon. */
+  private static final int RENEW_SECONDS = 5;
 
   private final Path path;
   private final List<NodePlace> nodes;
@@ -82,6 +87,24 @@ public final class ClusterFolder {
       logins.began(node.address(), isSecured() ? clusterFile() : null);
     }
     Runtime.getRuntime().addShutdownHook(new Thread(() -> logout(places, logins), "logout"));
+    if (isSecured()) {
+      places.forEach(node -> renewLater(node, logins));
+    }
+  }
+
+  /** On a daemon thread of the JDK. */
+  private static void renewLater(NodePlace node, Logins logins) {
+    CompletableFuture.delayedExecutor(RENEW_SECONDS, TimeUnit.SECONDS)
+        .execute(() -> renew(node, logins));
+  }
+
+  private static void renew(NodePlace node, Logins logins) {
+    try {
+      logins.renew(node.address());
+    } catch (IOException e) {
+      System.err.println("cannot renew the login for " + node.address() + ": " + e.getMessage());
+    }
+    renewLater(node, logins);
   }
 
   private static void logout(List<NodePlace> places, Logins logins) {

@@ -75,7 +75,7 @@ public final class UpCommand extends Action {
       names = "--secure",
       description =
           "Encrypts all connections and asks every caller for a token, from now on in this folder."
-              + " Your own commands are an administrator's while the cluster runs.")
+              + " Your own commands and Java programs are an administrator's while it runs.")
   boolean secure;
 
   /** The node is new: it has yet to join. */

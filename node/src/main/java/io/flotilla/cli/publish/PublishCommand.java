@@ -118,6 +118,11 @@ public final class PublishCommand extends ClusterAction {
       description = "A lasting name; opening it again fences whoever holds it.")
   @Nullable String producerName;
 
+  @Option(
+      names = "--create",
+      description = "Creates the topic if it is missing, with the cluster's defaults.")
+  boolean create;
+
   /** Filled when some events failed: part of the error's first line. */
   private String counts = "";
 
@@ -144,7 +149,7 @@ public final class PublishCommand extends ClusterAction {
           "--value is the only event of the call, and its bytes are stored as they are",
           "leave one of them out");
     }
-    boolean created = TopicCheck.demand(client.admin(), topic, printer.terminal());
+    boolean created = TopicCheck.demand(client.admin(), topic, create, printer.terminal());
     Tally tally = new Tally();
     try (Producer producer = client.producer(options());
         WaitNote note = new WaitNote(tally, client.admin(), printer.terminal(), timeout())) {

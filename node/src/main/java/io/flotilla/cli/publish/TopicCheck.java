@@ -11,21 +11,21 @@ import io.flotilla.proto.types.v1.ErrorReason;
 
 /**
  * Makes sure before anything is sent that the topic is there, so that a wrong name or address fails
- * early and within {@code --timeout}. Where nodes run for development a topic that is missing is
- * created, and that is said. Stateless.
+ * early and within {@code --timeout}. With {@code --create}, or where nodes run for development, a
+ * topic that is missing is created, and that is said. Stateless.
  */
 final class TopicCheck {
 
   private TopicCheck() {}
 
   /** True when it was created. */
-  static boolean demand(Admin admin, String topic, Terminal terminal) {
+  static boolean demand(Admin admin, String topic, boolean create, Terminal terminal) {
     try {
       admin.describeTopic(topic);
       return false;
     } catch (FlotillaClientException e) {
       if (!is(e, ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND)
-          || !admin.describeCluster(false).topicAutoCreate()) {
+          || !(create || admin.describeCluster(false).topicAutoCreate())) {
         throw Advice.toAllow("publish", e);
       }
     }
@@ -36,7 +36,7 @@ final class TopicCheck {
               + topic
               + " with "
               + Text.count(made.partitionCount(), "partition")
-              + ", as these nodes are for development (topics.auto-create)");
+              + (create ? "" : ", as these nodes are for development (topics.auto-create)"));
       return true;
     } catch (FlotillaClientException e) {
       if (is(e, ErrorReason.ERROR_REASON_TOPIC_EXISTS)) {

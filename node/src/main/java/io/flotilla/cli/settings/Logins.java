@@ -3,6 +3,7 @@ package io.flotilla.cli.settings;
 import io.flotilla.certs.ClusterFile;
 import io.flotilla.certs.NodeTls;
 import io.flotilla.certs.NodeTrust;
+import io.flotilla.certs.SavedLogin;
 import io.flotilla.client.FlotillaClient;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -19,10 +20,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What this user needs to talk to secured clusters. For each server a folder {@code
- * flotilla/logins/HOST_PORT} beside the profiles, readable for the user alone: {@code ca.pem} and
- * {@code token}, or a copy of the cluster's own {@code cluster.pem}. Files that others renew, of a
- * CA, a token or a certificate, are kept as links. A token never goes to another server. Stateless
- * but for these files.
+ * flotilla/logins/HOST_PORT} beside the profiles ({@link SavedLogin}), whose files the user alone
+ * can read: {@code ca.pem} and {@code token}. Files that others renew, of a CA, a token or a
+ * certificate, are kept as links. {@code flotilla up} adds a copy of {@code cluster.pem}, so that
+ * commands work when it was killed and its nodes run on. A token never goes to another server.
+ * Stateless but for these files; {@link #renew} may run on a thread of its own.
  */
 public final class Logins {
 
@@ -32,14 +34,6 @@ public final class Logins {
   /** The same, for nodes with a certificate of another CA: certificate, key and CA. */
   public static final List<String> NODE_FILES =
       List.of("FLOTILLA_SECURITY_CERTIFICATE", "FLOTILLA_SECURITY_KEY", "FLOTILLA_SECURITY_CA");
-
-  private static final String CERTIFICATE = "certificate.pem";
-  private static final String KEY = "key.pem";
-  private static final String CA = "ca.pem";
-  private static final String TOKEN = "token";
-
-  /** An empty file: nobody logs in there. */
-  private static final String OPEN = "open";
 
   /**
    * What belongs to a server.
@@ -71,18 +65,18 @@ public final class Logins {
   }
 
   private final Map<String, String> environment;
-  private final Path folder;
 
   /** Those of the user to whom the environment belongs. */
   public Logins(Map<String, String> environment) {
     this.environment = environment;
-    this.folder = Profiles.folder(environment).resolve("logins");
   }
 
   /** A client builder that is logged in, if this user can be. */
   public FlotillaClient.Builder client(String servers) {
     Login login = find(servers);
-    return login == null ? FlotillaClient.builder(servers) : login.client(servers);
+    return login == null
+        ? FlotillaClient.builder(servers).useSavedLogin(false)
+        : login.client(servers);
   }
 
   /**
@@ -90,22 +84,9 @@ public final class Logins {
    * the working folder; null: none of them is there.
    */
   public @Nullable Login find(String servers) {
-    for (String server : servers.split(",", -1)) {
-      Path kept = of(server);
-      if (Files.exists(kept.resolve(CA))) {
-        return Files.isSymbolicLink(kept.resolve(KEY))
-            ? new Login(
-                kept.resolve(CA),
-                null,
-                client -> client.certificate(kept.resolve(CERTIFICATE), kept.resolve(KEY)))
-            : new Login(kept.resolve(CA), () -> read(kept.resolve(TOKEN)));
-      }
-      if (Files.exists(kept.resolve(ClusterFile.NAME))) {
-        return administrator(kept.resolve(ClusterFile.NAME));
-      }
-      if (Files.exists(kept.resolve(OPEN))) {
-        return null;
-      }
+    SavedLogin saved = SavedLogin.find(environment, List.of(servers.split(",", -1)));
+    if (saved != null) {
+      return saved.isOpen() ? null : login(saved);
     }
     String named = environment.getOrDefault(CLUSTER_FILE, "");
     if (!named.isEmpty()) {
@@ -128,6 +109,16 @@ public final class Logins {
     return Files.exists(here) ? administrator(here) : null;
   }
 
+  private static Login login(SavedLogin saved) {
+    if (saved.byCertificate()) {
+      return new Login(
+          saved.ca(), null, client -> client.certificate(saved.certificate(), saved.key()));
+    }
+    return isAdministrator(saved)
+        ? administrator(clusterFile(saved))
+        : new Login(saved.ca(), saved.tokens());
+  }
+
   private static String userName() {
     return System.getProperty("user.name", "unknown");
   }
@@ -143,57 +134,83 @@ public final class Logins {
     }
   }
 
-  private static String read(Path file) {
-    try {
-      return Files.readString(file);
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot read " + file, e);
-    }
+  private SavedLogin of(String server) {
+    return SavedLogin.of(environment, server);
   }
 
-  /** This machine has many names. */
-  private Path of(String server) {
-    String name = server.strip().replaceFirst("^(localhost|\\[::1]):", "127.0.0.1:");
-    return folder.resolve(name.replace(':', '_'));
+  private static Path clusterFile(SavedLogin kept) {
+    return kept.folder().resolve(ClusterFile.NAME);
+  }
+
+  /** Beside the folder, so that renewing it never disturbs a process that changes the login. */
+  private static Path adminToken(SavedLogin kept) {
+    return Path.of(kept.folder() + ".admin-token");
+  }
+
+  private static Path adminLink(SavedLogin kept) {
+    return Path.of("..").resolve(adminToken(kept).getFileName());
+  }
+
+  private static boolean isAdministrator(SavedLogin kept) {
+    try {
+      return Files.readSymbolicLink(kept.token()).equals(adminLink(kept));
+    } catch (IOException noLink) {
+      return false;
+    }
   }
 
   /** Keeps what a user needs for a server. */
   public void keep(String server, String caPem, String token) throws IOException {
-    write(emptied(server, caPem).resolve(TOKEN), token + "\n");
+    write(emptied(server, caPem).token(), token + "\n");
   }
 
   /** Keeps a link to a token's file, which others renew. */
   public void keepTokenFile(String server, String caPem, Path token) throws IOException {
-    Files.createSymbolicLink(emptied(server, caPem).resolve(TOKEN), token.toAbsolutePath());
+    Files.createSymbolicLink(emptied(server, caPem).token(), token.toAbsolutePath());
   }
 
   /** Keeps links to the files of a certificate, which others renew. */
   public void keepCertificate(String server, String caPem, Path certificate, Path key)
       throws IOException {
-    Path kept = emptied(server, caPem);
-    Files.createSymbolicLink(kept.resolve(CERTIFICATE), certificate.toAbsolutePath());
-    Files.createSymbolicLink(kept.resolve(KEY), key.toAbsolutePath());
+    SavedLogin kept = emptied(server, caPem);
+    Files.createSymbolicLink(kept.certificate(), certificate.toAbsolutePath());
+    Files.createSymbolicLink(kept.key(), key.toAbsolutePath());
   }
 
   /** Replaces the CA of a login by a link to a file, which may get a new one. */
   public void keepCaFile(String server, Path ca) throws IOException {
-    Files.delete(of(server).resolve(CA));
-    Files.createSymbolicLink(of(server).resolve(CA), ca.toAbsolutePath());
+    Files.delete(of(server).ca());
+    Files.createSymbolicLink(of(server).ca(), ca.toAbsolutePath());
   }
 
-  private Path emptied(String server, String caPem) throws IOException {
-    forget(server);
-    Path kept = Files.createDirectories(of(server));
-    write(kept.resolve(CA), caPem);
+  private void keepAdministrator(String server) throws IOException {
+    SavedLogin kept = emptied(server, ClusterFile.read(clusterFile(of(server))).caPem());
+    Files.createSymbolicLink(kept.token(), adminLink(kept));
+  }
+
+  private SavedLogin emptied(String server, String caPem) throws IOException {
+    SavedLogin kept = of(server);
+    clear(kept);
+    Files.createDirectories(kept.folder());
+    write(kept.ca(), caPem);
     return kept;
   }
 
-  /** Forgets that; answers whether there was anything to forget. */
-  public boolean forget(String server) throws IOException {
-    for (String name : List.of(TOKEN, CERTIFICATE, KEY)) {
-      Files.deleteIfExists(of(server).resolve(name));
+  private static boolean clear(SavedLogin kept) throws IOException {
+    for (Path file : List.of(kept.token(), kept.certificate(), kept.key())) {
+      Files.deleteIfExists(file);
     }
-    return Files.deleteIfExists(of(server).resolve(CA));
+    return Files.deleteIfExists(kept.ca());
+  }
+
+  /** Forgets a user's login; answers whether there was anything to forget. */
+  public boolean forget(String server) throws IOException {
+    SavedLogin kept = of(server);
+    boolean forgotten = !isAdministrator(kept) && clear(kept);
+    if (forgotten && Files.exists(clusterFile(kept))) {
+      keepAdministrator(server);
+    }
+    return forgotten;
   }
 
   /**
@@ -207,38 +224,52 @@ public final class Logins {
     if (clusterFile == null && find(server) == null) {
       return;
     }
-    if (Files.exists(of(server))) { // For another server, which is reached by this address.
-      Files.move(of(server), before(server));
+    SavedLogin kept = of(server);
+    if (Files.exists(kept.folder())) { // For another server, which is reached by this address.
+      Files.move(kept.folder(), before(server));
     }
-    Files.createDirectories(of(server));
+    Files.createDirectories(kept.folder());
     if (clusterFile == null) {
-      write(of(server).resolve(OPEN), "");
+      write(kept.openMark(), "");
     } else {
-      write(of(server).resolve(ClusterFile.NAME), Files.readString(clusterFile));
+      write(clusterFile(kept), Files.readString(clusterFile));
+      renew(server);
+      keepAdministrator(server);
+    }
+  }
+
+  /** Gives programs a new administrator's token, if the server has begun and not ended. */
+  public synchronized void renew(String server) throws IOException { // guards the token's file
+    SavedLogin kept = of(server);
+    if (Files.exists(clusterFile(kept))) {
+      ClusterFile cluster = ClusterFile.read(clusterFile(kept));
+      write(adminToken(kept), cluster.adminToken(userName(), Instant.now()) + "\n");
     }
   }
 
   /** The server has ended: what was kept before it began holds again. */
-  public void ended(String server) throws IOException {
-    Path kept = of(server);
-    if (!Files.exists(kept.resolve(OPEN)) && !Files.exists(kept.resolve(ClusterFile.NAME))) {
+  public synchronized void ended(String server) throws IOException { // guards the token's file
+    SavedLogin kept = of(server);
+    if (!Files.exists(kept.openMark()) && !Files.exists(clusterFile(kept))) {
       return;
     }
-    for (String name : new String[] {CA, TOKEN, CERTIFICATE, KEY, ClusterFile.NAME, OPEN}) {
-      Files.deleteIfExists(kept.resolve(name));
+    clear(kept);
+    for (Path file : List.of(clusterFile(kept), adminToken(kept), kept.openMark())) {
+      Files.deleteIfExists(file);
     }
-    Files.delete(kept);
+    Files.delete(kept.folder());
     if (Files.exists(before(server))) {
-      Files.move(before(server), kept);
+      Files.move(before(server), kept.folder());
     }
   }
 
   private Path before(String server) {
-    return of(server + ".before");
+    return of(server + ".before").folder();
   }
 
+  /** Two processes may write one token: {@code up}, and {@code up --node} for a node of it. */
   private static void write(Path file, String text) throws IOException {
-    Path next = file.resolveSibling(file.getFileName() + ".new");
+    Path next = Path.of(file + ".new-" + ProcessHandle.current().pid());
     Files.deleteIfExists(next);
     Files.createFile(
         next, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));

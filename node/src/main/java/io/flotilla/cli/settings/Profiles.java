@@ -2,6 +2,7 @@ package io.flotilla.cli.settings;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import io.flotilla.certs.SavedLogin;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.output.Json;
 import java.io.IOException;
@@ -48,7 +49,7 @@ public final class Profiles {
 
   /** Those of the user to whom the environment belongs. */
   public static Profiles read(Map<String, String> environment) {
-    Profiles profiles = new Profiles(folder(environment).resolve("profiles.json"));
+    Profiles profiles = new Profiles(SavedLogin.settings(environment).resolve("profiles.json"));
     if (Files.exists(profiles.file)) {
       try (JsonParser parser = Json.FACTORY.createParser(profiles.file.toFile())) {
         profiles.read(parser);
@@ -60,16 +61,6 @@ public final class Profiles {
       }
     }
     return profiles;
-  }
-
-  /** Where the command line keeps what belongs to this user. */
-  static Path folder(Map<String, String> environment) {
-    String config = environment.getOrDefault("XDG_CONFIG_HOME", "");
-    Path folder =
-        config.isEmpty()
-            ? Path.of(environment.getOrDefault("HOME", System.getProperty("user.home")), ".config")
-            : Path.of(config);
-    return folder.resolve("flotilla");
   }
 
   private void read(JsonParser parser) throws IOException {

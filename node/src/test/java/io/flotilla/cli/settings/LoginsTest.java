@@ -3,9 +3,13 @@ package io.flotilla.cli.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.certs.ClusterFile;
+import io.flotilla.certs.SavedLogin;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
@@ -50,6 +54,38 @@ class LoginsTest {
     logins.ended(LOCAL);
     assertThat(logins.find(LOCAL)).isNull();
     assertThat(logins.forget(LOCAL)).isFalse();
+  }
+
+  @Test
+  void programsFindARenewedTokenUntilTheServerEnds() throws IOException {
+    SavedLogin saved = SavedLogin.of(Map.of("XDG_CONFIG_HOME", folder.toString()), LOCAL);
+    var tokens = saved.tokens();
+    logins.began(LOCAL, file);
+    String first = tokens.get();
+    assertThat(logins.forget(LOCAL)).isFalse();
+    assertThat(token(LOCAL)).as("commands sign their own").isNotEqualTo(first);
+
+    logins.keep(LOCAL, ca, "flt_anna");
+    logins.renew(LOCAL);
+    assertThat(tokens.get()).startsWith("flt_anna");
+
+    logins.forget(LOCAL);
+    assertThat(tokens.get()).startsWith(ClusterFile.ADMIN_TOKEN).isNotEqualTo(first);
+    assertThat(saved.ca()).hasContent(ca);
+    assertThat(Files.getPosixFilePermissions(saved.token()))
+        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+
+    logins.ended(LOCAL);
+    logins.renew(LOCAL);
+    assertThat(folder.resolve("flotilla/logins")).isEmptyDirectory();
+    assertThat(tokens.get()).as("of a program that runs on").startsWith(ClusterFile.ADMIN_TOKEN);
+  }
+
+  @Test
+  void aHomeThatCannotBeReadHasNoLogin() {
+    for (String home : List.of(folder + "/absent", file.toString(), "no\0path")) {
+      assertThat(SavedLogin.find(Map.of("HOME", home), List.of(LOCAL))).isNull();
+    }
   }
 
   /** Whose cluster file is for another cluster still uses an open one of this machine. */

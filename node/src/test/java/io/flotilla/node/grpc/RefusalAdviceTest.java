@@ -1,13 +1,21 @@
 package io.flotilla.node.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.certs.ClusterFile;
+import io.flotilla.certs.SavedLogin;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.settings.Logins;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.internal.ClientParts;
+import io.flotilla.client.internal.connection.Address;
+import io.flotilla.client.internal.connection.Credentials;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -39,6 +47,27 @@ class RefusalAdviceTest {
                   "read group:mailers",
                   "read topic:orders"))
           .contains("books");
+      programsAreToldOfTheirSavedLogin(nodes);
+    }
+  }
+
+  private void programsAreToldOfTheirSavedLogin(SecuredNodes nodes) throws IOException {
+    SavedLogin saved = SavedLogin.of(logIn(nodes, "dora"), nodes.servers());
+    refused(nodes, saved, "dora may not");
+    Files.writeString(saved.token(), ClusterFile.ADMIN_TOKEN);
+    refused(nodes, saved, "older than ten minutes");
+    Files.writeString(saved.ca(), ClusterFile.create(Instant.now()).caPem());
+    refused(nodes, saved, "not trusted");
+  }
+
+  /** Without a FlotillaClient, which would look in the home of this process. */
+  private static void refused(SecuredNodes nodes, SavedLogin saved, String why) {
+    var settings =
+        new ClientParts.Settings(
+            "", Credentials.of(saved), Duration.ofSeconds(30), Duration.ZERO, true, what -> {});
+    try (var client = new ClientParts(Address.parseAll(nodes.servers()), settings)) {
+      assertThatThrownBy(() -> client.admin().describeTopic("orders"))
+          .hasMessageContainingAll(why, "the login saved in " + saved.folder());
     }
   }
 

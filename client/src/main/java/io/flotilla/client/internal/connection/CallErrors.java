@@ -40,7 +40,7 @@ public final class CallErrors {
   }
 
   static CallError read(Status status, @Nullable Metadata trailers) {
-    CallError unencrypted = unencrypted(text(status), status.getCause());
+    CallError unencrypted = unencrypted(status);
     if (unencrypted != null) {
       return unencrypted;
     }
@@ -85,19 +85,20 @@ public final class CallErrors {
   }
 
   /** This side encrypts and the other does not, which no further attempt changes; null: no. */
-  private static @Nullable CallError unencrypted(String said, @Nullable Throwable cause) {
+  private static @Nullable CallError unencrypted(Status status) {
     ErrorReason reason = ErrorReason.ERROR_REASON_SECURITY_OFF;
-    return said.contains("not an SSL/TLS record")
+    return text(status).contains("not an SSL/TLS record")
         ? new CallError(
             reason,
             Retry.RETRY_NEVER,
             ErrorSpecs.codeOf(reason),
-            "this server does not encrypt, and this client insists on it",
+            "this server does not encrypt, and this client insists on it"
+                + Credentials.explanation(status),
             Map.of(),
             null,
             0,
             Reached.GRPC_ANSWERED,
-            cause)
+            status.getCause())
         : null;
   }
 
@@ -137,7 +138,9 @@ public final class CallErrors {
   private static String text(Status status) {
     for (Throwable c = status.getCause(); c != null; c = c.getCause()) {
       if (c instanceof CertificateException) {
-        return "the server's certificate is not trusted: " + c.getMessage();
+        return "the server's certificate is not trusted: "
+            + c.getMessage()
+            + Credentials.explanation(status);
       }
     }
     String description = status.getDescription();

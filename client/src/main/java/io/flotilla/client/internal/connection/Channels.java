@@ -201,7 +201,7 @@ public final class Channels implements AutoCloseable {
                 @Override
                 public void onClose(Status status, Metadata trailers) {
                   connection.calls().decrementAndGet();
-                  super.onClose(status, trailers);
+                  super.onClose(credentials.explain(status), trailers);
                 }
               },
               headers);

@@ -1,6 +1,7 @@
 package io.flotilla.client.internal.connection;
 
 import io.flotilla.certs.NodeTrust;
+import io.flotilla.certs.SavedLogin;
 import io.flotilla.certs.TlsKeys;
 import io.grpc.CallCredentials;
 import io.grpc.CallOptions;
@@ -9,8 +10,10 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.TlsChannelCredentials;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,12 +22,52 @@ import org.jspecify.annotations.Nullable;
  * @param trust recognises the nodes; null: connections are not encrypted
  * @param keys the certificate that the client shows; null: none
  * @param token asked for each call; null: none is sent
+ * @param saved where all this is from; null: the program gave it
  */
 public record Credentials(
-    @Nullable NodeTrust trust, @Nullable TlsKeys keys, @Nullable Supplier<String> token) {
+    @Nullable NodeTrust trust,
+    @Nullable TlsKeys keys,
+    @Nullable Supplier<String> token,
+    @Nullable SavedLogin saved) {
+
+  private static final String NOTE = " (this client uses the login saved in ";
 
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+  /** Those of a saved login. */
+  public static Credentials of(SavedLogin saved) {
+    NodeTrust trust = NodeTrust.of(saved.ca());
+    return saved.byCertificate()
+        ? new Credentials(trust, TlsKeys.of(saved.certificate(), saved.key()), null, saved)
+        : new Credentials(trust, null, saved.tokens(), saved);
+  }
+
+  /** Names a saved login where it may be at fault: the program's code does not show it. */
+  Status explain(Status status) {
+    if (saved == null || !isAboutLogin(status)) {
+      return status;
+    }
+    String said = Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
+    return status.withDescription(
+        said + NOTE + saved.folder() + "; see flotilla login and flotilla logout)");
+  }
+
+  private static boolean isAboutLogin(Status status) {
+    for (Throwable c = status.getCause(); c != null; c = c.getCause()) {
+      if (c instanceof SSLException) {
+        return true;
+      }
+    }
+    return status.getCode() == Status.Code.UNAUTHENTICATED
+        || status.getCode() == Status.Code.PERMISSION_DENIED;
+  }
+
+  /** What {@link #explain} has added; may be empty. */
+  static String explanation(Status status) {
+    String said = String.valueOf(status.getDescription());
+    return said.contains(NOTE) ? said.substring(said.indexOf(NOTE)) : "";
+  }
 
   ChannelCredentials ofConnection() {
     if (trust == null) {

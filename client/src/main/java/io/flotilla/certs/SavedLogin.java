@@ -1,0 +1,106 @@
+package io.flotilla.certs;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What {@code flotilla login} or {@code flotilla up} has saved for one server. The Java client and
+ * the command line both read it here. Never writes. Immutable.
+ *
+ * @param folder {@code flotilla/logins/HOST_PORT} among the user's settings; need not exist
+ */
+public record SavedLogin(Path folder) {
+
+  /** The folder with Flotilla's settings, of the user to whom the environment belongs. */
+  public static Path settings(Map<String, String> environment) {
+    String config = environment.getOrDefault("XDG_CONFIG_HOME", "");
+    String home = environment.getOrDefault("HOME", System.getProperty("user.home"));
+    return (config.isEmpty() ? Path.of(home, ".config") : Path.of(config)).resolve("flotilla");
+  }
+
+  /** Where the login of a server belongs. This machine has many names, and one login. */
+  public static SavedLogin of(Map<String, String> environment, String server) {
+    String name = server.strip().replaceFirst("^(localhost|\\[::1]):", "127.0.0.1:");
+    return new SavedLogin(settings(environment).resolve("logins").resolve(name.replace(':', '_')));
+  }
+
+  /**
+   * That of the first server which has a login or {@link #isOpen is open}. Null: there is none, or
+   * the user has no home that can be read.
+   */
+  public static @Nullable SavedLogin find(Map<String, String> environment, List<String> servers) {
+    try {
+      return servers.stream()
+          .map(server -> of(environment, server))
+          .filter(login -> Files.exists(login.ca()) || login.isOpen())
+          .findFirst()
+          .orElse(null);
+    } catch (InvalidPathException e) {
+      return null; // Such as a home with letters that the locale lacks.
+    }
+  }
+
+  /** The certificates of the cluster's CA. */
+  public Path ca() {
+    return folder.resolve("ca.pem");
+  }
+
+  /** The user's token, unless the login is {@link #byCertificate}. */
+  public Path token() {
+    return folder.resolve("token");
+  }
+
+  /** The user's certificate. */
+  public Path certificate() {
+    return folder.resolve("certificate.pem");
+  }
+
+  /** The key of that certificate. */
+  public Path key() {
+    return folder.resolve("key.pem");
+  }
+
+  /** An empty file, by which {@code flotilla up} marks its open nodes. */
+  public Path openMark() {
+    return folder.resolve("open");
+  }
+
+  /** Nobody logs in there. */
+  public boolean isOpen() {
+    return Files.exists(openMark()) && !Files.exists(ca());
+  }
+
+  /** A certificate says who calls, and there is no token. */
+  public boolean byCertificate() {
+    return Files.isSymbolicLink(key());
+  }
+
+  /**
+   * Reads the token each time it is asked. While the file is gone the last token stays, so that a
+   * program outlives a restart of {@code flotilla up}.
+   */
+  public Supplier<String> tokens() {
+    AtomicReference<String> last = new AtomicReference<>();
+    return () -> {
+      try {
+        String now = Files.readString(token());
+        last.set(now);
+        return now;
+      } catch (IOException e) {
+        String before = last.get();
+        if (before == null) {
+          throw new UncheckedIOException("cannot read " + token(), e);
+        }
+        return before;
+      }
+    };
+  }
+}

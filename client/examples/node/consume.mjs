@@ -8,7 +8,7 @@ const [server, topic, group, count = Infinity] = process.argv.slice(2);
 const protos = new URL('../../../proto/src/main/proto', import.meta.url).pathname;
 const definition = loader.loadSync('flotilla/v1/group_service.proto', { includeDirs: [protos], defaults: true });
 const { GroupConsumerService } = grpc.loadPackageDefinition(definition).flotilla.v1;
-const client = new GroupConsumerService(server, credentials);
+const client = new GroupConsumerService(server, credentials(server));
 
 for (let left = count; left > 0; ) {
   const session = client.Consume();

@@ -1,11 +1,19 @@
-// How the readers here connect: with FLOTILLA_TOKEN to a secured cluster, without it to an open one.
-// They trust the CA in GRPC_DEFAULT_SSL_ROOTS_FILE_PATH.
+// How the readers here connect: by FLOTILLA_TOKEN and the CA in GRPC_DEFAULT_SSL_ROOTS_FILE_PATH,
+// or else by the server's saved login, as publish.mjs does, or else to an open cluster.
+import fs from 'node:fs';
 import grpc from '@grpc/grpc-js';
 
-const token = process.env.FLOTILLA_TOKEN;
-const headers = grpc.Metadata.fromHttp2Headers({ authorization: `Bearer ${token}` });
-const user = grpc.credentials.createFromMetadataGenerator((call, done) => done(null, headers));
+export function credentials(server) {
+  if (process.env.FLOTILLA_TOKEN) return secured(null, () => process.env.FLOTILLA_TOKEN);
+  const config = process.env.XDG_CONFIG_HOME || `${process.env.HOME}/.config`;
+  const login = `${config}/flotilla/logins/${server.replace(/^localhost:/, '127.0.0.1:').replace(':', '_')}`;
+  if (!fs.existsSync(`${login}/ca.pem`)) return grpc.credentials.createInsecure();
+  return secured(fs.readFileSync(`${login}/ca.pem`), () => fs.readFileSync(`${login}/token`, 'utf8').trim());
+}
 
-export const credentials = token
-  ? grpc.credentials.combineChannelCredentials(grpc.credentials.createSsl(), user)
-  : grpc.credentials.createInsecure();
+// Asks for the token at each call: a saved one may be renewed.
+function secured(ca, token) {
+  const headers = () => grpc.Metadata.fromHttp2Headers({ authorization: `Bearer ${token()}` });
+  const user = grpc.credentials.createFromMetadataGenerator((call, done) => done(null, headers()));
+  return grpc.credentials.combineChannelCredentials(grpc.credentials.createSsl(ca), user);
+}

@@ -9,7 +9,7 @@ const protos = new URL('../../../proto/src/main/proto', import.meta.url).pathnam
 const definition = loader.loadSync('flotilla/v1/consumer_service.proto', {includeDirs: [protos], defaults: true});
 const { ConsumerService } = grpc.loadPackageDefinition(definition).flotilla.v1;
 
-const client = new ConsumerService(server, credentials);
+const client = new ConsumerService(server, credentials(server));
 const next = new Map();
 for (let left = count; ; await setTimeout(1000)) {
   const resume = [...next].map(([partition, offset]) => ({ partition, offset }));

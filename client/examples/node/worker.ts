@@ -13,7 +13,7 @@ const protos = new URL('../../../proto/src/main/proto', import.meta.url).pathnam
 const definition = loader.loadSync('flotilla/v1/group_service.proto', { includeDirs: [protos], longs: String });
 const { GroupConsumerService } = (grpc.loadPackageDefinition(definition) as any).flotilla.v1;
 const pings = { 'grpc.keepalive_time_ms': 10_000, 'grpc.keepalive_timeout_ms': 5_000 }; // leaves a node that hangs
-const client = new GroupConsumerService(server, credentials, pings);
+const client = new GroupConsumerService(server, credentials(server), pings);
 
 async function handle(event: Event): Promise<void> {
   console.log(`${topic}: ${event.key} ${event.value}`);

@@ -3,9 +3,11 @@ package io.flotilla.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.certs.ClusterFile;
+import io.flotilla.certs.SavedLogin;
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Script;
+import io.flotilla.cluster.harness.Tools;
 import io.flotilla.cluster.harness.Typed;
 import io.flotilla.node.config.FreePorts;
 import java.io.IOException;
@@ -23,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
@@ -33,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * The README's first three commands, read from it and run as they stand: from nothing to the first
  * event. Only the ports are others, by the environment, for somebody may use the usual ones here.
+ * On secured nodes its other commands are run, too, but for Maven's and the demo.
  */
 class FirstEventTest {
   /** Most takes a second; much more would be somebody's first impression. */
@@ -79,7 +83,7 @@ class FirstEventTest {
     assertThat(publish.said()).contains("created topic notifications");
 
     Typed subscribe = type(commands.get(2));
-    subscribe.awaitLine("Bruno started following you.", STEP_MAX);
+    subscribe.awaitLine("Bruno followed you.", STEP_MAX);
     double walked = seconds(begin);
     System.out.printf(
         Locale.ROOT,
@@ -102,27 +106,29 @@ class FirstEventTest {
   }
 
   @Test
-  @Tag("campaign")
+  @Tag("long")
   void theSameCommandsWorkOnThreeSecuredNodes(@TempDir Path folder) throws Exception {
+    Tools.assumeNpm();
     prepare();
     environment.put("XDG_CONFIG_HOME", folder.resolve("settings").toString());
     environment.put("FLOTILLA_BASE_PORT", "0"); // Any that are free.
     try (Typed up = Typed.in(folder, environment, "FLOTILLA_LOG=DEBUG flotilla up --secure")) {
       String[] servers = up.awaitLine("ready: ", STEP_MAX).split(" ", -1)[1].split(",", -1);
       assertThat(servers).hasSize(3);
-      environment.put("FLOTILLA_SERVER", servers[0].replace("127.0.0.1", "localhost"));
+      String server = servers[0].replace("127.0.0.1", "localhost");
+      environment.put("FLOTILLA_SERVER", server);
+      Supplier<String> tokens = SavedLogin.of(environment, server).tokens();
+      String first = tokens.get();
 
       String publish = quickStart().get(1);
-      Typed early = type(publish);
+      Typed early = type(publish.replace(" --create", ""));
       assertThat(early.awaitEnd(STEP_MAX)).as("only --dev creates topics").isNotZero();
       assertThat(early.said()).contains("flotilla topic create notifications");
-      for (String command :
-          List.of(
-              "./flotilla topic create notifications", publish, "flotilla verify notifications")) {
-        Typed typed = type(command);
-        assertThat(typed.awaitEnd(STEP_MAX)).as(typed::said).isZero();
-      }
-      type(quickStart().get(2)).awaitLine("Bruno started following you.", STEP_MAX);
+      assertThat(run(".", publish)).contains("published 1 event to notifications");
+      type(quickStart().get(2)).awaitLine("Bruno followed you.", STEP_MAX);
+      run(".", quoted("./flotilla verify"));
+      runPrograms(server);
+      Await.until("the token is renewed", STEP_MAX, () -> !tokens.get().equals(first));
 
       Typed stranger = type("XDG_CONFIG_HOME=" + folder.resolve("stranger") + " " + publish);
       assertThat(stranger.awaitEnd(STEP_MAX)).isNotZero();
@@ -137,6 +143,36 @@ class FirstEventTest {
             .doesNotContain(ClusterFile.ADMIN_TOKEN, key.get(key.size() - 3));
       }
     }
+    assertThat(folder.resolve("settings/flotilla/logins")).isEmptyDirectory();
+  }
+
+  private void runPrograms(String server) throws IOException {
+    assertThat(run(".", quoted("java ") + " " + server))
+        .contains("customer-7: two books")
+        .containsOnlyOnce("using a saved login");
+    String examples = "client/examples/node";
+    environment.putAll(Map.of("npm_config_audit", "false", "npm_config_prefer_offline", "true"));
+    run(examples, quoted("npm "));
+    assertThat(run(examples, quoted("node ").replace("localhost:9095", server)))
+        .contains("notifications-0@1");
+    assertThat(run(examples, "node subscribe.mjs " + server + " notifications 2"))
+        .contains("hello");
+  }
+
+  /** What a command says that must succeed, in a folder of the repository. */
+  private String run(String folder, String command) {
+    try (Typed typed = Typed.in(NodeProcess.home().resolve(folder), environment, command)) {
+      assertThat(typed.awaitEnd(STEP_MAX)).as(typed::said).isZero();
+      return typed.said();
+    }
+  }
+
+  /** The command in the README's text that begins so. */
+  private static String quoted(String start) throws IOException {
+    String readme = Files.readString(NodeProcess.home().resolve("README.md"));
+    Matcher command = Pattern.compile("`(" + Pattern.quote(start) + "[^`]*)`").matcher(readme);
+    assertThat(command.find()).as(start).isTrue();
+    return command.group(1);
   }
 
   /** A build and its archives are no part of a walk: who has downloaded Flotilla has them. */

@@ -159,7 +159,7 @@ class DocsTest {
           {"README.md", "(helm/flotilla)", "(helm/flotila)", "helm/flotila leads to no file"},
           {"README.md", "(LICENSE)", "(LICENSE#mit)", "has no headings"},
           {"README.md", "./flotilla up --dev ", "./flotilla up --developer ", "--developer"},
-          {"README.md", "`flotilla verify TOPIC`", "`flotilla verify TOPIC --fast`", "--fast"},
+          {"README.md", "verify notifications`", "verify notifications --fast`", "--fast"},
           {"docs/README.md", "README.md#values)", "README.md#valued)", "leads to no heading"},
           {walk, "(ratis.md#streams-to", "(#streams-to", "leads to no heading"},
           {walk, "--key customer-7 ", "--key=customer-7 --kay=1 ", "--kay"},

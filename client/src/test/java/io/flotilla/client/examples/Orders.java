@@ -4,10 +4,12 @@ import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.GroupConsumer;
 import io.flotilla.client.GroupOptions;
+import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.StartPosition;
 import java.time.Duration;
+import java.util.List;
 
 public class Orders {
   public static void main(String[] args) {
@@ -20,6 +22,8 @@ public class Orders {
             .build();
     try (FlotillaClient client = FlotillaClient.connect(servers);
         Producer producer = client.producer()) {
+      client.admin().createTopics(List.of(NewTopic.of("orders", 1))); // Unless it exists.
+
       // publish() returns a future, which completes when a majority has the event on disk.
       System.out.println(producer.publish("orders", Event.of("customer-7", "two books")).join());
 

@@ -54,6 +54,10 @@ class OtherLanguagesTest {
   private static final Pattern CHANGED_BY_LOGIN =
       Pattern.compile("SERVER TOPIC|class Publish|[Ii]nsecure|grpc\\.Grpc;|client\\.Publish");
 
+  /** The README's program has these lines. They must not count as those of an open one. */
+  private static final Pattern SAVED_LOGIN =
+      Pattern.compile("import fs .*\n|// The saved login(.+\n)+\n");
+
   private static final String GROUP = "readers";
 
   /** Where google.rpc comes with gRPC; elsewhere examples would grow by it. */
@@ -205,7 +209,8 @@ class OtherLanguagesTest {
   @ParameterizedTest
   @EnumSource
   void loggingInTakesAtMostFiveMoreLines(Language language) throws IOException {
-    List<String> open = source(language, "publish");
+    String publish = String.join("\n", source(language, "publish"));
+    List<String> open = SAVED_LOGIN.matcher(publish).replaceAll("").lines().toList();
     List<String> loggingIn = source(language, "publish_?secured");
     assertThat(loggingIn).hasSizeLessThanOrEqualTo(open.size() + LOGIN_LINES_MAX);
     assertThat(open)

@@ -230,9 +230,13 @@ class ProducerTest {
     get(old.publish("t", 0, Event.of("a")));
     Producer next = client.producer(named);
     get(next.publish("t", 0, Event.of("b")));
-    FlotillaClientException fenced = failure(old.publish("t", 0, Event.of("c")));
-    assertThat(fenced.reason()).isEqualTo(ErrorReason.ERROR_REASON_PRODUCER_FENCED);
-    assertThat(failure(old.publish("t", 1, Event.of("d"))).reason())
+    CompletableFuture<Position> fenced = old.publish("t", 0, Event.of("c"));
+    CompletableFuture<Boolean> refusedAtOnce =
+        fenced.handle(
+            (position, why) -> old.publish("t", 1, Event.of("d")).isCompletedExceptionally());
+    assertThat(failure(fenced).reason()).isEqualTo(ErrorReason.ERROR_REASON_PRODUCER_FENCED);
+    assertThat(refusedAtOnce.join()).as("in a partition that the next one never wrote to").isTrue();
+    assertThat(failure(old.publish("t", 1, Event.of("e"))).reason())
         .isEqualTo(ErrorReason.ERROR_REASON_PRODUCER_FENCED);
     assertThat(values(0)).containsExactly("a", "b");
   }

@@ -361,8 +361,8 @@ final class PartitionQueue {
   private void fenced(PublishConnection from, CallError error, @Nullable Batch batch) {
     PublishSession newest = sender.session();
     if (newest == null || newest.generation() == from.session().generation()) {
+      completions.add(() -> sender.failAll(error)); // Before any future tells the program.
       failEverything(error);
-      completions.add(() -> sender.failAll(error));
     } else if (batch != null && !batch.uncertain) {
       // Fenced by this producer's own next epoch, which another partition needed.
       batch.gap = true;

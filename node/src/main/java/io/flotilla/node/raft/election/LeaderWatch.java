@@ -10,10 +10,11 @@ import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
@@ -35,8 +36,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>A leader's process is gone: a connection to the Raft port broke, and the leader's port
- *       refuses a new one. Then a follower asks to be elected, the first one at once and the others
- *       later, should it not succeed; who has less in its log than the others leaves it to them.
+ *       refuses a new one. Then one follower asks to be elected; {@link PreVote} says which.
  *   <li>A group is new: the first of its members, who is to lead it, asks as soon as a majority has
  *       opened it.
  *   <li>A group has one member: it asks whenever it opens the group.
@@ -58,8 +58,8 @@ public final class LeaderWatch implements AutoCloseable {
   private static final int LOOKS = 10;
   private static final Duration LOOK_EVERY = Duration.ofMillis(30);
 
-  /** An election takes about 30 ms; the next follower waits this long for it. */
-  private static final Duration TURN = Duration.ofMillis(150);
+  /** Pause before the members of a group are asked again. */
+  private static final Duration ASK_AGAIN = Duration.ofMillis(150);
 
   /** All nodes hear of a new group within some milliseconds, and take as many to open it. */
   private static final Duration OPEN_MAX = Duration.ofMillis(50);
@@ -73,6 +73,9 @@ public final class LeaderWatch implements AutoCloseable {
   private final PreVote preVote = new PreVote();
   private final AtomicBoolean looking = new AtomicBoolean();
   private volatile @Nullable RaftServer server;
+
+  /** Groups whose followers were asked a moment ago. Confined to the thread. */
+  private final Set<RaftGroupId> asked = new HashSet<>();
 
   public LeaderWatch(AddressBook addresses) {
     this.addresses = addresses;
@@ -112,7 +115,7 @@ public final class LeaderWatch implements AutoCloseable {
                     if (open) {
                       elect(group, false);
                     } else if (looks > 1) {
-                      thread.after(TURN, () -> electWhenOpen(here, group, looks - 1));
+                      thread.after(ASK_AGAIN, () -> electWhenOpen(here, group, looks - 1));
                     }
                   },
                   thread);
@@ -139,8 +142,8 @@ public final class LeaderWatch implements AutoCloseable {
       long term = last == null ? 0 : last.getTerm();
       // Ratis refuses whoever asks with an older term than it has seen.
       if (waits && (alone || !onlyAlone) && term == info.getCurrentTerm()) {
-        TermIndex asked = last == null ? TermIndex.valueOf(0, 0) : last;
-        here.startLeaderElection(handOver(division, division.getId(), asked));
+        TermIndex end = last == null ? TermIndex.valueOf(0, 0) : last;
+        here.startLeaderElection(handOver(division, division.getId(), end));
       }
     } catch (IOException | RuntimeException e) {
       LOG.debug("group {} elects a leader after its timeout", group, e);
@@ -206,8 +209,11 @@ public final class LeaderWatch implements AutoCloseable {
       try {
         RaftServer.Division division = here.getDivision(group);
         RaftPeer leader = followed(division);
-        if (leader != null && gone.computeIfAbsent(leader.getId(), id -> refuses(leader))) {
-          thread.after(turn(division, leader.getId()), () -> stand(group, leader.getId()));
+        if (leader != null
+            && gone.computeIfAbsent(leader.getId(), id -> refuses(leader))
+            && asked.add(group)) {
+          thread.after(ASK_AGAIN, () -> asked.remove(group));
+          stand(group, leader.getId());
         }
       } catch (IOException e) {
         LOG.debug("group {} was closed meanwhile", group, e);
@@ -243,19 +249,6 @@ public final class LeaderWatch implements AutoCloseable {
     }
   }
 
-  /** The followers' order, another one for each group, so that one node does not get them all. */
-  private static Duration turn(RaftServer.Division division, RaftPeerId leader) {
-    List<RaftPeerId> candidates =
-        division.getRaftConf().getCurrentPeers().stream()
-            .map(RaftPeer::getId)
-            .filter(id -> !id.equals(leader))
-            .sorted(Comparator.comparing(RaftPeerId::toString))
-            .toList();
-    int own = candidates.indexOf(division.getPeer().getId());
-    int shift = Math.floorMod(RaftGroupIds.fromRatis(division.getGroup().getGroupId()), 1_000);
-    return TURN.multipliedBy(Math.floorMod(own + shift, candidates.size()));
-  }
-
   /** Asks to be elected where that can succeed, unless somebody else has been. */
   private void stand(RaftGroupId group, RaftPeerId gone) {
     RaftServer here = server;
@@ -268,8 +261,8 @@ public final class LeaderWatch implements AutoCloseable {
       if (last != null) {
         var unused =
             preVote
-                .canWin(here, division, gone, last)
-                .thenAcceptAsync(wins -> decide(here, division, gone, wins), thread);
+                .isFirst(here, division, gone, last)
+                .thenAccept(first -> decide(here, division, gone, first));
       }
     } catch (IOException | RuntimeException e) {
       LOG.warn("no election was asked for group={}", RaftGroupIds.fromRatis(group), e);
@@ -278,13 +271,13 @@ public final class LeaderWatch implements AutoCloseable {
 
   /** Stands, or leaves it to the others; the leader may be back by now, or another one elected. */
   private static void decide(
-      RaftServer here, RaftServer.Division division, RaftPeerId gone, boolean wins) {
+      RaftServer here, RaftServer.Division division, RaftPeerId gone, boolean first) {
     long group = RaftGroupIds.fromRatis(division.getGroup().getGroupId());
     try {
       TermIndex last = lastFollowing(division, gone);
       if (last != null) {
         boolean standing =
-            wins
+            first
                 && here.startLeaderElection(handOver(division, gone, last))
                     .getServerReply()
                     .getSuccess();

@@ -1,12 +1,17 @@
 package io.flotilla.node.raft.election;
 
+import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.work.TaskThread;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
@@ -20,24 +25,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The pre-vote among the followers of a group whose leader is gone. Who has more in its log refuses
- * its vote (Ongaro, "Consensus", 3.6.1), and the election that fails for it raises the term, after
- * which Ratis lets nobody stand before the election timeout. So a follower asks before it stands,
- * and leaves it to the others where it would lose. It asks for a pre-vote (the same, 9.6): that
- * changes nothing, and the answer, yes or no, says where the log of the other ends. Thread-safe.
+ * Finds the one follower that stands for election when a leader is gone. An election fails if the
+ * candidate's log is shorter than a voter's (Ongaro, "Consensus", 3.6.1), or if two stand at once.
+ * After that Ratis lets nobody stand before the election timeout. So each follower asks the others
+ * for a pre-vote (the same, 9.6). That changes nothing, and the answer says where the other's log
+ * ends. The follower with the longest log stands; a fixed order decides among equals. Thread-safe.
  */
 final class PreVote implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(PreVote.class);
 
-  /** An answer takes a few milliseconds; without one it is better to stand than to wait. */
-  private static final long ANSWER_MS_MAX = 100;
+  /** An answer takes a few milliseconds, and hundreds on a busy node that has just started. */
+  private static final long ANSWER_MS_MAX = 500;
 
-  private static final int THREADS = 4;
+  private static final int THREADS = 16;
   private static final int QUESTIONS_MAX = 1_000;
   private static final int IDLE_SECONDS = 10;
 
-  /** A question too many, or one after the end, is dropped: it counts as not answered. */
+  /** Where another follower comes, seen from this one. */
+  private enum Answer {
+    BEFORE,
+    BEHIND,
+    NONE
+  }
+
+  /** A question too many, or one after the end, is dropped: the election timeout follows. */
   private final ThreadPoolExecutor threads =
       new ThreadPoolExecutor(
           THREADS,
@@ -57,27 +69,42 @@ final class PreVote implements AutoCloseable {
   }
 
   /**
-   * Whether this node can win, as far as the others say so in time.
+   * Whether this node is to stand: a majority answers in time, and none of them comes before it.
+   * Completes on a thread that may block.
    *
    * @param last where the log ends here
    */
-  CompletableFuture<Boolean> canWin(
+  CompletableFuture<Boolean> isFirst(
       RaftServer here, RaftServer.Division division, RaftPeerId gone, TermIndex last) {
-    var members = division.getRaftConf().getCurrentPeers();
+    int members = division.getRaftConf().getCurrentPeers().size();
     long term = division.getInfo().getCurrentTerm();
-    List<CompletableFuture<Boolean>> refusals =
-        members.stream()
-            .map(RaftPeer::getId)
-            .filter(id -> !id.equals(gone) && !id.equals(division.getId()))
-            .map(id -> question(division, id, term, last))
-            .map(question -> ask(here, question))
+    List<RaftPeerId> order = order(division, gone);
+    int own = order.indexOf(division.getId());
+    List<CompletableFuture<Answer>> asked =
+        order.stream()
+            .filter(id -> !id.equals(division.getId()))
+            .map(id -> ask(here, question(division, id, term, last), order.indexOf(id) < own))
             .toList();
-    return CompletableFuture.allOf(refusals.toArray(CompletableFuture<?>[]::new))
-        .thenApply(
+    return CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new))
+        .thenApplyAsync(
             all -> {
-              long refused = refusals.stream().filter(CompletableFuture::join).count();
-              return members.size() - 1 - refused > members.size() / 2;
-            });
+              List<Answer> answers = asked.stream().map(CompletableFuture::join).toList();
+              return !answers.contains(Answer.BEFORE)
+                  && 1 + Collections.frequency(answers, Answer.BEHIND) > members / 2;
+            },
+            threads);
+  }
+
+  /** The followers' order. It differs between groups, so that one node does not get them all. */
+  private static List<RaftPeerId> order(RaftServer.Division division, RaftPeerId gone) {
+    List<RaftPeerId> order =
+        division.getRaftConf().getCurrentPeers().stream()
+            .map(RaftPeer::getId)
+            .filter(id -> !id.equals(gone))
+            .sorted(Comparator.comparing(RaftPeerId::toString))
+            .collect(Collectors.toCollection(ArrayList::new));
+    Collections.rotate(order, (int) RaftGroupIds.fromRatis(division.getGroup().getGroupId()));
+    return order;
   }
 
   /** Whether a majority has opened a new group. Before that an election would fail. */
@@ -97,26 +124,24 @@ final class PreVote implements AutoCloseable {
         threads);
   }
 
-  /** Whether the vote would be refused. */
-  private CompletableFuture<Boolean> ask(RaftServer here, RequestVoteRequestProto question) {
-    CompletableFuture<Boolean> refused = new CompletableFuture<>();
-    threads.execute(
-        () -> {
-          if (!refused.isDone()) {
-            refused.complete(refuses(here, question));
-          }
-        });
-    return refused.completeOnTimeout(false, ANSWER_MS_MAX, TimeUnit.MILLISECONDS);
+  private CompletableFuture<Answer> ask(
+      RaftServer here, RequestVoteRequestProto question, boolean winsTie) {
+    return CompletableFuture.supplyAsync(() -> answer(here, question, winsTie), threads)
+        .completeOnTimeout(Answer.NONE, ANSWER_MS_MAX, TimeUnit.MILLISECONDS);
   }
 
-  private static boolean refuses(RaftServer here, RequestVoteRequestProto question) {
+  private static Answer answer(RaftServer here, RequestVoteRequestProto question, boolean winsTie) {
     RequestVoteReplyProto reply = reply(here, question);
+    if (reply == null) {
+      return Answer.NONE;
+    }
+    int longer =
+        TermIndex.valueOf(reply.getLastEntry())
+            .compareTo(TermIndex.valueOf(question.getCandidateLastEntry()));
     // In a later term it has begun to stand itself, or has promised its vote.
-    return reply != null
-        && (reply.getTerm() > question.getCandidateTerm()
-            || TermIndex.valueOf(reply.getLastEntry())
-                    .compareTo(TermIndex.valueOf(question.getCandidateLastEntry()))
-                > 0);
+    return reply.getTerm() > question.getCandidateTerm() || longer > 0 || (longer == 0 && winsTie)
+        ? Answer.BEFORE
+        : Answer.BEHIND;
   }
 
   private static @Nullable RequestVoteReplyProto reply(

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes; the leader is taken for lost, and one of the others asks whether it can win. */
+/** Three nodes; the leader is taken for lost, and one of the others asks whether it stands. */
 class PreVoteTest {
   private static final int NODES = 3;
 
@@ -64,40 +64,43 @@ class PreVoteTest {
     return division.getRaftLog().getLastEntryTermIndex();
   }
 
-  private boolean canWin(TermIndex last) {
-    return preVote.canWin(asking, division, leader, last).join();
+  private boolean isFirst(TermIndex last) {
+    return preVote.isFirst(asking, division, leader, last).join();
   }
 
   @Test
-  void whoHasAllThatTheOtherHasStands() {
-    assertThat(canWin(last())).isTrue();
+  void oneOfTwoWithEqualLogsStands() throws Exception {
+    RaftServer second = server(nodes.node(other).host);
+    var its = second.getDivision(division.getGroup().getGroupId());
+    await()
+        .atMost(RaftNodes.SOON)
+        .until(() -> isFirst(last()) || preVote.isFirst(second, its, leader, last()).join());
+    assertThat(isFirst(last()) && preVote.isFirst(second, its, leader, last()).join()).isFalse();
+  }
+
+  @Test
+  void whoHasTheLongerLogStands() {
+    TermIndex longer = TermIndex.valueOf(last().getTerm(), last().getIndex() + 1);
+    await().atMost(RaftNodes.SOON).until(() -> isFirst(longer));
   }
 
   @Test
   void whoLacksTheLastEntryLeavesItToTheOther() {
-    assertThat(canWin(TermIndex.valueOf(last().getTerm(), last().getIndex() - 1))).isFalse();
+    assertThat(isFirst(TermIndex.valueOf(last().getTerm(), last().getIndex() - 1))).isFalse();
   }
 
   @Test
   void askingMovesNoTermAndUnseatsNobody() {
     long term = division.getInfo().getCurrentTerm();
-    canWin(last());
+    isFirst(last());
     assertThat(nodes.leaderNow()).isEqualTo(nodes.leader());
     assertThat(RaftPeerId.valueOf(nodes.node(nodes.leader()).host.peerId())).isEqualTo(leader);
     assertThat(division.getInfo().getCurrentTerm()).isEqualTo(term);
   }
 
   @Test
-  void whoIsNotAnsweredStands() {
+  void nobodyStandsWithoutAMajority() {
     nodes.close(other);
-    assertThat(canWin(TermIndex.valueOf(last().getTerm(), last().getIndex() - 1))).isTrue();
-  }
-
-  @Test
-  void behindTheEndNobodyIsAskedAndItIsNotWaitedForAnAnswerEither() {
-    preVote.close();
-    assertThat(preVote.canWin(asking, division, leader, TermIndex.valueOf(0, 0)))
-        .succeedsWithin(RaftNodes.SOON)
-        .isEqualTo(true);
+    assertThat(isFirst(TermIndex.valueOf(last().getTerm(), last().getIndex() + 1))).isFalse();
   }
 }

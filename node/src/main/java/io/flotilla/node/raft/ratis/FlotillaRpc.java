@@ -33,6 +33,7 @@ public final class FlotillaRpc implements RpcType {
   private static final long NEWS_MS = 25;
 
   private static final long FLUSH_PAUSE_NANOS = 1_000_000;
+  private static final long NOTICE_PAUSE_NANOS = 100_000_000;
 
   @Override
   public String name() {
@@ -67,7 +68,7 @@ public final class FlotillaRpc implements RpcType {
   }
 
   /**
-   * Seven departures from Ratis 3.3.0.
+   * Eight departures from Ratis 3.3.0.
    *
    * <p>An entry is sent with the term of the one before it, and of the first one of a purged log
    * nobody knows that. Ratis 3.3.0 calls it available all the same; a follower that stopped just
@@ -95,6 +96,9 @@ public final class FlotillaRpc implements RpcType {
    * member that leaves can have the longest log after a crash. It then votes for nobody, and Ratis
    * does not let it stand for election.
    *
+   * <p>A follower that is being rebuilt is asked ten times a second whether it is done. Ratis asks
+   * without a pause, and the follower syncs a file each time.
+   *
    * <p>Who wakes the appender while it does not wait has woken it; see {@link WakeupSignal}.
    */
   private static final class Appender extends GrpcLogAppender {
@@ -117,6 +121,9 @@ public final class FlotillaRpc implements RpcType {
     private long newsNanos;
 
     private boolean news;
+
+    /** When the follower may next be told to rebuild, by System.nanoTime. */
+    private long noticeNanos = System.nanoTime();
 
     Appender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
       super(server, leader, follower);
@@ -241,6 +248,16 @@ public final class FlotillaRpc implements RpcType {
 
     @Override
     public @Nullable TermIndex shouldNotifyToInstallSnapshot() {
+      if (firstAvailable() == null) {
+        return null;
+      }
+      LockSupport.parkNanos(noticeNanos - System.nanoTime());
+      noticeNanos = System.nanoTime() + NOTICE_PAUSE_NANOS;
+      return firstAvailable();
+    }
+
+    /** The first entry that can be sent; null when the follower needs no earlier one. */
+    private @Nullable TermIndex firstAvailable() {
       TermIndex first = super.shouldNotifyToInstallSnapshot();
       boolean sendable =
           first == null

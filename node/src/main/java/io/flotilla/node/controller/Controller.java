@@ -128,6 +128,12 @@ public final class Controller {
 
   private MetadataCommand creations(MetadataImage now, List<TopicQueue.Change> changes) {
     Placement placement = placement(now);
+    int usual = Math.min(REPLICATION_FACTOR_DEFAULT, now.nodes().size());
+    placement.expect(
+        changes.stream()
+            .mapToInt(change -> requireNonNull(change.created).getReplicationFactor())
+            .map(replicas -> replicas == 0 ? usual : replicas)
+            .sum());
     CreateTopics.Builder command = CreateTopics.newBuilder();
     for (Iterator<TopicQueue.Change> each = changes.iterator(); each.hasNext(); ) {
       TopicQueue.Change change = each.next();

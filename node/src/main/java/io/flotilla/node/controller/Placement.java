@@ -67,6 +67,9 @@ final class Placement {
     }
   }
 
+  /** Groups for each node that topics open which come together and are too many for one each. */
+  private static final int BULK_GROUPS_PER_NODE = 4;
+
   private static final Shares PARTITION = new Shares(1, 0, 0);
 
   private final PartitionConfig limits;
@@ -75,6 +78,7 @@ final class Placement {
   private final Map<Long, Carrier> carriers = new TreeMap<>(); // those that there are
   private final List<Carrier> shared = new ArrayList<>();
   private final List<ReplicaSet> opened = new ArrayList<>();
+  private long openedMax = Long.MAX_VALUE;
 
   /**
    * Counts what the candidates hold already.
@@ -117,6 +121,18 @@ final class Placement {
     nodes.forEach(node -> node.replicas += partitions);
     nodes.forEach(node -> node.shares = node.shares.plus(PARTITION, partitions));
     nodes.get(0).leaders += partitions;
+  }
+
+  /**
+   * Says what is about to be placed. Topics that have to share groups anyway open only a few: they
+   * are ready sooner, and room is left for later topics.
+   *
+   * @param replicas of Raft groups, if each topic had one
+   */
+  void expect(int replicas) {
+    if (!hasSlots(replicas)) {
+      openedMax = (long) BULK_GROUPS_PER_NODE * loads.size();
+    }
   }
 
   /** The groups that the placed topics open. */
@@ -236,7 +252,7 @@ final class Placement {
     // Each node is to lead a group with so many replicas, however many others there are.
     boolean few = fit.size() < groupsFor(Integer.MAX_VALUE);
     boolean room =
-        (few || hasSlots(replicas))
+        (few || (hasSlots(replicas) && opened.size() < openedMax))
             && nodes(replicas).stream().allMatch(node -> node.groups < limits.groupsMax());
     return room || (lightest.isEmpty() && chosen.isEmpty())
         ? open(replicas, false)

@@ -100,6 +100,20 @@ class PlacementTest {
   }
 
   @Test
+  void topicsThatComeTogetherAndAreTooManyForAGroupEachLeaveRoom() {
+    assertThat(openedByOneCommand(32)).isEqualTo(32);
+    assertThat(openedByOneCommand(33)).isEqualTo(12);
+  }
+
+  private static int openedByOneCommand(int topics) {
+    Placement placement =
+        new Placement(MetadataImage.EMPTY, nodes("", "", ""), List.of(), limits(1, 32, 50));
+    placement.expect(3 * topics);
+    IntStream.range(0, topics).forEach(i -> place(placement, topic(1, 3)));
+    return placement.opened().size();
+  }
+
+  @Test
   void topicsHaveGroupsOfTheirOwnWhileThereIsRoomAndShareThemThen() {
     Placement placement = over("", "", "");
     for (int i = 0; i < PER_NODE; i++) {

@@ -68,7 +68,7 @@ public final class FlotillaRpc implements RpcType {
   }
 
   /**
-   * Eight departures from Ratis 3.3.0.
+   * Nine departures from Ratis 3.3.0.
    *
    * <p>An entry is sent with the term of the one before it, and of the first one of a purged log
    * nobody knows that. Ratis 3.3.0 calls it available all the same; a follower that stopped just
@@ -98,6 +98,10 @@ public final class FlotillaRpc implements RpcType {
    *
    * <p>A follower that is being rebuilt is asked ten times a second whether it is done. Ratis asks
    * without a pause, and the follower syncs a file each time.
+   *
+   * <p>An appender whose stream broke waits until it has something to send. In Ratis it loops
+   * without a pause until the next heartbeat is due, in every group, just when leaders are to be
+   * elected.
    *
    * <p>Who wakes the appender while it does not wait has woken it; see {@link WakeupSignal}.
    */
@@ -146,6 +150,11 @@ public final class FlotillaRpc implements RpcType {
     protected TimeDuration getRemainingWaitTime() {
       streams.look();
       return super.getRemainingWaitTime();
+    }
+
+    @Override
+    public boolean shouldSendAppendEntries() {
+      return hasAppendEntries() || getHeartbeatWaitTimeMs() <= 0;
     }
 
     @Override

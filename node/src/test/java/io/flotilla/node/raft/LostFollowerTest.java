@@ -1,0 +1,45 @@
+package io.flotilla.node.raft;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A follower is gone, and its leader has nothing to send until the next heartbeat. */
+class LostFollowerTest {
+  @Test
+  void theLeaderWaitsWithoutUsingTheProcessor(@TempDir Path folder) throws Exception {
+    try (RaftNodes nodes = RaftNodes.withHeartbeat(folder, 3, Duration.ofSeconds(4))) {
+      long count = nodes.count();
+      int lost = nodes.leader() % 3 + 1;
+      await().atMost(RaftNodes.SOON).until(() -> nodes.node(lost).counted() == count);
+      Replica leader =
+          Objects.requireNonNull(nodes.node(nodes.leader()).host.replica(RaftNodes.GROUP));
+      Duration before = cpuOfAppendersTo(lost);
+
+      nodes.close(lost);
+      nodes.count(); // Sending this entry fails.
+      await()
+          .atMost(RaftNodes.SOON)
+          .until(() -> leader.followers().stream().anyMatch(one -> one.heardMs() > 3_000));
+
+      assertThat(before).isPositive();
+      assertThat(cpuOfAppendersTo(lost).minus(before)).isLessThan(Duration.ofMillis(500));
+    }
+  }
+
+  private static Duration cpuOfAppendersTo(int node) {
+    var threads = ManagementFactory.getThreadMXBean();
+    return Duration.ofNanos(
+        Stream.of(threads.dumpAllThreads(false, false, 0))
+            .filter(thread -> thread.getThreadName().contains("->" + RaftNodes.peer(node, "aa")))
+            .mapToLong(thread -> threads.getThreadCpuTime(thread.getThreadId()))
+            .sum());
+  }
+}

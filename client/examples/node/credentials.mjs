@@ -8,7 +8,12 @@ export function credentials(server) {
   const config = process.env.XDG_CONFIG_HOME || `${process.env.HOME}/.config`;
   const login = `${config}/flotilla/logins/${server.replace(/^localhost:/, '127.0.0.1:').replace(':', '_')}`;
   if (!fs.existsSync(`${login}/ca.pem`)) return grpc.credentials.createInsecure();
-  return secured(fs.readFileSync(`${login}/ca.pem`), () => fs.readFileSync(`${login}/token`, 'utf8').trim());
+  const ca = fs.readFileSync(`${login}/ca.pem`);
+  return secured(ca, () => {
+    const token = fs.readFileSync(`${login}/token`, 'utf8').trim();
+    if (!fs.readFileSync(`${login}/ca.pem`).includes(ca)) throw new Error(`${login} has another CA now`);
+    return token;
+  });
 }
 
 // Asks for the token at each call: a saved one may be renewed.

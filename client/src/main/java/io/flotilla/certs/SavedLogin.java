@@ -5,8 +5,10 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -85,13 +87,23 @@ public record SavedLogin(Path folder) {
 
   /**
    * Reads the token each time it is asked. While the file is gone the last token stays, so that a
-   * program outlives a restart of {@code flotilla up}.
+   * program outlives a restart of {@code flotilla up}. Fails with an IllegalStateException while
+   * the folder has the login of another cluster: one whose CAs are all different.
    */
   public Supplier<String> tokens() {
     AtomicReference<String> last = new AtomicReference<>();
+    AtomicReference<List<String>> known = new AtomicReference<>();
     return () -> {
       try {
         String now = Files.readString(token());
+        List<String> authorities =
+            List.of(Files.readString(ca()).strip().split("(?<=END CERTIFICATE-----)\\s+", -1));
+        if (Collections.disjoint(
+            authorities, Objects.requireNonNullElse(known.get(), authorities))) {
+          throw new IllegalStateException(
+              "the saved login is for another cluster now: start this program again to use it");
+        }
+        known.set(authorities);
         last.set(now);
         return now;
       } catch (IOException e) {

@@ -203,9 +203,20 @@ public final class Logins {
     return Files.deleteIfExists(kept.ca());
   }
 
+  /** Nobody renews the administrator's token: {@code up} was killed. */
+  private static boolean isAbandoned(SavedLogin kept) throws IOException {
+    return Files.getLastModifiedTime(adminToken(kept))
+        .toInstant()
+        .isBefore(Instant.now().minusSeconds(30));
+  }
+
   /** Forgets a user's login; answers whether there was anything to forget. */
   public boolean forget(String server) throws IOException {
     SavedLogin kept = of(server);
+    if (isAdministrator(kept) && isAbandoned(kept)) {
+      ended(server);
+      return true;
+    }
     boolean forgotten = !isAdministrator(kept) && clear(kept);
     if (forgotten && Files.exists(clusterFile(kept))) {
       keepAdministrator(server);

@@ -1,12 +1,14 @@
 package io.flotilla.cli.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.certs.ClusterFile;
 import io.flotilla.certs.SavedLogin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.List;
@@ -118,5 +120,28 @@ class LoginsTest {
     logins.keep("a.example:9095", ca, "flt_anna");
     assertThat(logins.find("b.example:9095")).isNull();
     assertThat(token("b.example:9095,a.example:9095")).startsWith("flt_anna");
+  }
+
+  @Test
+  void aRunningProgramDoesNotGetTheTokenOfAnotherCluster() throws IOException {
+    String other = ClusterFile.create(Instant.now()).caPem();
+    logins.keep(LOCAL, other, "flt_production");
+    logins.began(LOCAL, file);
+    var tokens = SavedLogin.of(Map.of("XDG_CONFIG_HOME", folder.toString()), LOCAL).tokens();
+    assertThat(tokens.get()).startsWith(ClusterFile.ADMIN_TOKEN);
+    logins.ended(LOCAL);
+    assertThatThrownBy(tokens::get).hasMessageContaining("another cluster");
+
+    logins.keep(LOCAL, other + ca, "flt_anna");
+    assertThat(tokens.get()).as("while the cluster gets a new CA").startsWith("flt_anna");
+  }
+
+  @Test
+  void loggingOutRemovesWhatAKilledUpHasLeft() throws IOException {
+    logins.began(LOCAL, file);
+    Path token = SavedLogin.of(Map.of("XDG_CONFIG_HOME", folder.toString()), LOCAL).token();
+    Files.setLastModifiedTime(token, FileTime.from(Instant.now().minusSeconds(60)));
+    assertThat(logins.forget(LOCAL)).isTrue();
+    assertThat(logins.find(LOCAL)).isNull();
   }
 }

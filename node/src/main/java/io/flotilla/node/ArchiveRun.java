@@ -75,7 +75,7 @@ public final class ArchiveRun {
     } finally {
       delete(folder);
     }
-    // Threads of libraries that end by and by are not waited for.
+    // Threads of libraries that end later are not waited for.
     System.exit(0);
   }
 

@@ -12,7 +12,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** What a node holds when all that is under way has arrived. Confined. */
+/** A node's load once all running moves have finished. Confined. */
 final class NodeLoad {
 
   static final Comparator<NodeLoad> LIGHTEST =

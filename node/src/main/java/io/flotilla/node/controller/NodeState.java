@@ -3,7 +3,7 @@ package io.flotilla.node.controller;
 import java.time.Duration;
 
 /**
- * How a node is. Immutable.
+ * A node's liveness and free disk space. Immutable.
  *
  * @param silent for how long it has not answered; zero: it answers
  * @param answering for how long it has answered without a gap

@@ -11,7 +11,7 @@ import java.util.Set;
 
 /**
  * The series of a metric with one label whose values come and go: topics, consumer groups. Whoever
- * sets them sees to it that there are not too many. Thread-safe.
+ * sets them must limit their number. Thread-safe.
  */
 public final class SeriesByLabel {
 

@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 
 /**
- * A piece of a group's rows on its way to another replica. Immutable.
+ * A piece of a Raft group's rows on its way to another replica. Immutable.
  *
  * @param number counted from 1
  * @param table name of the table

@@ -61,7 +61,7 @@ public final class Observatory implements AutoCloseable {
                 }));
   }
 
-  /** Where standstills of consumer groups are told. */
+  /** Records how long partitions have no reader during a rebalance. */
   public static Latency standstills(NodeMeters meters) {
     return meters.latency(GroupMetrics.STANDSTILL);
   }

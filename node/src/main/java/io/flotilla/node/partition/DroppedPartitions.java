@@ -16,11 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the rows of partitions deleted whose topics are no more. Their group goes on, so that is a
- * command in its log, which its leader proposes, and every replica applies at the same place. It is
- * proposed again while there are rows: a late batch may have begun the partition anew. Rows of
- * groups that are no more themselves are deleted here. Confined to the thread that reconciles, but
- * for what was dropped, which is safe for any.
+ * Removes the rows of deleted topics. Their Raft group remains, so that is a command in its log,
+ * which its leader proposes, and every replica applies at the same place. It is proposed again
+ * while there are rows: a late batch may have begun the partition anew. Rows of deleted Raft groups
+ * are removed here. Confined to the thread that reconciles, but for what was dropped, which is safe
+ * for any.
  */
 final class DroppedPartitions {
 

@@ -19,9 +19,9 @@ import java.time.Duration;
 import java.util.concurrent.Executor;
 
 /**
- * Gives a group to another node, as fast as that one takes it. Confined to its serial executor, on
- * which it also reads the disk, a few chunks a turn. A reader that takes nothing for a while is cut
- * off; the rows wait for it a little longer.
+ * Streams a Raft group's rows to another node, as fast as that one takes it. Confined to its serial
+ * executor, on which it also reads the disk, a few chunks a turn. A reader that takes nothing for a
+ * while is cut off; the rows wait for it a little longer.
  */
 final class GroupStreamCall {
 

@@ -40,7 +40,7 @@ final class MemberSession {
 
   private static final GrowingPause PAUSE = new GrowingPause(40, 500);
 
-  /** A good-bye is passed on for so long; without it the member is missed in its time. */
+  /** How long a request to leave is retried. If it fails, the member's session times out. */
   private static final long LEAVE_MS_MAX = 30_000;
 
   /** What a member's node hears, on the serial executor. */

@@ -202,9 +202,7 @@ final class SubscribeCall {
     rest();
   }
 
-  /**
-   * Nothing more can be done in this turn: says so if caught up, and sees to it that it goes on.
-   */
+  /** Nothing more can be done in this turn: says so if caught up, and arranges the next turn. */
   private void rest() {
     if (writer.ended()) {
       return;

@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
  */
 final class DeposedLeader {
   private static final Duration LASTS = Duration.ofSeconds(9);
-  private static final Duration STANDSTILL_MAX = Duration.ofSeconds(7);
+  private static final Duration PAUSE_MAX = Duration.ofSeconds(7);
   private static final int PARTITIONS = 3;
 
   /** The first server given, from which clients hear the news. */
@@ -52,9 +52,9 @@ final class DeposedLeader {
       cluster.awaitReady();
       workload.awaitAcknowledged(SOME, SOON);
 
-      long standstill = Verdict.sound(cluster, workload).longestPauseMillis(List.of(partition));
-      System.out.printf("%s: writes to its partition stood still %d ms%n", what, standstill);
-      assertThat(standstill).isLessThan(STANDSTILL_MAX.toMillis());
+      long pause = Verdict.sound(cluster, workload).longestPauseMillis(List.of(partition));
+      System.out.printf("%s: writes to its partition stood still %d ms%n", what, pause);
+      assertThat(pause).isLessThan(PAUSE_MAX.toMillis());
     }
   }
 

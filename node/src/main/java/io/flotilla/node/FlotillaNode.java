@@ -58,7 +58,7 @@ import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.rocks.RocksSettings;
 import io.flotilla.node.trace.Traces;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -162,7 +162,7 @@ public final class FlotillaNode implements AutoCloseable {
     TrustedTime trusted = new TrustedTime(config.id(), Time.SYSTEM, peers::clocks);
     GroupTime time = new GroupTime(trusted, Time.SYSTEM);
     coordinators = new CoordinatorSet(raft, images::get, config.groups().offsetRetention(), time);
-    coordinators.measureBy(Observatory.standstills(meters));
+    coordinators.measureBy(Observatory.rebalanceTimes(meters));
     partitions.refuseBy(disks);
     partitions.measureBy(traffic);
     balancer =
@@ -184,7 +184,7 @@ public final class FlotillaNode implements AutoCloseable {
     router.readiness().whenReady(health::whole);
     reports = new LeaderReports(router, raft);
     registration = new Registration(router, config.self(), identity, config.rack(), Version.get());
-    TopicSettings defaults =
+    StoredTopicSettings defaults =
         SettingRules.COMPACTION_DEFAULTS.toBuilder()
             .setRetentionMs(config.topics().retentionTime().toMillis())
             .setRetentionBytes(config.topics().retentionBytes())

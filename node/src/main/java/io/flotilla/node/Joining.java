@@ -11,6 +11,7 @@ import io.flotilla.proto.internal.v1.JoinRequest;
 import io.flotilla.proto.internal.v1.JoinResponse;
 import io.flotilla.proto.internal.v1.NodeAddress;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
+import io.flotilla.retry.GrowingPause;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -36,7 +37,7 @@ public final class Joining {
 
   private static final Logger LOG = LoggerFactory.getLogger(Joining.class);
   private static final long ASK_TIMEOUT_MS = 5_000;
-  private static final long ASK_EVERY_MS = 500;
+  private static final GrowingPause PAUSE = new GrowingPause(100, 700);
   private static final long SAY_EVERY = 20;
 
   /** An address that nobody has: RFC 5737. */
@@ -72,11 +73,11 @@ public final class Joining {
     try (PeerChannels channels =
         new PeerChannels(config.grpc().messageBytesMax(), new NodeSecurity(config))) {
       JoinResponse answer = ask(known, channels);
-      for (long asked = 1; answer == null && !known.formed(); asked++) {
+      for (int asked = 1; answer == null && !known.formed(); asked++) {
         if (asked % SAY_EVERY == 1) {
           LOG.info("waits until the cluster lets it join: {}", refusal);
         }
-        TimeUnit.MILLISECONDS.sleep(ASK_EVERY_MS);
+        TimeUnit.MILLISECONDS.sleep(PAUSE.afterMs(asked));
         answer = ask(known, channels);
       }
       if (answer == null) {

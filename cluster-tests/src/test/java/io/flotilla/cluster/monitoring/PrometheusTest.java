@@ -51,7 +51,7 @@ class PrometheusTest {
 
   /** What a cluster that is well has nothing to tell of: panels that are empty then. */
   private static final List<String> OF_TROUBLE =
-      List.of("reason!~", "-deriv(", "flotilla_end_to_end", "group_standstill");
+      List.of("reason!~", "-deriv(", "flotilla_end_to_end", "group_rebalance");
 
   @RegisterExtension static final TestCluster cluster = TestCluster.of(NODES).withHttp();
   @TempDir static Path folder;

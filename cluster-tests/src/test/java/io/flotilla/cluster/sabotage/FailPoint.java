@@ -137,7 +137,7 @@ public enum FailPoint {
         "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogWorker$PurgeLog";
     static final String STORE = "io.flotilla.node.store.rocks.RocksStore";
     static final String LOG = "io.flotilla.node.core.log.EventLog";
-    static final String HOSTED = "io.flotilla.node.partition.HostedGroups";
+    static final String HOSTED = "io.flotilla.node.partition.HostedRaftGroups";
     static final String MEMBERS = "io.flotilla.node.controller.MemberRepair";
 
     private Names() {}

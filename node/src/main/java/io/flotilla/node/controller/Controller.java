@@ -28,7 +28,7 @@ import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.PreferLeader;
 import io.flotilla.proto.state.v1.RaiseFeatureLevel;
 import io.flotilla.proto.state.v1.RegisterNode;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -83,8 +83,8 @@ public final class Controller {
    *
    * @param sizes asks all nodes what their groups have stored; may block for seconds
    */
-  public ReplicaBalancer balancer(Supplier<Map<Long, GroupBytes>> sizes) {
-    GroupTraffic traffic = new GroupTraffic(sizes, Time.SYSTEM);
+  public ReplicaBalancer balancer(Supplier<Map<Long, RaftGroupBytes>> sizes) {
+    RaftGroupTraffic traffic = new RaftGroupTraffic(sizes, Time.SYSTEM);
     return new ReplicaBalancer(raft, proposer, image, config, disks, nodes, traffic);
   }
 
@@ -295,7 +295,7 @@ public final class Controller {
     try {
       TopicName.check(change.getName());
       MetadataImage now = image.get();
-      SettingRules.altered(TopicSettings.getDefaultInstance(), change);
+      SettingRules.altered(StoredTopicSettings.getDefaultInstance(), change);
       mustLead();
       TopicInfo topic = mustExist(now, change.getName(), change.getTopicId());
       int replicas = change.getReplicationFactor();

@@ -30,10 +30,11 @@ final class DiskRoom {
     long going;
   }
 
-  private final Map<Long, GroupTraffic.Use> uses;
+  private final Map<Long, RaftGroupTraffic.Use> uses;
   private final Map<Integer, Bytes> nodes = new HashMap<>();
 
-  DiskRoom(MetadataImage image, Map<Integer, NodeState> states, Map<Long, GroupTraffic.Use> uses) {
+  DiskRoom(
+      MetadataImage image, Map<Integer, NodeState> states, Map<Long, RaftGroupTraffic.Use> uses) {
     this.uses = uses;
     for (RaftGroupInfo group : image.groups().values()) {
       group.nodeIds().forEach(node -> of(node).held += size(group));
@@ -49,7 +50,7 @@ final class DiskRoom {
   }
 
   private long size(RaftGroupInfo group) {
-    return uses.getOrDefault(group.group(), GroupTraffic.Use.NONE).stored();
+    return uses.getOrDefault(group.group(), RaftGroupTraffic.Use.NONE).stored();
   }
 
   /** A group is to go to these nodes; with the sign -1 it no longer is. */

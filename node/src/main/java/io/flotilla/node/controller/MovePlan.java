@@ -60,7 +60,7 @@ final class MovePlan {
 
   private final MetadataImage image;
   private final Map<Integer, NodeState> states;
-  private final GroupShares shares;
+  private final RaftGroupShares shares;
   private final Map<Integer, NodeLoad> loads;
   private final DiskRoom disks;
   private final Destinations destinations;
@@ -77,10 +77,10 @@ final class MovePlan {
       MetadataImage image,
       Map<Integer, NodeState> states,
       PartitionConfig limits,
-      Map<Long, GroupTraffic.Use> uses) {
+      Map<Long, RaftGroupTraffic.Use> uses) {
     this.image = image;
     this.states = states;
-    this.shares = new GroupShares(image, uses);
+    this.shares = new RaftGroupShares(image, uses);
     this.loads = NodeLoad.of(image, image.nodes().values(), shares::of);
     this.disks = new DiskRoom(image, states, uses);
     this.destinations = new Destinations(image, states, limits, loads, disks);

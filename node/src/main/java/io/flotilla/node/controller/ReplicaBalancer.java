@@ -77,7 +77,7 @@ public final class ReplicaBalancer implements AutoCloseable {
   private final PartitionConfig limits;
   private final FullDisks disks;
   private final NodeWatch nodes;
-  private final GroupTraffic traffic;
+  private final RaftGroupTraffic traffic;
   private volatile List<String> stuck = List.of();
   private volatile int stuckGroups;
   private final TaskThread thread =
@@ -90,7 +90,7 @@ public final class ReplicaBalancer implements AutoCloseable {
       PartitionConfig limits,
       FullDisks disks,
       NodeWatch nodes,
-      GroupTraffic traffic) {
+      RaftGroupTraffic traffic) {
     this.raft = raft;
     this.proposer = proposer;
     this.image = image;
@@ -191,7 +191,7 @@ public final class ReplicaBalancer implements AutoCloseable {
    *
    * @param validateOnly look, change nothing
    */
-  public CompletableFuture<List<ReplicaMove>> balance(boolean validateOnly) {
+  public CompletableFuture<List<PlannedMove>> balance(boolean validateOnly) {
     MetadataImage now = image.get();
     NodeInfo self = now.node(NodeIdentity.nodeIdOf(raft.peerId()));
     if (self == null
@@ -205,7 +205,7 @@ public final class ReplicaBalancer implements AutoCloseable {
     MovePlan plan = new MovePlan(now, states(now), atOnce, traffic.uses());
     Map<Long, GroupMove> next = new TreeMap<>();
     plan.moves().forEach(move -> next.put(move.getGroup(), move));
-    List<ReplicaMove> moves =
+    List<PlannedMove> moves =
         now.groups().values().stream()
             .filter(
                 group ->
@@ -214,7 +214,7 @@ public final class ReplicaBalancer implements AutoCloseable {
                         || plan.obstacles().containsKey(group.group()))
             .map(group -> move(now, group, next.get(group.group()), plan))
             .sorted(
-                Comparator.<ReplicaMove, Boolean>comparing(move -> !move.underWay())
+                Comparator.<PlannedMove, Boolean>comparing(move -> !move.underWay())
                     .thenComparing(move -> !move.obstacle().isEmpty()))
             .limit(MOVES_MAX)
             .toList();
@@ -223,9 +223,9 @@ public final class ReplicaBalancer implements AutoCloseable {
         : proposer.propose(command(plan).build()).thenApply(done -> moves);
   }
 
-  private ReplicaMove move(
+  private PlannedMove move(
       MetadataImage now, RaftGroupInfo group, @Nullable GroupMove next, MovePlan plan) {
-    return new ReplicaMove(
+    return new PlannedMove(
         now.nameOfGroup(group),
         group.nodeIds(),
         next == null
@@ -233,7 +233,7 @@ public final class ReplicaBalancer implements AutoCloseable {
             : next.getTargetList().stream().map(NodeIdentity::nodeIdOf).toList(),
         group.moves(),
         plan.obstacles().getOrDefault(group.group(), ""),
-        traffic.uses().getOrDefault(group.group(), GroupTraffic.Use.NONE).stored());
+        traffic.uses().getOrDefault(group.group(), RaftGroupTraffic.Use.NONE).stored());
   }
 
   /**

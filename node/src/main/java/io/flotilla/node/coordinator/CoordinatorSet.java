@@ -10,7 +10,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.work.TaskThread;
-import io.flotilla.proto.internal.v1.GroupPicture;
+import io.flotilla.proto.internal.v1.GroupSnapshot;
 import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.internal.v1.SessionJoin;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
@@ -61,7 +61,7 @@ public final class CoordinatorSet implements AutoCloseable {
   private MetadataImage looked = MetadataImage.EMPTY;
 
   private long topicsNanos = System.nanoTime() - TOPICS_EVERY_MIN.toNanos();
-  private RebalanceTimes standstills = new RebalanceTimes((duration, unit) -> {});
+  private RebalanceTimes rebalanceTimes = new RebalanceTimes((duration, unit) -> {});
 
   /**
    * @param retention consumer groups that nobody used for so long are forgotten
@@ -88,8 +88,8 @@ public final class CoordinatorSet implements AutoCloseable {
   }
 
   /** Tells there for how long partitions stood still. Before start. */
-  public void measureBy(Latency standstill) {
-    standstills = new RebalanceTimes(standstill);
+  public void measureBy(Latency pause) {
+    rebalanceTimes = new RebalanceTimes(pause);
   }
 
   public void start() {
@@ -184,7 +184,7 @@ public final class CoordinatorSet implements AutoCloseable {
           Coordinator coordinator = coordinators.get(group);
           if (coordinator != null) {
             coordinator.changed(names);
-            standstills.look(coordinator, names);
+            rebalanceTimes.look(coordinator, names);
           }
         });
   }
@@ -237,10 +237,10 @@ public final class CoordinatorSet implements AutoCloseable {
   }
 
   /** Tells consumer groups as they are after all that was acknowledged before. */
-  public CompletableFuture<List<GroupPicture>> read(ReadGroupsRequest request) {
+  public CompletableFuture<List<GroupSnapshot>> read(ReadGroupsRequest request) {
     return on(
         request.getCoordinator(),
-        led -> led.queue().barrier().thenApply(done -> GroupPictures.of(led, request)));
+        led -> led.queue().barrier().thenApply(done -> GroupSnapshots.of(led, request)));
   }
 
   private <T> CompletableFuture<T> on(

@@ -47,8 +47,8 @@ public final class DiskGuard implements AutoCloseable {
       Files.createDirectories(dir);
       this.folders = Stream.concat(Stream.of(dir), parts.stream().map(dir::resolve)).toList();
       this.reserve = new ReserveFile(dir.resolve(RESERVE));
-      this.status = tightest(DiskState.NORMAL);
-      said(DiskState.NORMAL);
+      this.status = tightest(DiskLevel.NORMAL);
+      said(DiskLevel.NORMAL);
       releaseIfNeeded();
     } catch (IOException e) {
       throw new UncheckedIOException("cannot ask how much is free in " + dir, e);
@@ -66,11 +66,11 @@ public final class DiskGuard implements AutoCloseable {
 
   private void look() {
     try {
-      DiskState before = status.state();
+      DiskLevel before = status.state();
       status = tightest(before);
       said(before);
       releaseIfNeeded();
-      if (status.state() == DiskState.NORMAL) {
+      if (status.state() == DiskLevel.NORMAL) {
         reserve.grow(config.reserve(status.totalBytes()));
       }
     } catch (IOException e) {
@@ -79,7 +79,7 @@ public final class DiskGuard implements AutoCloseable {
   }
 
   /** Of all folders the one with the least to spare. */
-  private DiskStatus tightest(DiskState before) throws IOException {
+  private DiskStatus tightest(DiskLevel before) throws IOException {
     DiskStatus worst = null;
     for (Path folder : folders) {
       if (Files.exists(folder)) {
@@ -104,7 +104,7 @@ public final class DiskGuard implements AutoCloseable {
     return disk.freeBytes() - disk.refuseBelow();
   }
 
-  private void said(DiskState before) {
+  private void said(DiskLevel before) {
     if (status.state() == before) {
       return;
     }

@@ -8,7 +8,7 @@ package io.flotilla.node.disk;
  * @param refuseBelow free bytes below which writes are refused now; of a full disk those from which
  *     on it takes them again
  */
-public record DiskStatus(DiskState state, long freeBytes, long totalBytes, long refuseBelow) {
+public record DiskStatus(DiskLevel state, long freeBytes, long totalBytes, long refuseBelow) {
 
   private static final long MIB = 1 << 20;
 
@@ -19,7 +19,7 @@ public record DiskStatus(DiskState state, long freeBytes, long totalBytes, long 
         .formatted(
             freeBytes / MIB,
             totalBytes / MIB,
-            state == DiskState.FULL ? "taken again from" : "refused below",
+            state == DiskLevel.FULL ? "taken again from" : "refused below",
             refuseBelow / MIB);
   }
 }

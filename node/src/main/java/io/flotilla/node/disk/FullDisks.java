@@ -19,7 +19,7 @@ public final class FullDisks {
 
   /** For those who have no disks to watch. */
   public static final FullDisks NONE =
-      new FullDisks(0, () -> new DiskStatus(DiskState.NORMAL, 0, 0, 0));
+      new FullDisks(0, () -> new DiskStatus(DiskLevel.NORMAL, 0, 0, 0));
 
   private final int self;
   private final Supplier<DiskStatus> own;
@@ -35,7 +35,7 @@ public final class FullDisks {
   public synchronized void told(int node, @Nullable DiskStatus status) { // one writer of others
     Map<Integer, DiskStatus> next = new TreeMap<>(others);
     next.remove(node);
-    if (status != null && status.state() == DiskState.FULL) {
+    if (status != null && status.state() == DiskLevel.FULL) {
       next.put(node, status);
     }
     others = next;
@@ -68,7 +68,7 @@ public final class FullDisks {
 
   /** True when no disk is known to be full: then there is no need to find out which are meant. */
   public boolean isEmpty() {
-    return own.get().state() != DiskState.FULL && others.isEmpty();
+    return own.get().state() != DiskLevel.FULL && others.isEmpty();
   }
 
   private @Nullable DiskStatus status(int node) {
@@ -76,7 +76,7 @@ public final class FullDisks {
       return others.get(node);
     }
     DiskStatus status = own.get();
-    return status.state() == DiskState.FULL ? status : null;
+    return status.state() == DiskLevel.FULL ? status : null;
   }
 
   private static FlotillaException refusal(int node, DiskStatus disk) {

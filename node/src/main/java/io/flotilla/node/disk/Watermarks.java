@@ -8,24 +8,24 @@ import io.flotilla.node.config.DiskConfig;
  */
 record Watermarks(DiskConfig config) {
 
-  DiskStatus next(DiskState before, long freeBytes, long totalBytes) {
-    DiskState state = state(before, freeBytes, totalBytes);
+  DiskStatus next(DiskLevel before, long freeBytes, long totalBytes) {
+    DiskLevel state = state(before, freeBytes, totalBytes);
     long refuse = refuse(state, totalBytes);
     return new DiskStatus(state, freeBytes, totalBytes, refuse);
   }
 
   /** A full disk takes writes again only when more is free than when it was full. */
-  private long refuse(DiskState state, long total) {
-    return state == DiskState.FULL ? config.acceptFrom(total) : config.refuseBelow(total);
+  private long refuse(DiskLevel state, long total) {
+    return state == DiskLevel.FULL ? config.acceptFrom(total) : config.refuseBelow(total);
   }
 
-  private DiskState state(DiskState before, long free, long total) {
+  private DiskLevel state(DiskLevel before, long free, long total) {
     if (free < refuse(before, total)) {
-      return DiskState.FULL;
+      return DiskLevel.FULL;
     }
     long warn = config.warnBelow(total);
-    return free < (before == DiskState.NORMAL ? warn : warn / 10 * 11)
-        ? DiskState.WARN
-        : DiskState.NORMAL;
+    return free < (before == DiskLevel.NORMAL ? warn : warn / 10 * 11)
+        ? DiskLevel.WARN
+        : DiskLevel.NORMAL;
   }
 }

@@ -48,7 +48,7 @@ import io.flotilla.node.router.Route;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.trace.Traces;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
@@ -58,7 +58,6 @@ import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -113,7 +112,7 @@ public final class GrpcServer {
       Controller controller,
       ReplicaBalancer replicas,
       GroupDependencies groups,
-      TopicSettings defaults,
+      StoredTopicSettings defaults,
       boolean topicAutoCreate,
       Supplier<NodeIdentity> identity,
       AddressExchange addresses,
@@ -135,7 +134,7 @@ public final class GrpcServer {
             config.streamSilenceMax());
     this.contact = new Contact(() -> !(router.metadataLeader() instanceof Route.Nowhere), threads);
     Audit audit = new Audit();
-    Authentication callers = new Authentication(security, router, audit, Clock.systemUTC());
+    Authentication callers = new Authentication(security, router, audit, Time.SYSTEM);
     JoinService joins = new JoinService(security, router, audit, threads);
     CallGate gate =
         new CallGate(
@@ -201,7 +200,7 @@ public final class GrpcServer {
             new GroupConsumerService(
                 context, new OffsetCalls(router, committedOffsets, groupCalls)),
             new GroupAdminService(router, groupCalls, committedOffsets, threads),
-            new AccessService(router, report, threads, Clock.systemUTC()),
+            new AccessService(router, report, threads, Time.SYSTEM),
             new CoordinatorService(groups.coordinators(), threads, streams),
             new PeerService(router, identity, self, threads, local, addresses))) {
       var guarded =

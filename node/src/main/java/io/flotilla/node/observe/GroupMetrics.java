@@ -45,14 +45,14 @@ final class GroupMetrics {
           "The group's generation, which rises whenever partitions are assigned anew; reported"
               + " by the node that coordinates it.",
           "group");
-  static final Metric STANDSTILL =
+  static final Metric REBALANCE_TIME =
       Metric.seconds(
-          "flotilla_group_standstill_seconds",
+          "flotilla_group_rebalance_seconds",
           "How long partitions of a consumer group were without a reader while they moved from one"
               + " member to another; each time, reported by the node that coordinates it.");
 
   static final List<Metric> METRICS =
-      List.of(LAG_EVENTS, LAG_SECONDS, MEMBERS, REBALANCES, STANDSTILL);
+      List.of(LAG_EVENTS, LAG_SECONDS, MEMBERS, REBALANCES, REBALANCE_TIME);
 
   private final int groupsMax;
   private final LagLook look;

@@ -1,7 +1,7 @@
 package io.flotilla.node.observe;
 
 import io.flotilla.node.core.metadata.MetadataImage;
-import io.flotilla.node.disk.DiskState;
+import io.flotilla.node.disk.DiskLevel;
 import io.flotilla.node.metrics.Metric;
 import io.flotilla.node.metrics.NodeMeters;
 import java.util.List;
@@ -52,7 +52,7 @@ final class NodeMetrics {
     meters.gauge(EXPECTED, () -> expected(of));
     meters.gauge(DISK_FREE, () -> of.disk().get().freeBytes());
     meters.gauge(DISK_SIZE, () -> of.disk().get().totalBytes());
-    meters.gauge(DISK_FULL, () -> of.disk().get().state() == DiskState.FULL ? 1 : 0);
+    meters.gauge(DISK_FULL, () -> of.disk().get().state() == DiskLevel.FULL ? 1 : 0);
     meters.counter(CORRUPT, of.partitions()::corruptReads);
     meters.counter(SCRUBBED, of.scrubber()::scrubbedBytes);
     meters.counter(SCRUB_DAMAGED, of.scrubber()::damagedReplicas);

@@ -62,8 +62,8 @@ public final class Observatory implements AutoCloseable {
   }
 
   /** Records how long partitions have no reader during a rebalance. */
-  public static Latency standstills(NodeMeters meters) {
-    return meters.latency(GroupMetrics.STANDSTILL);
+  public static Latency rebalanceTimes(NodeMeters meters) {
+    return meters.latency(GroupMetrics.REBALANCE_TIME);
   }
 
   /** The partitions of a topic, or of all if it is empty, one by one, in Prometheus' format. */

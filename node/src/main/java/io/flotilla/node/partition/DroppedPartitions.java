@@ -63,7 +63,7 @@ final class DroppedPartitions {
                 partitions.stream()
                     .filter(id -> image.isGone(id.topicId()))
                     .forEach(id -> propose(replica, id));
-              } else if (replica == null && HostedGroups.isGone(image, group)) {
+              } else if (replica == null && HostedRaftGroups.isGone(image, group)) {
                 sweep(group, partitions);
               }
             });

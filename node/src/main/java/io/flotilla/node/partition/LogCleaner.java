@@ -7,7 +7,7 @@ import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.TrustedTime;
 import io.flotilla.node.work.TaskThread;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,7 +39,7 @@ public final class LogCleaner implements AutoCloseable {
 
   private final PartitionSet partitions;
   private final Supplier<MetadataImage> image;
-  private final TopicSettings defaults;
+  private final StoredTopicSettings defaults;
   private final TrustedTime time;
   private final Compactor compactor;
   private final TaskThread thread =
@@ -51,7 +51,7 @@ public final class LogCleaner implements AutoCloseable {
   public LogCleaner(
       PartitionSet partitions,
       Supplier<MetadataImage> image,
-      TopicSettings defaults,
+      StoredTopicSettings defaults,
       TrustedTime time) {
     this.partitions = partitions;
     this.image = image;
@@ -92,7 +92,7 @@ public final class LogCleaner implements AutoCloseable {
       TopicInfo topic = now.topic(partition.id().topicId());
       RaftGroupInfo group = topic == null ? null : now.group(topic, partition.id().partition());
       if (topic != null && group != null && partition.leads()) {
-        TopicSettings settings = topic.settingsOver(defaults);
+        StoredTopicSettings settings = topic.settingsOver(defaults);
         RetentionLimits limits =
             topic.deletes()
                 ? new RetentionLimits(settings.getRetentionMs(), settings.getRetentionBytes())
@@ -104,7 +104,7 @@ public final class LogCleaner implements AutoCloseable {
     return led;
   }
 
-  private static CompactionRules rules(TopicSettings settings) {
+  private static CompactionRules rules(StoredTopicSettings settings) {
     return new CompactionRules(
         settings.getCompactionLagMinMs(),
         settings.getCompactionLagMaxMs(),

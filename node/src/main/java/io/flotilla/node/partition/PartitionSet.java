@@ -64,7 +64,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
   private final ExecutorService pumps;
   private final GroupCommitters committers;
   private final DroppedPartitions dropped;
-  private final HostedGroups hosted;
+  private final HostedRaftGroups hosted;
   private volatile BooleanSupplier knowsAll = () -> false;
 
   /** What the last look was by; confined to the loop. */
@@ -102,7 +102,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
             });
     this.committers = new GroupCommitters(raftConfig, time, pumps, this::refusal, () -> traffic);
     this.dropped = new DroppedPartitions(raft, store, committers);
-    this.hosted = new HostedGroups(raft);
+    this.hosted = new HostedRaftGroups(raft);
   }
 
   /** Refuses to append where a disk is full. Before start. */

@@ -6,9 +6,9 @@ import io.flotilla.node.core.group.GroupKeys;
 import io.flotilla.node.core.log.Carried;
 import io.flotilla.node.core.log.LogPlace;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.model.GroupChunk;
-import io.flotilla.node.model.GroupTotals;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.model.RaftGroupChunk;
+import io.flotilla.node.model.RaftGroupTotals;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.RowBlock;
 import io.flotilla.node.store.Snapshot;
@@ -50,11 +50,11 @@ public final class RaftGroupExport {
 
   /** Behind a chunk: the totals, and where the next one begins. Immutable. */
   private static final class Mark {
-    final GroupTotals totals;
+    final RaftGroupTotals totals;
     final int range;
     final byte[] from;
 
-    Mark(GroupTotals totals, int range, byte[] from) {
+    Mark(RaftGroupTotals totals, int range, byte[] from) {
       this.totals = totals;
       this.range = range;
       this.from = from;
@@ -78,7 +78,7 @@ public final class RaftGroupExport {
     this.at = at;
     this.snapshot = snapshot;
     this.ranges = ranges;
-    this.last = new Mark(GroupTotals.NONE, 0, ranges.get(0).from);
+    this.last = new Mark(RaftGroupTotals.NONE, 0, ranges.get(0).from);
     marks.add(last);
   }
 
@@ -127,7 +127,7 @@ public final class RaftGroupExport {
   }
 
   /** What has been given out until now. */
-  public synchronized GroupTotals totals() { // guards last
+  public synchronized RaftGroupTotals totals() { // guards last
     return last.totals;
   }
 
@@ -157,7 +157,7 @@ public final class RaftGroupExport {
    * The next chunk, of about so many bytes or one row; null at the end. Fails with
    * OFFSET_NOT_AVAILABLE when another reader has taken it over, or it was given up.
    */
-  public synchronized @Nullable GroupChunk next(long asReader, int bytesMax) { // guards all
+  public synchronized @Nullable RaftGroupChunk next(long asReader, int bytesMax) { // guards all
     if (closed || asReader != reader) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_OFFSET_NOT_AVAILABLE,
@@ -197,9 +197,9 @@ public final class RaftGroupExport {
     return null;
   }
 
-  private GroupChunk given(Range range, RowBlock block, int nextRange, byte[] nextFrom) {
-    GroupChunk chunk =
-        GroupChunk.of(
+  private RaftGroupChunk given(Range range, RowBlock block, int nextRange, byte[] nextFrom) {
+    RaftGroupChunk chunk =
+        RaftGroupChunk.of(
             last.totals.chunks() + 1,
             range.table.name(),
             range.partition,

@@ -2,7 +2,6 @@ package io.flotilla.node.raft;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.node.raft.group.ProposalException;
-import io.flotilla.node.raft.ratis.RatisByteStrings;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;

@@ -2,6 +2,7 @@ package io.flotilla.node.raft;
 
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.raft.group.RaftListener;
+import io.flotilla.retry.GrowingPause;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +22,7 @@ import org.slf4j.LoggerFactory;
 final class Quarantine {
 
   private static final Logger LOG = LoggerFactory.getLogger(Quarantine.class);
-  private static final long RETRY_MS = 500;
+  private static final GrowingPause PAUSE = new GrowingPause(500, 1_000);
 
   /** In whose name the log is kept; the tokens of others are never 0. */
   private static final long TOKEN = 0;
@@ -65,11 +66,11 @@ final class Quarantine {
       // Closed once and opened again: whoever reads there looks for another replica.
       listener.rebuilding(group);
       listener.rebuilt(group);
-      attempt(group);
+      attempt(group, 1);
     }
   }
 
-  private void attempt(long group) {
+  private void attempt(long group, int number) {
     List<String> from = peers.get(group);
     Replica replica = replicas.apply(group);
     if (from == null || replica == null || rebuilds.closed()) {
@@ -89,8 +90,8 @@ final class Quarantine {
                     end(group, replica);
                   } else {
                     LOG.debug("a replica stays in quarantine group={}", group, fault);
-                    CompletableFuture.delayedExecutor(RETRY_MS, TimeUnit.MILLISECONDS)
-                        .execute(() -> attempt(group));
+                    CompletableFuture.delayedExecutor(PAUSE.afterMs(number), TimeUnit.MILLISECONDS)
+                        .execute(() -> attempt(group, number + 1));
                   }
                 });
   }

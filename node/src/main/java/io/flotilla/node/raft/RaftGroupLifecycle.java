@@ -3,7 +3,6 @@ package io.flotilla.node.raft;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.raft.group.RaftGroupUuids;
 import io.flotilla.node.raft.group.RebuildSource;
-import io.flotilla.node.raft.ratis.CallIds;
 import io.flotilla.node.raft.ratis.ClosedGroupInterceptor;
 import io.flotilla.node.raft.ratis.LogCacheEviction;
 import java.io.IOException;

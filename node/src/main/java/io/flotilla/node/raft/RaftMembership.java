@@ -2,7 +2,6 @@ package io.flotilla.node.raft;
 
 import io.flotilla.node.raft.group.PeerNameResolver;
 import io.flotilla.node.raft.group.RaftGroupUuids;
-import io.flotilla.node.raft.ratis.CallIds;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

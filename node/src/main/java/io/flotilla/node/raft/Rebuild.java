@@ -3,8 +3,8 @@ package io.flotilla.node.raft;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.Staging;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.model.GroupChunk;
-import io.flotilla.node.model.GroupTotals;
+import io.flotilla.node.model.RaftGroupChunk;
+import io.flotilla.node.model.RaftGroupTotals;
 import io.flotilla.node.raft.group.RebuildSource;
 import io.flotilla.node.raft.group.RebuildSource.RebuildSourceException;
 import io.flotilla.node.store.Table;
@@ -37,7 +37,7 @@ final class Rebuild implements RebuildSource.Sink {
   private final long started = System.nanoTime();
   private long token;
   private Applied at = Applied.NONE;
-  private GroupTotals totals = GroupTotals.NONE;
+  private RaftGroupTotals totals = RaftGroupTotals.NONE;
   private boolean ended;
   private long toldNanos = started;
 
@@ -94,7 +94,7 @@ final class Rebuild implements RebuildSource.Sink {
 
   private void startOver() {
     staging.clear();
-    totals = GroupTotals.NONE;
+    totals = RaftGroupTotals.NONE;
     token = 0;
     ended = false;
   }
@@ -113,7 +113,7 @@ final class Rebuild implements RebuildSource.Sink {
   }
 
   @Override
-  public void chunk(GroupChunk chunk) {
+  public void chunk(RaftGroupChunk chunk) {
     if (chunk.number() != totals.chunks() + 1 || !chunk.intact()) {
       throw corrupt("chunk " + chunk.number() + " behind " + totals.chunks() + " is not intact");
     }
@@ -138,7 +138,7 @@ final class Rebuild implements RebuildSource.Sink {
   }
 
   @Override
-  public void ended(GroupTotals sent) {
+  public void ended(RaftGroupTotals sent) {
     if (!sent.equals(totals)) {
       throw corrupt("it sent " + sent + ", but " + totals + " came");
     }

@@ -9,7 +9,6 @@ import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftGroupStatus;
 import io.flotilla.node.raft.group.RaftGroupStatus.Role;
 import io.flotilla.node.raft.group.RaftMemberState;
-import io.flotilla.node.raft.ratis.CallIds;
 import io.flotilla.node.raft.ratis.LeaderInfo;
 import java.io.IOException;
 import java.time.Duration;

@@ -5,7 +5,6 @@ import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.raft.disk.AppliedRow;
 import io.flotilla.node.raft.group.RaftListener;
-import io.flotilla.node.raft.ratis.RatisByteStrings;
 import io.flotilla.node.store.CorruptStoreException;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.WriteBatch;

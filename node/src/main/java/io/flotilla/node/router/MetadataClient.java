@@ -15,6 +15,7 @@ import io.flotilla.proto.internal.v1.ProposeMetadataResponse;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.retry.GrowingPause;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class MetadataClient {
 
   private static final Duration TRY_TIMEOUT = Duration.ofSeconds(2);
-  private static final long BACKOFF_MS = 100;
+  private static final GrowingPause PAUSE = new GrowingPause(50, 150);
 
   private final Router router;
   private final PeerChannels channels;
@@ -41,12 +42,15 @@ final class MetadataClient {
 
   CompletableFuture<MetadataOutcome> propose(MetadataCommand command, Duration timeout) {
     CompletableFuture<MetadataOutcome> result = new CompletableFuture<>();
-    attempt(command, System.nanoTime() + timeout.toNanos(), result);
+    attempt(1, command, System.nanoTime() + timeout.toNanos(), result);
     return result;
   }
 
   private void attempt(
-      MetadataCommand command, long untilNanos, CompletableFuture<MetadataOutcome> result) {
+      int number,
+      MetadataCommand command,
+      long untilNanos,
+      CompletableFuture<MetadataOutcome> result) {
     var unused =
         once(command)
             .whenComplete(
@@ -57,8 +61,9 @@ final class MetadataClient {
                     result.completeExceptionally(unwrap(fault));
                   } else {
                     Executor later =
-                        CompletableFuture.delayedExecutor(BACKOFF_MS, TimeUnit.MILLISECONDS);
-                    later.execute(() -> attempt(command, untilNanos, result));
+                        CompletableFuture.delayedExecutor(
+                            PAUSE.afterMs(number), TimeUnit.MILLISECONDS);
+                    later.execute(() -> attempt(number + 1, command, untilNanos, result));
                   }
                 });
   }

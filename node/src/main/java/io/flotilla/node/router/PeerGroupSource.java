@@ -2,9 +2,9 @@ package io.flotilla.node.router;
 
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.model.GroupChunk;
-import io.flotilla.node.model.GroupTotals;
 import io.flotilla.node.model.NodeIdentity;
+import io.flotilla.node.model.RaftGroupChunk;
+import io.flotilla.node.model.RaftGroupTotals;
 import io.flotilla.node.raft.group.RebuildSource;
 import io.flotilla.proto.internal.v1.GroupEnd;
 import io.flotilla.proto.internal.v1.GroupRows;
@@ -67,7 +67,7 @@ public final class PeerGroupSource implements RebuildSource {
       case ROWS -> {
         GroupRows rows = part.getRows();
         sink.chunk(
-            new GroupChunk(
+            new RaftGroupChunk(
                 rows.getNumber(),
                 rows.getTable(),
                 rows.getPartitionId(),
@@ -76,7 +76,7 @@ public final class PeerGroupSource implements RebuildSource {
       }
       case END -> {
         GroupEnd end = part.getEnd();
-        sink.ended(new GroupTotals(end.getChunks(), end.getBytes(), end.getSum()));
+        sink.ended(new RaftGroupTotals(end.getChunks(), end.getBytes(), end.getSum()));
         return false;
       }
       case PART_NOT_SET ->

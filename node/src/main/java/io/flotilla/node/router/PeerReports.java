@@ -1,6 +1,6 @@
 package io.flotilla.node.router;
 
-import io.flotilla.node.disk.DiskState;
+import io.flotilla.node.disk.DiskLevel;
 import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.disk.FullDisks;
 import io.flotilla.node.model.Time;
@@ -42,7 +42,7 @@ public final class PeerReports {
     disks.told(
         report.getNodeId(),
         new DiskStatus(
-            disk.getFull() ? DiskState.FULL : DiskState.NORMAL,
+            disk.getFull() ? DiskLevel.FULL : DiskLevel.NORMAL,
             disk.getFreeBytes(),
             disk.getTotalBytes(),
             disk.getRefuseBelowBytes()));

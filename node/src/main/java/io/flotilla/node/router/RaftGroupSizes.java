@@ -2,7 +2,7 @@ package io.flotilla.node.router;
 
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
-import io.flotilla.node.controller.GroupBytes;
+import io.flotilla.node.controller.RaftGroupBytes;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.internal.v1.DescribeGroupsRequest;
@@ -25,13 +25,13 @@ import org.slf4j.LoggerFactory;
  * answered, for two seconds at most. Thread-safe.
  */
 public record RaftGroupSizes(Router router, Recovery recovery)
-    implements Supplier<Map<Long, GroupBytes>> {
+    implements Supplier<Map<Long, RaftGroupBytes>> {
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftGroupSizes.class);
   private static final long ANSWER_SECONDS_MAX = 2;
 
   @Override
-  public Map<Long, GroupBytes> get() {
+  public Map<Long, RaftGroupBytes> get() {
     List<ListenableFuture<DescribeGroupsResponse>> asked = new ArrayList<>();
     asked.add(Futures.immediateFuture(recovery.copies()));
     for (int node : router.image().nodes().keySet()) {
@@ -46,12 +46,12 @@ public record RaftGroupSizes(Router router, Recovery recovery)
         }
       }
     }
-    Map<Long, GroupBytes> sizes = new HashMap<>();
+    Map<Long, RaftGroupBytes> sizes = new HashMap<>();
     Objects.requireNonNull(Futures.getUnchecked(Futures.successfulAsList(asked))).stream()
         .filter(Objects::nonNull)
         .flatMap(answer -> answer.getCopiesList().stream())
         .filter(this::isWhole)
-        .forEach(copy -> sizes.merge(copy.getGroup(), bytes(copy), GroupBytes::larger));
+        .forEach(copy -> sizes.merge(copy.getGroup(), bytes(copy), RaftGroupBytes::larger));
     return sizes;
   }
 
@@ -61,9 +61,9 @@ public record RaftGroupSizes(Router router, Recovery recovery)
     return group != null && copy.getPartitionsCount() >= group.partitions().size();
   }
 
-  private static GroupBytes bytes(GroupCopy copy) {
+  private static RaftGroupBytes bytes(GroupCopy copy) {
     List<PartitionCopy> partitions = copy.getPartitionsList();
-    return new GroupBytes(
+    return new RaftGroupBytes(
         partitions.stream().mapToLong(PartitionCopy::getStoredBytes).sum(),
         partitions.stream().mapToLong(PartitionCopy::getAppendedBytes).sum());
   }

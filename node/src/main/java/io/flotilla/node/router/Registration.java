@@ -6,6 +6,7 @@ import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.RegisterNode;
+import io.flotilla.retry.GrowingPause;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -21,7 +22,7 @@ public final class Registration implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Registration.class);
   private static final Duration TRY = Duration.ofSeconds(10);
-  private static final long PAUSE_MS = 500;
+  private static final GrowingPause PAUSE = new GrowingPause(200, 700);
 
   private final Router router;
   private final RegisterNode self;
@@ -50,12 +51,12 @@ public final class Registration implements AutoCloseable {
     Runnable forget = router.onImage(this::look);
     look();
     if (known.getCount() > 0) {
-      register();
+      register(1);
     }
     known.await();
     forget.run();
     router.readiness().start();
-    compare();
+    compare(1);
   }
 
   private void look() {
@@ -73,17 +74,17 @@ public final class Registration implements AutoCloseable {
    * After a crash this node's metadata may be older than what it had told last: it looks again when
    * it has caught up.
    */
-  private void compare() {
+  private void compare(int attempt) {
     var unused =
         router
             .catchUp()
             .whenComplete(
                 (done, fault) -> {
                   if (fault != null && !closed) {
-                    CompletableFuture.delayedExecutor(PAUSE_MS, TimeUnit.MILLISECONDS)
-                        .execute(this::compare);
+                    CompletableFuture.delayedExecutor(PAUSE.afterMs(attempt), TimeUnit.MILLISECONDS)
+                        .execute(() -> compare(attempt + 1));
                   } else if (!closed && !isKnown()) {
-                    register();
+                    register(1);
                   }
                 });
   }
@@ -101,7 +102,7 @@ public final class Registration implements AutoCloseable {
         self.getFeatureLevel());
   }
 
-  private void register() {
+  private void register(int attempt) {
     CompletableFuture<?> done =
         router.propose(MetadataCommand.newBuilder().setRegisterNode(self).build(), TRY);
     var unused =
@@ -109,8 +110,8 @@ public final class Registration implements AutoCloseable {
             (outcome, fault) -> {
               if (fault != null && !closed) {
                 LOG.warn("this node is not registered yet; it is tried again: {}", fault + "");
-                CompletableFuture.delayedExecutor(PAUSE_MS, TimeUnit.MILLISECONDS)
-                    .execute(this::register);
+                CompletableFuture.delayedExecutor(PAUSE.afterMs(attempt), TimeUnit.MILLISECONDS)
+                    .execute(() -> register(attempt + 1));
               }
             });
   }

@@ -8,14 +8,14 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
-import io.flotilla.node.disk.DiskState;
+import io.flotilla.node.disk.DiskLevel;
 import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.disk.FullDisks;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.GroupMove;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -44,7 +44,7 @@ class MovePlanTest {
   private final TreeMap<Integer, NodeInfo> nodes = new TreeMap<>();
   private final TreeMap<Long, RaftGroupInfo> groups = new TreeMap<>();
   private final Map<Integer, NodeState> states = new HashMap<>();
-  private final Map<Long, GroupTraffic.Use> uses = new HashMap<>();
+  private final Map<Long, RaftGroupTraffic.Use> uses = new HashMap<>();
   private final Map<Integer, TopicInfo> topics = new HashMap<>();
 
   private void nodes(String... racks) {
@@ -150,18 +150,18 @@ class MovePlanTest {
       group(1000 + i, 1, List.of(on));
       // All that is large begins on node 1, and all that is busy on node 2.
       long stored = on == 1 ? 20L << 30 : 1L << 20;
-      uses.put(1000L + i, new GroupTraffic.Use(stored, on == 2 ? 5e6 : 10));
+      uses.put(1000L + i, new RaftGroupTraffic.Use(stored, on == 2 ? 5e6 : 10));
     }
     settle(random);
     for (int node : nodes.keySet()) {
-      assertThat(sum(node, GroupTraffic.Use::stored)).isBetween(40L << 30, 61L << 30);
+      assertThat(sum(node, RaftGroupTraffic.Use::stored)).isBetween(40L << 30, 61L << 30);
       assertThat(sum(node, use -> (long) use.written())).isBetween(10_000_000L, 15_100_000L);
       assertThat(held(node)).isBetween(8, 12);
     }
     int moved = 0;
     for (int minute = 0; minute < 60; minute++) { // Rates are never the same twice.
       uses.replaceAll(
-          (group, use) -> new GroupTraffic.Use(use.stored(), use.written() * noise(random)));
+          (group, use) -> new RaftGroupTraffic.Use(use.stored(), use.written() * noise(random)));
       moved += settle(random);
     }
     assertThat(moved).as("moves for small changes within an hour").isLessThan(3);
@@ -171,7 +171,7 @@ class MovePlanTest {
     return 0.99 + random.nextDouble() / 50;
   }
 
-  private long sum(int node, ToLongFunction<GroupTraffic.Use> what) {
+  private long sum(int node, ToLongFunction<RaftGroupTraffic.Use> what) {
     return groups.values().stream()
         .filter(group -> group.nodeIds().contains(node))
         .mapToLong(group -> what.applyAsLong(requireNonNull(uses.get(group.group()))))
@@ -217,7 +217,7 @@ class MovePlanTest {
 
   private static TopicInfo topic(int id, int replicas) {
     return new TopicInfo(
-        id, "t", replicas, 0, List.of(1000L), TopicSettings.getDefaultInstance(), List.of());
+        id, "t", replicas, 0, List.of(1000L), StoredTopicSettings.getDefaultInstance(), List.of());
   }
 
   @Test
@@ -312,7 +312,7 @@ class MovePlanTest {
     nodes("", "");
     for (int i = 0; i < 8; i++) {
       group(1000 + i, 1, List.of(1 + i % 2));
-      uses.put(1000L + i, new GroupTraffic.Use(100, 0));
+      uses.put(1000L + i, new RaftGroupTraffic.Use(100, 0));
     }
   }
 
@@ -348,8 +348,8 @@ class MovePlanTest {
   @Test
   void aSharedDiskThatOthersHaveMostlyFilledHindersNothing() {
     FullDisks disks =
-        new FullDisks(1, () -> new DiskStatus(DiskState.WARN, 30_000, 1_000_000, 5_000));
-    disks.told(2, new DiskStatus(DiskState.WARN, 30_000, 1_000_000, 5_000));
+        new FullDisks(1, () -> new DiskStatus(DiskLevel.WARN, 30_000, 1_000_000, 5_000));
+    disks.told(2, new DiskStatus(DiskLevel.WARN, 30_000, 1_000_000, 5_000));
     assertThat(disks.spareBytes(2)).isEqualTo(25_000);
     twoEqualNodes();
     nodes.keySet().forEach(node -> spare(node, disks.spareBytes(node)));

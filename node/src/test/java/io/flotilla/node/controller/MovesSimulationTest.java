@@ -83,7 +83,7 @@ class MovesSimulationTest {
       for (int i = 0; i < 8; i++) {
         world.uses.replaceAll(
             (group, use) ->
-                new GroupTraffic.Use(
+                new RaftGroupTraffic.Use(
                     use.stored() * (100 + random.nextInt(15)) / 100, use.written()));
         if (i == 4) {
           world.join();

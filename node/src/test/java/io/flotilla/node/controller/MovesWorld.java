@@ -48,7 +48,7 @@ final class MovesWorld {
   final Metadata metadata = new Metadata();
   final Map<Integer, Integer> changedAt = new TreeMap<>(); // node → when it came or went
   final Set<Integer> down = new HashSet<>();
-  final Map<Long, GroupTraffic.Use> uses = new HashMap<>();
+  final Map<Long, RaftGroupTraffic.Use> uses = new HashMap<>();
   final Map<Long, List<String>> members = new HashMap<>(); // as Raft has them
   final Map<Long, Long> copied = new HashMap<>(); // bytes of the next member of a group
   final Map<Integer, Long> disks = new HashMap<>(); // bytes; others are endless
@@ -94,7 +94,7 @@ final class MovesWorld {
   }
 
   long size(RaftGroupInfo group) {
-    return uses.getOrDefault(group.group(), GroupTraffic.Use.NONE).stored();
+    return uses.getOrDefault(group.group(), RaftGroupTraffic.Use.NONE).stored();
   }
 
   private Stream<RaftGroupInfo> placedOn(int node) {
@@ -132,7 +132,7 @@ final class MovesWorld {
   /** How far from the average load the node is that is furthest, as a part of it. */
   double imbalance() {
     MetadataImage image = metadata.image();
-    GroupShares shares = new GroupShares(image, uses);
+    RaftGroupShares shares = new RaftGroupShares(image, uses);
     var loads =
         image.nodes().values().stream()
             .filter(node -> !node.draining())
@@ -238,7 +238,7 @@ final class MovesWorld {
     for (long group : metadata.image().groups().keySet()) {
       double size = Math.pow(10, 6 + 4.5 * random.nextDouble());
       uses.computeIfAbsent(
-          group, g -> new GroupTraffic.Use((long) size, 1e7 * random.nextDouble()));
+          group, g -> new RaftGroupTraffic.Use((long) size, 1e7 * random.nextDouble()));
     }
   }
 
@@ -338,7 +338,7 @@ final class MovesWorld {
   /** No replica stays where there is clearly more of everything than on a node that may take it. */
   void demandBalanced() {
     MetadataImage image = metadata.image();
-    GroupShares shares = new GroupShares(image, uses);
+    RaftGroupShares shares = new RaftGroupShares(image, uses);
     var staying = image.nodes().values().stream().filter(node -> !node.draining()).toList();
     Map<Integer, NodeLoad> loads = NodeLoad.of(image, staying, shares::of);
     Shares all =

@@ -12,7 +12,7 @@ import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.CreateTopic;
 import io.flotilla.proto.state.v1.GroupChoice;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -228,7 +228,7 @@ class PlacementTest {
             3,
             0,
             Collections.nCopies(from, 1000L),
-            TopicSettings.getDefaultInstance());
+            StoredTopicSettings.getDefaultInstance());
     return placement.grow(topic, to, false);
   }
 
@@ -247,7 +247,7 @@ class PlacementTest {
     List<Long> groups = new ArrayList<>(List.of(1000L, 1001L, 1002L));
     for (int i = 0; i < 6; i++) {
       TopicInfo topic =
-          new TopicInfo(1, "orders", 3, 0, groups, TopicSettings.getDefaultInstance());
+          new TopicInfo(1, "orders", 3, 0, groups, StoredTopicSettings.getDefaultInstance());
       Placement placement =
           new Placement(carrying(1, 1, 1), nodes("", "", ""), List.of(), limits(1, PER_NODE, 50));
       groups.add(placement.grow(topic, groups.size() + 1, false).get(0).getGroup());

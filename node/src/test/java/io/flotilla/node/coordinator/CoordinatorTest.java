@@ -19,7 +19,7 @@ import io.flotilla.proto.internal.v1.SessionPartition;
 import io.flotilla.proto.state.v1.CoordinatorCommand;
 import io.flotilla.proto.state.v1.CoordinatorOutcome;
 import io.flotilla.proto.state.v1.JoinMember;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -158,7 +158,8 @@ class CoordinatorTest {
 
   private MetadataImage topics() {
     List<Long> raftGroups = Collections.nCopies(partitions, 1_000L);
-    TopicInfo topic = new TopicInfo(1, "t1", 1, 0, raftGroups, TopicSettings.getDefaultInstance());
+    TopicInfo topic =
+        new TopicInfo(1, "t1", 1, 0, raftGroups, StoredTopicSettings.getDefaultInstance());
     return new MetadataImage(
         1,
         new TreeMap<>(),

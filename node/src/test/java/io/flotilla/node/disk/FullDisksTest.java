@@ -11,16 +11,16 @@ import org.junit.jupiter.api.Test;
 
 class FullDisksTest {
 
-  private final AtomicReference<DiskStatus> own = new AtomicReference<>(of(DiskState.NORMAL));
+  private final AtomicReference<DiskStatus> own = new AtomicReference<>(of(DiskLevel.NORMAL));
   private final FullDisks disks = new FullDisks(1, own::get);
 
-  private static DiskStatus of(DiskState state) {
+  private static DiskStatus of(DiskLevel state) {
     return new DiskStatus(state, 10 << 20, 100 << 20, 12 << 20);
   }
 
   @Test
   void onlyFullDisksRefuse() {
-    disks.told(2, of(DiskState.WARN));
+    disks.told(2, of(DiskLevel.WARN));
 
     assertThat(disks.isEmpty()).isTrue();
     assertThat(disks.refusal(List.of(1, 2, 3))).isNull();
@@ -28,7 +28,7 @@ class FullDisksTest {
 
   @Test
   void anyFullDiskAmongThoseThatAWriteGoesToRefusesIt() {
-    disks.told(2, of(DiskState.FULL));
+    disks.told(2, of(DiskLevel.FULL));
 
     FlotillaException refusal = Objects.requireNonNull(disks.refusal(List.of(1, 2, 3)));
     assertThat(refusal.reason()).isEqualTo(ErrorReason.ERROR_REASON_DISK_FULL);
@@ -44,7 +44,7 @@ class FullDisksTest {
 
   @Test
   void aNodeThatFallsSilentNoLongerRefuses() {
-    disks.told(2, of(DiskState.FULL));
+    disks.told(2, of(DiskLevel.FULL));
     disks.told(2, null);
 
     assertThat(disks.isEmpty()).isTrue();
@@ -52,9 +52,9 @@ class FullDisksTest {
 
   @Test
   void theOwnDiskIsSeenAtOnce() {
-    own.set(of(DiskState.FULL));
+    own.set(of(DiskLevel.FULL));
     assertThat(disks.isFull(1)).isTrue();
-    own.set(of(DiskState.NORMAL));
+    own.set(of(DiskLevel.NORMAL));
     assertThat(disks.isFull(1)).isFalse();
   }
 }

@@ -1,8 +1,8 @@
 package io.flotilla.node.disk;
 
-import static io.flotilla.node.disk.DiskState.FULL;
-import static io.flotilla.node.disk.DiskState.NORMAL;
-import static io.flotilla.node.disk.DiskState.WARN;
+import static io.flotilla.node.disk.DiskLevel.FULL;
+import static io.flotilla.node.disk.DiskLevel.NORMAL;
+import static io.flotilla.node.disk.DiskLevel.WARN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.config.DiskConfig;
@@ -68,7 +68,7 @@ class WatermarksTest {
     assertThat(off.validate()).isEmpty();
   }
 
-  private static DiskState state(DiskState before, long freeMib) {
+  private static DiskLevel state(DiskLevel before, long freeMib) {
     return new Watermarks(CONFIG).next(before, freeMib * MIB, 400 * MIB).state();
   }
 }

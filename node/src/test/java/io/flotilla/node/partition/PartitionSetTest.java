@@ -31,7 +31,7 @@ import io.flotilla.node.store.Table;
 import io.flotilla.node.store.rocks.RocksSettings;
 import io.flotilla.node.store.rocks.RocksStore;
 import io.flotilla.proto.state.v1.AppendBatch;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Event;
@@ -108,7 +108,7 @@ class PartitionSetTest {
   private MetadataImage topic(boolean there) {
     NodeInfo node = new NodeInfo(1, "aa", "127.0.0.1", 1, self.raftPort(), "", "");
     TopicInfo orders =
-        new TopicInfo(1, "orders", 1, 0, List.of(1000L), TopicSettings.getDefaultInstance());
+        new TopicInfo(1, "orders", 1, 0, List.of(1000L), StoredTopicSettings.getDefaultInstance());
     RaftGroupInfo group = new RaftGroupInfo(1000, List.of("1.aa"), List.of(ORDERS), 0, 0);
     return new MetadataImage(
         there ? 2 : 3,
@@ -128,7 +128,7 @@ class PartitionSetTest {
     for (int id : topicIds) {
       TopicInfo topic =
           new TopicInfo(
-              id, "topic-" + id, 1, 0, List.of(1000L), TopicSettings.getDefaultInstance());
+              id, "topic-" + id, 1, 0, List.of(1000L), StoredTopicSettings.getDefaultInstance());
       topics.put(topic.name(), topic);
       byId.put(id, topic);
       carried.add(new PartitionId(id, 0));
@@ -195,8 +195,8 @@ class PartitionSetTest {
             new TreeMap<>(Map.of(1000L, group)),
             image.nextTopicId(),
             image.nextGroup());
-    TopicSettings hour =
-        TopicSettings.newBuilder().setRetentionMs(HOUR_MS).setRetentionBytes(-1).build();
+    StoredTopicSettings hour =
+        StoredTopicSettings.newBuilder().setRetentionMs(HOUR_MS).setRetentionBytes(-1).build();
     return new LogCleaner(
         partitions, () -> three, hour, new TrustedTime(1, new ManualTime(hereMs), () -> others));
   }

@@ -18,8 +18,8 @@ import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.model.GroupChunk;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.model.RaftGroupChunk;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.raft.RaftConfigs;
 import io.flotilla.node.raft.RaftHost;
@@ -32,7 +32,7 @@ import io.flotilla.node.store.Store;
 import io.flotilla.node.store.rocks.RocksSettings;
 import io.flotilla.node.store.rocks.RocksStore;
 import io.flotilla.proto.state.v1.AppendBatch;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.Event;
 import java.io.IOException;
@@ -63,7 +63,7 @@ final class RebuildCluster implements AutoCloseable {
   private static final int CHUNK_BYTES = 64 << 10;
 
   /** What happens to a chunk on its way; may throw. */
-  volatile UnaryOperator<GroupChunk> onTheWay = chunk -> chunk;
+  volatile UnaryOperator<RaftGroupChunk> onTheWay = chunk -> chunk;
 
   private volatile boolean deleted;
   final AtomicLong chunksSent = new AtomicLong();
@@ -188,7 +188,7 @@ final class RebuildCluster implements AutoCloseable {
     addresses.forEach(
         a -> infos.put(a.id(), new NodeInfo(a.id(), "aa", a.host(), 1, a.raftPort(), "", "")));
     TopicInfo orders =
-        new TopicInfo(1, "orders", 1, 0, List.of(GROUP), TopicSettings.getDefaultInstance());
+        new TopicInfo(1, "orders", 1, 0, List.of(GROUP), StoredTopicSettings.getDefaultInstance());
     RaftGroupInfo group =
         new RaftGroupInfo(GROUP, List.of(peer(1), peer(2), peer(3)), List.of(ORDERS), 0, 0);
     return new MetadataImage(
@@ -216,7 +216,7 @@ final class RebuildCluster implements AutoCloseable {
       throw new RebuildSource.RebuildSourceException("refused", e);
     }
     sink.started(export.token(), export.at());
-    GroupChunk chunk = export.next(export.reader(), CHUNK_BYTES);
+    RaftGroupChunk chunk = export.next(export.reader(), CHUNK_BYTES);
     while (chunk != null) {
       chunksSent.incrementAndGet();
       sink.chunk(onTheWay.apply(chunk));

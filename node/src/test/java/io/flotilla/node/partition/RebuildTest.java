@@ -11,7 +11,7 @@ import io.flotilla.node.core.StoreRows;
 import io.flotilla.node.core.log.LogDigest;
 import io.flotilla.node.core.log.LogPlace;
 import io.flotilla.node.core.log.LogReader;
-import io.flotilla.node.model.GroupChunk;
+import io.flotilla.node.model.RaftGroupChunk;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RebuildSource.RebuildSourceException;
@@ -203,7 +203,7 @@ class RebuildTest {
           if (chunk.number() == 10 && damaged.compareAndSet(false, true)) {
             byte[] bytes = chunk.block().toByteArray();
             bytes[bytes.length / 2] ^= 1;
-            return new GroupChunk(
+            return new RaftGroupChunk(
                 10, chunk.table(), chunk.partition(), ByteString.copyFrom(bytes), chunk.crc());
           }
           return chunk;
@@ -223,7 +223,7 @@ class RebuildTest {
           if (chunk.table().equals("EVENTS") && damaged.getAndIncrement() == 0) {
             byte[] bytes = chunk.block().toByteArray();
             bytes[bytes.length - 1000] ^= 1;
-            return GroupChunk.of(
+            return RaftGroupChunk.of(
                 chunk.number(), chunk.table(), chunk.partition(), ByteString.copyFrom(bytes));
           }
           return chunk;

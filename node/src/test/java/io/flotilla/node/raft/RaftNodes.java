@@ -8,8 +8,8 @@ import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
-import io.flotilla.node.model.GroupChunk;
-import io.flotilla.node.model.GroupTotals;
+import io.flotilla.node.model.RaftGroupChunk;
+import io.flotilla.node.model.RaftGroupTotals;
 import io.flotilla.node.raft.disk.AppliedRow;
 import io.flotilla.node.raft.disk.RaftGroupFolders;
 import io.flotilla.node.raft.group.AddressBook;
@@ -193,11 +193,11 @@ public final class RaftNodes implements AutoCloseable {
       byte[] key = ByteBuffer.allocate(8).putLong(GROUP).array();
       RowBlock block = new RowBlock();
       block.add(key, 0, Objects.requireNonNull(view.get(Table.METADATA, key)));
-      GroupChunk chunk =
-          GroupChunk.of(1, Table.METADATA.name(), 0, ByteString.copyFrom(block.toBytes()));
+      RaftGroupChunk chunk =
+          RaftGroupChunk.of(1, Table.METADATA.name(), 0, ByteString.copyFrom(block.toBytes()));
       sink.started(1, AppliedRow.of(view, GROUP));
       sink.chunk(chunk);
-      sink.ended(GroupTotals.NONE.plus(chunk));
+      sink.ended(RaftGroupTotals.NONE.plus(chunk));
     }
   }
 

@@ -3,7 +3,7 @@ package io.flotilla.node.router;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 
-import io.flotilla.node.disk.DiskState;
+import io.flotilla.node.disk.DiskLevel;
 import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.disk.FullDisks;
 import io.flotilla.node.model.ManualTime;
@@ -19,7 +19,7 @@ class PeerReportsTest {
 
   private final ManualTime time = new ManualTime();
   private final FullDisks disks =
-      new FullDisks(1, () -> new DiskStatus(DiskState.NORMAL, 10, 100, 5));
+      new FullDisks(1, () -> new DiskStatus(DiskLevel.NORMAL, 10, 100, 5));
   private final PeerReports reports = new PeerReports(disks, time);
 
   private void heard(int node, boolean full) {

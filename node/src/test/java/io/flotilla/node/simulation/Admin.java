@@ -18,7 +18,7 @@ import io.flotilla.proto.state.v1.DeleteOffset;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.ResetOffset;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.state.v1.UpdateTopics;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.HashMap;
@@ -74,7 +74,7 @@ final class Admin {
                 Metadata.joining(name, count, groups.get(number % groups.size()))
                     .setRequestId(request));
     CreateTopic.Builder topic = command.getCreateTopicsBuilder().getTopicsBuilder(0);
-    TopicSettings.Builder settings = topic.setOwnGroups(own).getSettingsBuilder();
+    StoredTopicSettings.Builder settings = topic.setOwnGroups(own).getSettingsBuilder();
     settings.setRetentionMs(1_000L * (1 + count));
     if (number % TOPICS % 2 == 1) {
       settings.setCleanup(Cleanup.CLEANUP_BOTH).setTombstoneRetentionMs(5_000);
@@ -119,7 +119,7 @@ final class Admin {
       grow(topic(number), what);
       return;
     }
-    TopicSettings.Builder settings = TopicSettings.newBuilder();
+    StoredTopicSettings.Builder settings = StoredTopicSettings.newBuilder();
     settings.setRetentionMs(1_000 + what);
     if (what % 3 == 0) {
       settings.setTombstoneRetentionMs(what);

@@ -12,7 +12,7 @@ import io.flotilla.proto.state.v1.GroupChoice;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.PreferLeader;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 final class MetadataLedger {
 
   /** With the group of each partition. */
-  private record Topic(long id, String requestId, TopicSettings settings, List<Group> groups) {}
+  private record Topic(
+      long id, String requestId, StoredTopicSettings settings, List<Group> groups) {}
 
   /** A Raft group for partitions. Replicas are on the nodes 1 to 3. */
   private static final class Group {
@@ -120,7 +121,7 @@ final class MetadataLedger {
       carrying.addAll(Collections.nCopies(command.getPartitions() - carrying.size(), group));
     }
     agree(error, null);
-    TopicSettings settings = topic.settings.toBuilder().mergeFrom(command.getSet()).build();
+    StoredTopicSettings settings = topic.settings.toBuilder().mergeFrom(command.getSet()).build();
     topics.put(command.getName(), new Topic(topic.id, topic.requestId, settings, carrying));
   }
 

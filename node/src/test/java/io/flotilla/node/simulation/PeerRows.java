@@ -1,7 +1,7 @@
 package io.flotilla.node.simulation;
 
-import io.flotilla.node.model.GroupChunk;
-import io.flotilla.node.model.GroupTotals;
+import io.flotilla.node.model.RaftGroupChunk;
+import io.flotilla.node.model.RaftGroupTotals;
 import io.flotilla.node.partition.ExportDoor;
 import io.flotilla.node.partition.RaftGroupExport;
 import io.flotilla.node.raft.group.RebuildSource;
@@ -34,15 +34,16 @@ final class PeerRows implements RebuildSource {
         ExportDoor.open(replica.group, replica.applied(), peer.store().snapshot());
     try {
       sink.started(export.token(), export.at());
-      GroupTotals totals = GroupTotals.NONE;
-      GroupChunk chunk = export.next(export.reader(), CHUNK_BYTES);
+      RaftGroupTotals totals = RaftGroupTotals.NONE;
+      RaftGroupChunk chunk = export.next(export.reader(), CHUNK_BYTES);
       while (chunk != null) {
         if (totals.chunks() >= chunksMax) {
           throw new NodeDied();
         }
         if (build.exports(Table.valueOf(chunk.table()))) {
-          GroupChunk sent =
-              GroupChunk.of(totals.chunks() + 1, chunk.table(), chunk.partition(), chunk.block());
+          RaftGroupChunk sent =
+              RaftGroupChunk.of(
+                  totals.chunks() + 1, chunk.table(), chunk.partition(), chunk.block());
           sink.chunk(sent);
           totals = totals.plus(sent);
         }

@@ -37,6 +37,6 @@ record CoordinatorCommands(MetadataState state) {
     if (placement.getReplicas().getPeersCount() == 0) {
       throw FlotillaException.invalid("group " + placement.getGroup() + " has no replicas");
     }
-    NewGroups.nodeIds(placement.getReplicas());
+    NewRaftGroups.nodeIds(placement.getReplicas());
   }
 }

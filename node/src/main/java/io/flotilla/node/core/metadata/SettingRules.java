@@ -4,7 +4,7 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.state.v1.AlterTopic;
 import io.flotilla.proto.state.v1.Cleanup;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.stream.Collectors;
 
@@ -28,8 +28,8 @@ public final class SettingRules {
   public static final long RETENTION_BYTES_MAX = 1L << 50;
 
   /** What a topic has that sets nothing of compaction. */
-  public static final TopicSettings COMPACTION_DEFAULTS =
-      TopicSettings.newBuilder()
+  public static final StoredTopicSettings COMPACTION_DEFAULTS =
+      StoredTopicSettings.newBuilder()
           .setCleanup(Cleanup.CLEANUP_DELETE)
           .setCompactionLagMinMs(60_000)
           .setCompactionLagMaxMs(UNLIMITED)
@@ -40,7 +40,7 @@ public final class SettingRules {
   private SettingRules() {}
 
   /** Refuses values out of bounds with INVALID_ARGUMENT. */
-  public static void check(TopicSettings settings) {
+  public static void check(StoredTopicSettings settings) {
     if (settings.hasRetentionMs()) {
       check("retention_ms", settings.getRetentionMs(), RETENTION_MS_MIN, RETENTION_MS_MAX);
     }
@@ -54,7 +54,7 @@ public final class SettingRules {
     checkCompaction(settings);
   }
 
-  private static void checkCompaction(TopicSettings settings) {
+  private static void checkCompaction(StoredTopicSettings settings) {
     if (settings.hasCleanup()
         && (settings.getCleanup() == Cleanup.CLEANUP_UNSPECIFIED
             || settings.getCleanup() == Cleanup.UNRECOGNIZED)) {
@@ -83,7 +83,7 @@ public final class SettingRules {
   }
 
   /** What a topic sets after a change; refuses a change that is not clear. */
-  public static TopicSettings altered(TopicSettings before, AlterTopic change) {
+  public static StoredTopicSettings altered(StoredTopicSettings before, AlterTopic change) {
     if (change.getSet().getAllFields().isEmpty()
         && change.getResetCount() == 0
         && change.getPartitions() == 0
@@ -91,14 +91,14 @@ public final class SettingRules {
       throw FlotillaException.invalid(
           "nothing is to be changed: set, reset, partitions and replication_factor are empty");
     }
-    if (change.getResetCount() > TopicSettings.getDescriptor().getFields().size()) {
+    if (change.getResetCount() > StoredTopicSettings.getDescriptor().getFields().size()) {
       throw FlotillaException.invalid(
           "reset has " + change.getResetCount() + " names; the settings of a topic are " + names());
     }
     check(change.getSet());
-    TopicSettings.Builder after = before.toBuilder();
+    StoredTopicSettings.Builder after = before.toBuilder();
     for (String name : change.getResetList()) {
-      FieldDescriptor field = TopicSettings.getDescriptor().findFieldByName(name);
+      FieldDescriptor field = StoredTopicSettings.getDescriptor().findFieldByName(name);
       if (field == null) {
         throw FlotillaException.invalid(
             "reset names \"" + name + "\"; the settings of a topic are " + names());
@@ -131,7 +131,7 @@ public final class SettingRules {
   }
 
   private static String names() {
-    return TopicSettings.getDescriptor().getFields().stream()
+    return StoredTopicSettings.getDescriptor().getFields().stream()
         .map(FieldDescriptor::getName)
         .collect(Collectors.joining(", "));
   }

@@ -16,8 +16,8 @@ import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.PartitionGrowth;
 import io.flotilla.proto.state.v1.PartitionPlacement;
 import io.flotilla.proto.state.v1.PreferLeader;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.state.v1.TopicOutcome;
-import io.flotilla.proto.state.v1.TopicSettings;
 import io.flotilla.proto.state.v1.TopicState;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
@@ -44,7 +44,7 @@ record TopicCommands(MetadataState state) {
   void create(
       CreateTopics command, long timeMs, WriteBatch batch, MetadataOutcome.Builder outcome) {
     long next = state.counters().getNextTopicId();
-    NewGroups groups = new NewGroups(state, command.getGroupsList(), batch);
+    NewRaftGroups groups = new NewRaftGroups(state, command.getGroupsList(), batch);
     for (CreateTopic topic : command.getTopicsList()) {
       outcome.addTopics(each(() -> create(topic, groups, timeMs, batch)));
     }
@@ -53,7 +53,7 @@ record TopicCommands(MetadataState state) {
     }
   }
 
-  private int create(CreateTopic command, NewGroups groups, long timeMs, WriteBatch batch) {
+  private int create(CreateTopic command, NewRaftGroups groups, long timeMs, WriteBatch batch) {
     TopicName.check(command.getName());
     TopicInfo existing = state.topics().get(command.getName());
     if (existing != null) {
@@ -101,7 +101,7 @@ record TopicCommands(MetadataState state) {
     }
   }
 
-  private int write(CreateTopic command, NewGroups groups, long timeMs, WriteBatch batch) {
+  private int write(CreateTopic command, NewRaftGroups groups, long timeMs, WriteBatch batch) {
     int topicId = Math.toIntExact(state.counters().getNextTopicId());
     state.setCounters(state.counters().toBuilder().setNextTopicId(topicId + 1L).build(), batch);
     TopicState.Builder topic =
@@ -123,7 +123,7 @@ record TopicCommands(MetadataState state) {
       TopicState.Builder topic,
       int added,
       List<GroupChoice> choices,
-      NewGroups groups,
+      NewRaftGroups groups,
       boolean own) {
     int first = topic.getPartitionsCount();
     Map<Long, List<PartitionId>> carried = new LinkedHashMap<>();
@@ -142,7 +142,7 @@ record TopicCommands(MetadataState state) {
    */
   void alter(AlterTopic command, WriteBatch batch, MetadataOutcome.Builder outcome) {
     TopicInfo topic = existing(command.getName(), command.getTopicId());
-    TopicSettings after = SettingRules.altered(topic.settings(), command);
+    StoredTopicSettings after = SettingRules.altered(topic.settings(), command);
     int added = SettingRules.added(topic, command);
     int factor =
         command.getReplicationFactor() == 0
@@ -165,7 +165,7 @@ record TopicCommands(MetadataState state) {
 
   private void grow(TopicInfo topic, AlterTopic command, TopicState.Builder row, WriteBatch batch) {
     boolean own = state.group(topic.groups().get(0)).exclusive();
-    NewGroups groups = new NewGroups(state, command.getOpenedList(), batch);
+    NewRaftGroups groups = new NewRaftGroups(state, command.getOpenedList(), batch);
     if (command.getGroupsCount() == 0) {
       throw FlotillaException.invalid("no group is to carry the new partitions");
     }

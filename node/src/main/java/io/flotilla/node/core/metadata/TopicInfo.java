@@ -3,7 +3,7 @@ package io.flotilla.node.core.metadata;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.Cleanup;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.List;
 
@@ -21,7 +21,7 @@ public record TopicInfo(
     int replicationFactor,
     long createdUnixMs,
     List<Long> groups,
-    TopicSettings settings,
+    StoredTopicSettings settings,
     List<Growth> growths) {
 
   /**
@@ -44,12 +44,12 @@ public record TopicInfo(
       int replicationFactor,
       long createdUnixMs,
       List<Long> groups,
-      TopicSettings settings) {
+      StoredTopicSettings settings) {
     this(topicId, name, replicationFactor, createdUnixMs, groups, settings, List.of());
   }
 
   /** The settings in force. */
-  public TopicSettings settingsOver(TopicSettings defaults) {
+  public StoredTopicSettings settingsOver(StoredTopicSettings defaults) {
     return defaults.toBuilder().mergeFrom(settings).build();
   }
 
@@ -58,7 +58,7 @@ public record TopicInfo(
     return compacts(settings);
   }
 
-  static boolean compacts(TopicSettings settings) {
+  static boolean compacts(StoredTopicSettings settings) {
     return settings.getCleanup() == Cleanup.CLEANUP_COMPACT
         || settings.getCleanup() == Cleanup.CLEANUP_BOTH;
   }

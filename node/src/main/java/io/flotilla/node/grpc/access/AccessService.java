@@ -8,6 +8,7 @@ import io.flotilla.node.grpc.call.PageToken;
 import io.flotilla.node.grpc.call.UnaryAnswer;
 import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Time;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.AlterAccess;
@@ -33,7 +34,6 @@ import io.flotilla.proto.v1.WhoAmIRequest;
 import io.flotilla.proto.v1.WhoAmIResponse;
 import io.grpc.stub.StreamObserver;
 import java.security.SecureRandom;
-import java.time.Clock;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -48,14 +48,14 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
   private final Router router;
   private final SecurityReport report;
   private final Executor executor;
-  private final Clock clock;
+  private final Time time;
   private final SecureRandom random = new SecureRandom();
 
-  public AccessService(Router router, SecurityReport report, Executor executor, Clock clock) {
+  public AccessService(Router router, SecurityReport report, Executor executor, Time time) {
     this.router = router;
     this.report = report;
     this.executor = executor;
-    this.clock = clock;
+    this.time = time;
   }
 
   @Override
@@ -76,7 +76,7 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
             .setCreate(true)
             .addAllAddRoles(request.getRolesList())
             .addAllAddRules(request.getRulesList())
-            .addAddTokens(UserTokens.stored(token, clock.millis()));
+            .addAddTokens(UserTokens.stored(token, time.unixMs()));
     run(change, observer, CreateUserResponse.newBuilder().setToken(token).build());
   }
 
@@ -102,7 +102,7 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
     }
     if (request.getCreateToken()) {
       answer.setToken(UserTokens.create(random));
-      change.addAddTokens(UserTokens.stored(answer.getToken(), clock.millis()));
+      change.addAddTokens(UserTokens.stored(answer.getToken(), time.unixMs()));
     }
     run(change, observer, answer.build());
   }
@@ -122,7 +122,7 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
     demandEnforced();
     CallScope scope = CallScope.current();
     MetadataCommand command =
-        MetadataCommand.newBuilder().setTimeUnixMs(clock.millis()).setAlterAccess(change).build();
+        MetadataCommand.newBuilder().setTimeUnixMs(time.unixMs()).setAlterAccess(change).build();
     FeatureLevel.demand(command, router.image().featureLevel());
     CompletableFuture<T> done =
         router

@@ -6,6 +6,7 @@ import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.grpc.call.CallGate;
 import io.flotilla.node.grpc.call.Caller;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Time;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.security.IdentityProviders;
 import io.flotilla.node.security.NodeSecurity;
@@ -18,8 +19,8 @@ import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
-import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -55,7 +56,7 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
   private final NodeSecurity security;
   private final Router router;
   private final Audit audit;
-  private final Clock clock;
+  private final Time time;
 
   /** Ids of tokens that no user had when this node asked for them: no user will ever have them. */
   private final Set<String> unknown =
@@ -70,11 +71,11 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
 
   private final AtomicLong refreshed = new AtomicLong(System.nanoTime() - REFRESH_EVERY.toNanos());
 
-  public Authentication(NodeSecurity security, Router router, Audit audit, Clock clock) {
+  public Authentication(NodeSecurity security, Router router, Audit audit, Time time) {
     this.security = security;
     this.router = router;
     this.audit = audit;
-    this.clock = clock;
+    this.time = time;
   }
 
   /** There are users: {@code security.mode} is not none. */
@@ -156,7 +157,8 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
   }
 
   private Caller administrator(@Nullable Supplier<ClusterFile> cluster, String token) {
-    String name = cluster == null ? null : cluster.get().adminOf(token, clock.instant());
+    String name =
+        cluster == null ? null : cluster.get().adminOf(token, Instant.ofEpochMilli(time.unixMs()));
     if (name == null) {
       throw Proof.refusal(
           "the administrator's token is older than ten minutes, or of another cluster; clocks may"

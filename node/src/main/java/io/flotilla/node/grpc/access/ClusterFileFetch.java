@@ -10,6 +10,7 @@ import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.disk.DurableFiles;
 import io.flotilla.proto.v1.JoinServiceGrpc;
 import io.flotilla.proto.v1.RedeemJoinTokenRequest;
+import io.flotilla.retry.GrowingPause;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -35,7 +36,7 @@ public final class ClusterFileFetch {
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterFileFetch.class);
   private static final long ASK_TIMEOUT_MS = 10_000;
-  private static final long ASK_EVERY_MS = 500;
+  private static final GrowingPause PAUSE = new GrowingPause(100, 700);
   private static final long SAY_EVERY = 20;
   private static final String ANOTHER = "; make a new one: flotilla node token";
 
@@ -93,7 +94,7 @@ public final class ClusterFileFetch {
 
   private String await(List<String> servers, RedeemJoinTokenRequest request)
       throws InterruptedException {
-    for (long round = 0; ; round++) {
+    for (int round = 0; ; round++) {
       for (String server : servers) {
         try {
           return ask(server, request);
@@ -104,7 +105,7 @@ public final class ClusterFileFetch {
           }
         }
       }
-      TimeUnit.MILLISECONDS.sleep(ASK_EVERY_MS);
+      TimeUnit.MILLISECONDS.sleep(PAUSE.afterMs(round + 1));
     }
   }
 

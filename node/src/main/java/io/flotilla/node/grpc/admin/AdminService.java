@@ -12,7 +12,7 @@ import io.flotilla.node.grpc.verify.VerifyCall;
 import io.flotilla.node.model.TopicName;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.state.v1.AlterTopic;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.AlterTopicRequest;
 import io.flotilla.proto.v1.AlterTopicResponse;
@@ -49,7 +49,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
   private final Router router;
   private final Controller controller;
-  private final TopicSettings defaults;
+  private final StoredTopicSettings defaults;
   private final CallThreads threads;
   private final OpenStreams streams;
   private final Executor verifications;
@@ -65,7 +65,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   public AdminService(
       Router router,
       Controller controller,
-      TopicSettings defaults,
+      StoredTopicSettings defaults,
       boolean autoCreate,
       CallThreads threads,
       OpenStreams streams) {

@@ -1,8 +1,8 @@
 package io.flotilla.node.grpc.admin;
 
 import io.flotilla.node.controller.Controller;
+import io.flotilla.node.controller.PlannedMove;
 import io.flotilla.node.controller.ReplicaBalancer;
-import io.flotilla.node.controller.ReplicaMove;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
@@ -13,7 +13,7 @@ import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.router.Recovery;
 import io.flotilla.node.router.Route;
 import io.flotilla.node.router.Router;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.v1.BalanceReplicasRequest;
 import io.flotilla.proto.v1.BalanceReplicasResponse;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
@@ -27,6 +27,7 @@ import io.flotilla.proto.v1.RecoverClusterResponse;
 import io.flotilla.proto.v1.RemoveNodeRequest;
 import io.flotilla.proto.v1.RemoveNodeResponse;
 import io.flotilla.proto.v1.Replica;
+import io.flotilla.proto.v1.ReplicaMove;
 import io.flotilla.proto.v1.UpgradeClusterRequest;
 import io.flotilla.proto.v1.UpgradeClusterResponse;
 import io.flotilla.proto.v1.WatchTopologyRequest;
@@ -49,7 +50,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
 
   private final Router router;
   private final Contact contact;
-  private final TopicSettings defaults;
+  private final StoredTopicSettings defaults;
   private final boolean topicAutoCreate;
   private final Supplier<NodeIdentity> identity;
   private final CallThreads threads;
@@ -71,7 +72,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
   public ClusterService(
       Router router,
       Contact contact,
-      TopicSettings defaults,
+      StoredTopicSettings defaults,
       boolean topicAutoCreate,
       Supplier<NodeIdentity> identity,
       SelfPicture self,
@@ -199,13 +200,13 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         .build();
   }
 
-  private static BalanceReplicasResponse moves(List<ReplicaMove> moves) {
+  private static BalanceReplicasResponse moves(List<PlannedMove> moves) {
     return BalanceReplicasResponse.newBuilder()
         .addAllMoves(
             moves.stream()
                 .map(
                     move ->
-                        io.flotilla.proto.v1.ReplicaMove.newBuilder()
+                        ReplicaMove.newBuilder()
                             .setWhat(move.what())
                             .addAllFromNodes(move.from())
                             .addAllToNodes(move.to())

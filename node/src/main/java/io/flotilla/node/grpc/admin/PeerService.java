@@ -261,7 +261,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
   @Override
   public void streamGroup(
       StreamGroupRequest request, StreamObserver<StreamGroupResponse> observer) {
-    new GroupStreamCall(
+    new RaftGroupStreamCall(
             request,
             router.exports(),
             threads,

@@ -4,12 +4,13 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
-import io.flotilla.node.disk.DiskState;
+import io.flotilla.node.disk.DiskLevel;
 import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.proto.internal.v1.DescribeReplicasResponse;
 import io.flotilla.proto.internal.v1.NodeDisk;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.LeaderHint;
+import io.flotilla.proto.v1.DiskState;
 import io.flotilla.proto.v1.Node;
 import io.flotilla.proto.v1.NodeState;
 import io.flotilla.proto.v1.Partition;
@@ -31,7 +32,7 @@ final class Pictures {
   private Pictures() {}
 
   /** A topic without its partitions. */
-  static Topic brief(TopicInfo topic, TopicSettings defaults) {
+  static Topic brief(TopicInfo topic, StoredTopicSettings defaults) {
     return Topic.newBuilder()
         .setName(topic.name())
         .setTopicId(topic.topicId())
@@ -46,7 +47,7 @@ final class Pictures {
   }
 
   /** A topic with its partitions and their leaders. */
-  static Topic full(MetadataImage image, TopicInfo topic, TopicSettings defaults) {
+  static Topic full(MetadataImage image, TopicInfo topic, StoredTopicSettings defaults) {
     Topic.Builder picture = brief(topic, defaults).toBuilder();
     for (int i = 0; i < topic.partitionCount(); i++) {
       Partition.Builder partition =
@@ -122,8 +123,8 @@ final class Pictures {
   /** A node's disk as other nodes are told. */
   static NodeDisk disk(DiskStatus disk) {
     return NodeDisk.newBuilder()
-        .setFull(disk.state() == DiskState.FULL)
-        .setWarn(disk.state() != DiskState.NORMAL)
+        .setFull(disk.state() == DiskLevel.FULL)
+        .setWarn(disk.state() != DiskLevel.NORMAL)
         .setFreeBytes(disk.freeBytes())
         .setTotalBytes(disk.totalBytes())
         .setRefuseBelowBytes(disk.refuseBelow())
@@ -154,10 +155,8 @@ final class Pictures {
         .setState(NodeState.NODE_STATE_UP)
         .setDiskState(
             disk.getFull()
-                ? io.flotilla.proto.v1.DiskState.DISK_STATE_FULL
-                : disk.getWarn()
-                    ? io.flotilla.proto.v1.DiskState.DISK_STATE_WARN
-                    : io.flotilla.proto.v1.DiskState.DISK_STATE_NORMAL)
+                ? DiskState.DISK_STATE_FULL
+                : disk.getWarn() ? DiskState.DISK_STATE_WARN : DiskState.DISK_STATE_NORMAL)
         .setDiskFreeBytes(disk.getFreeBytes())
         .setDiskTotalBytes(disk.getTotalBytes())
         .build();

@@ -1,5 +1,6 @@
 package io.flotilla.node.grpc.admin;
 
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.v1.TopicSettings;
 
 /**
@@ -10,7 +11,7 @@ final class SettingPictures {
 
   private SettingPictures() {}
 
-  static TopicSettings of(io.flotilla.proto.state.v1.TopicSettings kept) {
+  static TopicSettings of(StoredTopicSettings kept) {
     TopicSettings.Builder said = TopicSettings.newBuilder();
     if (kept.hasRetentionMs()) {
       said.setRetentionMs(kept.getRetentionMs());
@@ -36,8 +37,8 @@ final class SettingPictures {
     return said.build();
   }
 
-  static io.flotilla.proto.state.v1.TopicSettings kept(TopicSettings said) {
-    var kept = io.flotilla.proto.state.v1.TopicSettings.newBuilder();
+  static StoredTopicSettings kept(TopicSettings said) {
+    var kept = StoredTopicSettings.newBuilder();
     if (said.hasRetentionMs()) {
       kept.setRetentionMs(said.getRetentionMs());
     }

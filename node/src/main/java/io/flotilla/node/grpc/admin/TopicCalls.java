@@ -11,7 +11,7 @@ import io.flotilla.node.model.TopicName;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.state.v1.CreateTopic;
 import io.flotilla.proto.state.v1.DeleteTopic;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Failure;
 import io.flotilla.proto.v1.CreateTopicRequest;
@@ -45,7 +45,7 @@ final class TopicCalls {
 
   private final Router router;
   private final Controller controller;
-  private final TopicSettings defaults;
+  private final StoredTopicSettings defaults;
   private final MetadataLeaderCalls leader;
   private final ImageWait images;
   private final CallThreads threads;
@@ -56,7 +56,7 @@ final class TopicCalls {
   TopicCalls(
       Router router,
       Controller controller,
-      TopicSettings defaults,
+      StoredTopicSettings defaults,
       MetadataLeaderCalls leader,
       ImageWait images,
       CallThreads threads) {

@@ -4,7 +4,7 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.Caller;
 import io.flotilla.node.grpc.call.PageToken;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.proto.v1.ListTopicsRequest;
@@ -23,7 +23,7 @@ final class TopicPages {
    * @param caller is told of topics that he may describe
    */
   static ListTopicsResponse page(
-      MetadataImage image, ListTopicsRequest request, TopicSettings defaults, Caller caller) {
+      MetadataImage image, ListTopicsRequest request, StoredTopicSettings defaults, Caller caller) {
     int size = PageToken.size(request.getPageSize());
     String prefix = request.getPrefix();
     String after = PageToken.name(request.getPageToken());

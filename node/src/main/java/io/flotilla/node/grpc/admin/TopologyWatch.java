@@ -13,7 +13,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.TopicName;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.state.v1.AccessState;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
@@ -40,7 +40,7 @@ final class TopologyWatch {
   private final List<AccessState> rights = caller.rights();
   private final Router router;
   private final Contact contact;
-  private final TopicSettings defaults;
+  private final StoredTopicSettings defaults;
   private final Executor serial;
   private final ServerCallStreamObserver<WatchTopologyResponse> observer;
   private final StreamWriter<WatchTopologyResponse> writer;
@@ -51,7 +51,7 @@ final class TopologyWatch {
       WatchTopologyRequest request,
       Router router,
       Contact contact,
-      TopicSettings defaults,
+      StoredTopicSettings defaults,
       CallThreads threads,
       ServerCallStreamObserver<WatchTopologyResponse> observer) {
     if (request.getTopicsCount() > TOPICS_MAX) {

@@ -10,7 +10,7 @@ import io.flotilla.node.grpc.call.UnaryAnswer;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.Router;
-import io.flotilla.proto.internal.v1.GroupPicture;
+import io.flotilla.proto.internal.v1.GroupSnapshot;
 import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.DeleteGroup;
@@ -104,7 +104,7 @@ public final class GroupAdminService extends GroupAdminServiceGrpc.GroupAdminSer
                 .toList());
   }
 
-  private Void add(List<ConsumerGroup> found, List<GroupPicture> groups) {
+  private Void add(List<ConsumerGroup> found, List<GroupSnapshot> groups) {
     groups.forEach(picture -> found.add(describer.brief(picture)));
     return null;
   }
@@ -164,7 +164,7 @@ public final class GroupAdminService extends GroupAdminServiceGrpc.GroupAdminSer
         .thenAccept(done -> LOG.info("consumer group deleted by request consumerGroup={}", group));
   }
 
-  static void demandEmpty(GroupPicture picture) {
+  static void demandEmpty(GroupSnapshot picture) {
     if (picture.getMemberCount() > 0) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_GROUP_NOT_EMPTY,

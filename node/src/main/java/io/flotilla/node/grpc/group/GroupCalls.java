@@ -12,7 +12,7 @@ import io.flotilla.node.router.Route;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc;
 import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc.CoordinatorServiceFutureStub;
-import io.flotilla.proto.internal.v1.GroupPicture;
+import io.flotilla.proto.internal.v1.GroupSnapshot;
 import io.flotilla.proto.internal.v1.ProposeGroupRequest;
 import io.flotilla.proto.internal.v1.ProposeGroupResponse;
 import io.flotilla.proto.internal.v1.ReadGroupsRequest;
@@ -71,7 +71,7 @@ public final class GroupCalls {
   }
 
   /** A consumer group; GROUP_NOT_FOUND when there is none. */
-  CompletableFuture<GroupPicture> read(String group, boolean members, CallScope scope) {
+  CompletableFuture<GroupSnapshot> read(String group, boolean members, CallScope scope) {
     return read(
             ReadGroupsRequest.newBuilder()
                 .setCoordinator(Coordinators.of(group))
@@ -94,7 +94,7 @@ public final class GroupCalls {
   }
 
   /** Consumer groups of a coordinator, by name. */
-  CompletableFuture<List<GroupPicture>> read(ReadGroupsRequest request, CallScope scope) {
+  CompletableFuture<List<GroupSnapshot>> read(ReadGroupsRequest request, CallScope scope) {
     return routes
         .isMade(request.getCoordinator())
         .thenCompose(

@@ -8,7 +8,7 @@ import io.flotilla.node.grpc.call.Caller;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.Router;
-import io.flotilla.proto.internal.v1.GroupPicture;
+import io.flotilla.proto.internal.v1.GroupSnapshot;
 import io.flotilla.proto.internal.v1.OffsetPicture;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.GroupEvent;
@@ -54,11 +54,11 @@ final class GroupDescriber {
   }
 
   /** Without members and partitions. */
-  ConsumerGroup brief(GroupPicture picture) {
+  ConsumerGroup brief(GroupSnapshot picture) {
     return builder(picture, state(picture)).build();
   }
 
-  private ConsumerGroup.Builder builder(GroupPicture picture, ConsumerGroupState state) {
+  private ConsumerGroup.Builder builder(GroupSnapshot picture, ConsumerGroupState state) {
     GroupState doing =
         picture.getMemberCount() == 0
             ? GroupState.GROUP_STATE_EMPTY
@@ -120,7 +120,7 @@ final class GroupDescriber {
   }
 
   private ConsumerGroup describe(
-      GroupPicture picture, ConsumerGroupState state, Map<PartitionId, OffsetPicture> known) {
+      GroupSnapshot picture, ConsumerGroupState state, Map<PartitionId, OffsetPicture> known) {
     Map<Integer, String> names = names(state);
     ConsumerGroup.Builder group = builder(picture, state);
     Map<PartitionId, String> owners = new HashMap<>();
@@ -202,7 +202,7 @@ final class GroupDescriber {
         .build();
   }
 
-  static ConsumerGroupState state(GroupPicture picture) {
+  static ConsumerGroupState state(GroupSnapshot picture) {
     try {
       return ConsumerGroupState.parseFrom(picture.getState());
     } catch (InvalidProtocolBufferException e) {

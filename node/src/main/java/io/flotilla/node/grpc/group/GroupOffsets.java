@@ -11,6 +11,7 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.Route;
 import io.flotilla.node.router.Router;
+import io.flotilla.proto.internal.v1.OffsetChange;
 import io.flotilla.proto.internal.v1.OffsetPicture;
 import io.flotilla.proto.internal.v1.OffsetResult;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
@@ -124,7 +125,7 @@ public final class GroupOffsets {
     UpdateOffsetsRequest.Builder request = UpdateOffsetsRequest.newBuilder();
     for (OffsetUpdate update : updates) {
       var wire =
-          io.flotilla.proto.internal.v1.OffsetUpdate.newBuilder()
+          OffsetChange.newBuilder()
               .setPartitionId(update.id().toLong())
               .setCommand(update.command().toByteString());
       if (update.initial() != null) {

@@ -6,7 +6,7 @@ import io.flotilla.node.grpc.read.ReadChecks;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.Router;
-import io.flotilla.proto.internal.v1.GroupPicture;
+import io.flotilla.proto.internal.v1.GroupSnapshot;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.state.v1.DeleteOffset;
@@ -42,13 +42,13 @@ final class GroupTopicDelete {
   CompletableFuture<?> run(DeleteGroupRequest request, CallScope scope) {
     ReadChecks.topicId(request.getTopicId());
     TopicInfo topic = router.topic(request.getTopic(), request.getTopicId());
-    CompletableFuture<GroupPicture> found = calls.read(request.getGroup(), false, scope);
+    CompletableFuture<GroupSnapshot> found = calls.read(request.getGroup(), false, scope);
     return request.getValidateOnly()
         ? found.thenAccept(picture -> demandUnread(picture, topic))
         : found.thenCompose(picture -> delete(request.getGroup(), topic, scope));
   }
 
-  private static void demandUnread(GroupPicture picture, TopicInfo topic) {
+  private static void demandUnread(GroupSnapshot picture, TopicInfo topic) {
     if (GroupDescriber.state(picture).getTopicsList().stream()
         .anyMatch(read -> read.getTopicId() == topic.topicId())) {
       throw new FlotillaException(

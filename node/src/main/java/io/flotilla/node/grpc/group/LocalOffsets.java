@@ -9,6 +9,7 @@ import io.flotilla.node.model.Time;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.PartitionOffsets.Waiting;
 import io.flotilla.node.router.Router;
+import io.flotilla.proto.internal.v1.OffsetChange;
 import io.flotilla.proto.internal.v1.OffsetPicture;
 import io.flotilla.proto.internal.v1.OffsetResult;
 import io.flotilla.proto.internal.v1.ReadOffsetsRequest;
@@ -99,7 +100,7 @@ public final class LocalOffsets {
             });
   }
 
-  private CompletableFuture<AppendOutcome> update(io.flotilla.proto.internal.v1.OffsetUpdate wire) {
+  private CompletableFuture<AppendOutcome> update(OffsetChange wire) {
     try {
       Partition partition = led(wire.getPartitionId());
       OffsetCommand command = OffsetCommand.parseFrom(wire.getCommand());

@@ -7,7 +7,7 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.PartitionSet;
 import io.flotilla.node.work.TaskThread;
-import io.flotilla.proto.internal.v1.GroupPicture;
+import io.flotilla.proto.internal.v1.GroupSnapshot;
 import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.DeleteOffset;
@@ -122,10 +122,10 @@ public final class OffsetCleaner implements AutoCloseable {
   }
 
   private void clean(
-      List<String> names, List<GroupPicture> pictures, Map<String, List<Found>> byGroup) {
+      List<String> names, List<GroupSnapshot> pictures, Map<String, List<Found>> byGroup) {
     Map<String, ConsumerGroupState> states = new HashMap<>();
     Set<String> withMembers = new HashSet<>();
-    for (GroupPicture picture : pictures) {
+    for (GroupSnapshot picture : pictures) {
       ConsumerGroupState state = GroupDescriber.state(picture);
       states.put(state.getName(), state);
       if (picture.getMemberCount() > 0) {

@@ -1,6 +1,6 @@
 package io.flotilla.node.grpc.quota;
 
-import java.util.function.LongSupplier;
+import io.flotilla.node.model.Time;
 
 /**
  * One rate of one user. It holds the tokens of one second, and may go into debt: the size of a
@@ -9,15 +9,15 @@ import java.util.function.LongSupplier;
  */
 final class TokenBucket {
 
-  private final LongSupplier nanos;
+  private final Time time;
   private long filledNanos;
   private long rate; // 0 until it is first used
   private long taken; // since it was made
   private double tokens = Double.MAX_VALUE; // below 0: debt
 
-  TokenBucket(LongSupplier nanos) {
-    this.nanos = nanos;
-    this.filledNanos = nanos.getAsLong();
+  TokenBucket(Time time) {
+    this.time = time;
+    this.filledNanos = time.nanos();
   }
 
   /** Takes tokens, whether they are there or not, and returns the ticket. */
@@ -53,7 +53,7 @@ final class TokenBucket {
   }
 
   private void fill(long perSecond) {
-    long now = nanos.getAsLong();
+    long now = time.nanos();
     double seconds = (double) (now - filledNanos) / 1e9;
     tokens = Math.min((double) perSecond, tokens + seconds * (double) perSecond);
     filledNanos = now;

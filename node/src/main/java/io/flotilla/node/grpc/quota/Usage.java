@@ -1,5 +1,6 @@
 package io.flotilla.node.grpc.quota;
 
+import io.flotilla.node.model.Time;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -14,9 +15,9 @@ final class Usage {
 
   private static final Logger LOG = LoggerFactory.getLogger(Usage.class);
 
-  final TokenBucket published = new TokenBucket(System::nanoTime);
-  final TokenBucket read = new TokenBucket(System::nanoTime);
-  final TokenBucket requests = new TokenBucket(System::nanoTime);
+  final TokenBucket published = new TokenBucket(Time.SYSTEM);
+  final TokenBucket read = new TokenBucket(Time.SYSTEM);
+  final TokenBucket requests = new TokenBucket(Time.SYSTEM);
   final AtomicInteger streams = new AtomicInteger();
 
   /** Open calls, streams among them. */

@@ -1,8 +1,8 @@
 package io.flotilla.node.raft.group;
 
 import io.flotilla.node.core.Applied;
-import io.flotilla.node.model.GroupChunk;
-import io.flotilla.node.model.GroupTotals;
+import io.flotilla.node.model.RaftGroupChunk;
+import io.flotilla.node.model.RaftGroupTotals;
 
 /** Where a group's rows come from when it is rebuilt: another replica. Implemented above. */
 public interface RebuildSource {
@@ -26,10 +26,10 @@ public interface RebuildSource {
      */
     void started(long token, Applied at);
 
-    void chunk(GroupChunk chunk);
+    void chunk(RaftGroupChunk chunk);
 
     /** Last of all: what the sender counted since the token began. */
-    void ended(GroupTotals totals);
+    void ended(RaftGroupTotals totals);
   }
 
   /**

@@ -30,8 +30,8 @@ import io.flotilla.proto.state.v1.RegisterNode;
 import io.flotilla.proto.state.v1.ReplicaSet;
 import io.flotilla.proto.state.v1.ReportLeaders;
 import io.flotilla.proto.state.v1.ReportMembers;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.state.v1.TopicOutcome;
-import io.flotilla.proto.state.v1.TopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
 import java.util.List;
@@ -167,7 +167,8 @@ public final class Metadata {
                         .setReplicas(replicas(peers))));
   }
 
-  public static MetadataCommand.Builder alter(String name, TopicSettings set, String... reset) {
+  public static MetadataCommand.Builder alter(
+      String name, StoredTopicSettings set, String... reset) {
     return MetadataCommand.newBuilder()
         .setAlterTopic(
             AlterTopic.newBuilder().setName(name).setSet(set).addAllReset(List.of(reset)));

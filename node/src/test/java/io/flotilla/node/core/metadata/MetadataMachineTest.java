@@ -23,7 +23,7 @@ import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.NamedProducerState;
 import io.flotilla.proto.state.v1.ReplicaSet;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.List;
 import java.util.Objects;
@@ -166,7 +166,7 @@ class MetadataMachineTest {
                 3,
                 Metadata.TIME_MS,
                 List.of(1000L, 1001L),
-                TopicSettings.getDefaultInstance()));
+                StoredTopicSettings.getDefaultInstance()));
     assertThat(metadata.image().topic(2)).isEqualTo(metadata.image().topic("b"));
     assertThat(metadata.image().group(1001))
         .isEqualTo(

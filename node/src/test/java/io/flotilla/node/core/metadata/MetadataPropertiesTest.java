@@ -7,7 +7,7 @@ import io.flotilla.node.core.StoreRows;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,7 +40,8 @@ class MetadataPropertiesTest {
                   case 0 -> Metadata.alter(name, settings(random));
                   case 1 -> Metadata.grow(name, random.nextInt(9), random.nextInt(3) + 999L, 0);
                   default ->
-                      Metadata.alter(name, TopicSettings.getDefaultInstance(), "retention_ms");
+                      Metadata.alter(
+                          name, StoredTopicSettings.getDefaultInstance(), "retention_ms");
                 };
             case 4 -> Metadata.openProducer("p" + random.nextInt(5));
             case 7 ->
@@ -56,8 +57,8 @@ class MetadataPropertiesTest {
     return commands;
   }
 
-  private static TopicSettings settings(Random random) {
-    TopicSettings.Builder settings = TopicSettings.newBuilder();
+  private static StoredTopicSettings settings(Random random) {
+    StoredTopicSettings.Builder settings = StoredTopicSettings.newBuilder();
     if (random.nextBoolean()) {
       settings.setRetentionMs(random.nextInt(4) * 1000L - 1000);
     }

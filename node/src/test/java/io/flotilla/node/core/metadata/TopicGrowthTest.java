@@ -13,7 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.Cleanup;
 import io.flotilla.proto.state.v1.MetadataCommand;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.List;
 import java.util.Objects;
@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 /** A topic gets more partitions; those that it has stay where they are. */
 class TopicGrowthTest {
 
-  private static final TopicSettings COMPACTED =
-      TopicSettings.newBuilder().setCleanup(Cleanup.CLEANUP_COMPACT).build();
+  private static final StoredTopicSettings COMPACTED =
+      StoredTopicSettings.newBuilder().setCleanup(Cleanup.CLEANUP_COMPACT).build();
 
   private final Metadata metadata = new Metadata();
 

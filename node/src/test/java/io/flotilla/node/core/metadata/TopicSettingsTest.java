@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.node.core.StoreRows;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.Collections;
 import java.util.List;
@@ -17,15 +17,15 @@ import org.junit.jupiter.api.Test;
 /** What a topic sets itself: set, changed, reset, refused. */
 class TopicSettingsTest {
 
-  private static final TopicSettings NONE = TopicSettings.getDefaultInstance();
+  private static final StoredTopicSettings NONE = StoredTopicSettings.getDefaultInstance();
 
   private final Metadata metadata = new Metadata();
 
-  private static TopicSettings settings(long ms, long bytes) {
-    return TopicSettings.newBuilder().setRetentionMs(ms).setRetentionBytes(bytes).build();
+  private static StoredTopicSettings settings(long ms, long bytes) {
+    return StoredTopicSettings.newBuilder().setRetentionMs(ms).setRetentionBytes(bytes).build();
   }
 
-  private TopicSettings own() {
+  private StoredTopicSettings own() {
     return Objects.requireNonNull(metadata.image().topic("a")).settings();
   }
 
@@ -44,19 +44,21 @@ class TopicSettingsTest {
     metadata.apply(create);
     assertThat(own()).isEqualTo(settings(5_000, -1));
 
-    metadata.apply(alter("a", TopicSettings.newBuilder().setRetentionBytes(1 << 20).build()));
+    metadata.apply(alter("a", StoredTopicSettings.newBuilder().setRetentionBytes(1 << 20).build()));
     assertThat(own()).isEqualTo(settings(5_000, 1 << 20));
 
     metadata.apply(alter("a", NONE, "retention_ms"));
-    assertThat(own()).isEqualTo(TopicSettings.newBuilder().setRetentionBytes(1 << 20).build());
+    assertThat(own())
+        .isEqualTo(StoredTopicSettings.newBuilder().setRetentionBytes(1 << 20).build());
     metadata.reopen();
-    assertThat(own()).isEqualTo(TopicSettings.newBuilder().setRetentionBytes(1 << 20).build());
+    assertThat(own())
+        .isEqualTo(StoredTopicSettings.newBuilder().setRetentionBytes(1 << 20).build());
   }
 
   @Test
   void whatTheTopicDoesNotSetIsTheDefault() {
     metadata.apply(newTopic("a", 1, ""));
-    metadata.apply(alter("a", TopicSettings.newBuilder().setRetentionMs(-1).build()));
+    metadata.apply(alter("a", StoredTopicSettings.newBuilder().setRetentionMs(-1).build()));
     TopicInfo topic = Objects.requireNonNull(metadata.image().topic("a"));
     assertThat(topic.settingsOver(settings(7_000, 9 << 20))).isEqualTo(settings(-1, 9 << 20));
   }

@@ -13,7 +13,7 @@ import io.flotilla.proto.internal.v1.SessionAssignment;
 import io.flotilla.proto.internal.v1.SessionPartition;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.OffsetState;
-import io.flotilla.proto.state.v1.TopicSettings;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ReceivedEvent;
 import io.flotilla.proto.v1.AssignedPartition;
 import io.flotilla.proto.v1.CommitResult;
@@ -219,7 +219,8 @@ class MemberPartitionsTest {
 
     @Override
     public TopicInfo topic(String name, long topicId) {
-      return new TopicInfo(1, name, 1, 0, List.of(1_000L), TopicSettings.getDefaultInstance());
+      return new TopicInfo(
+          1, name, 1, 0, List.of(1_000L), StoredTopicSettings.getDefaultInstance());
     }
 
     @Override

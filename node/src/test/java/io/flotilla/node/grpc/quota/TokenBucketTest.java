@@ -2,8 +2,8 @@ package io.flotilla.node.grpc.quota;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+import io.flotilla.node.model.ManualTime;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** A rate of 1,000 a second, by a clock that the test moves. */
@@ -11,12 +11,12 @@ class TokenBucketTest {
 
   private static final long RATE = 1_000;
 
-  private final AtomicLong nanos = new AtomicLong();
-  private final TokenBucket bucket = new TokenBucket(nanos::get);
+  private final ManualTime time = new ManualTime();
+  private final TokenBucket bucket = new TokenBucket(time);
 
   @Test
   void anHourOfRestSavesUpOneSecond() {
-    nanos.addAndGet(TimeUnit.HOURS.toNanos(1));
+    time.pass(Duration.ofHours(1));
 
     assertThat(bucket.delayMs(bucket.take(1_000, RATE), RATE)).isZero();
     assertThat(bucket.delayMs(bucket.take(500, RATE), RATE)).isEqualTo(500);
@@ -26,7 +26,7 @@ class TokenBucketTest {
   void whoCameFirstDoesNotWaitForLaterDebts() {
     long first = bucket.take(2_000, RATE);
     long second = bucket.take(5_000, RATE);
-    nanos.addAndGet(TimeUnit.SECONDS.toNanos(1));
+    time.pass(Duration.ofSeconds(1));
 
     assertThat(bucket.delayMs(first, RATE)).isZero();
     assertThat(bucket.delayMs(second, RATE)).isEqualTo(5_000);
@@ -39,7 +39,7 @@ class TokenBucketTest {
 
     assertThat(bucket.takeOneOrDelayMs(RATE)).isEqualTo(1);
     assertThat(bucket.full()).isFalse();
-    nanos.addAndGet(TimeUnit.SECONDS.toNanos(1));
+    time.pass(Duration.ofSeconds(1));
     assertThat(bucket.full()).isTrue();
   }
 }

@@ -11,7 +11,7 @@ import java.util.function.Supplier;
  * ten minutes: short peaks move no replicas. Asks all nodes, once a minute in the end, from one
  * thread; what it knows can be read from any.
  */
-final class GroupTraffic {
+final class RaftGroupTraffic {
 
   private static final double ASK_EVERY = 60; // seconds
 
@@ -31,9 +31,9 @@ final class GroupTraffic {
     static final Use NONE = new Use(0, 0);
   }
 
-  private final Supplier<Map<Long, GroupBytes>> source;
+  private final Supplier<Map<Long, RaftGroupBytes>> source;
   private final Time time;
-  private Map<Long, GroupBytes> last = Map.of();
+  private Map<Long, RaftGroupBytes> last = Map.of();
   private long lastNanos;
   private boolean asked;
   private double watched; // seconds
@@ -43,7 +43,7 @@ final class GroupTraffic {
    * @param source asks the nodes, and blocks for seconds at most; those that do not answer are left
    *     out
    */
-  GroupTraffic(Supplier<Map<Long, GroupBytes>> source, Time time) {
+  RaftGroupTraffic(Supplier<Map<Long, RaftGroupBytes>> source, Time time) {
     this.source = source;
     this.time = time;
   }
@@ -67,7 +67,7 @@ final class GroupTraffic {
     if (asked && seconds < Math.min(ASK_EVERY, Math.max(ASK_AGAIN, watched))) {
       return;
     }
-    Map<Long, GroupBytes> now = new HashMap<>(last); // Who does not answer has what it had.
+    Map<Long, RaftGroupBytes> now = new HashMap<>(last); // Who does not answer has what it had.
     now.putAll(source.get());
     now.keySet().retainAll(groups);
     watched = asked ? Math.min(AVERAGED, watched + seconds) : 0;

@@ -12,20 +12,20 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** What is written to a group counts as an average, which a new leader of the metadata soon has. */
-class GroupTrafficTest {
+class RaftGroupTrafficTest {
 
   private static final Set<Long> GROUPS = Set.of(1000L, 1001L);
 
   private final ManualTime time = new ManualTime();
-  private final Map<Long, GroupBytes> told = new HashMap<>();
-  private final GroupTraffic traffic = new GroupTraffic(() -> told, time);
+  private final Map<Long, RaftGroupBytes> told = new HashMap<>();
+  private final RaftGroupTraffic traffic = new RaftGroupTraffic(() -> told, time);
   private long appended = 1L << 40;
 
   private void seconds(int count, long bytesEach) {
     for (int i = 0; i < count; i++) {
       time.pass(Duration.ofSeconds(1));
       appended += bytesEach;
-      told.put(1000L, new GroupBytes(77, appended));
+      told.put(1000L, new RaftGroupBytes(77, appended));
       traffic.look(GROUPS);
     }
   }
@@ -52,11 +52,11 @@ class GroupTrafficTest {
 
   @Test
   void aNodeThatDoesNotAnswerHasWhatItHadAndGroupsThatAreGoneHaveNothing() {
-    told.put(1001L, new GroupBytes(99, 100));
+    told.put(1001L, new RaftGroupBytes(99, 100));
     seconds(70, 1_000);
     told.remove(1001L);
     seconds(70, 1_000);
-    assertThat(traffic.uses().get(1001L)).isEqualTo(new GroupTraffic.Use(99, 0));
+    assertThat(traffic.uses().get(1001L)).isEqualTo(new RaftGroupTraffic.Use(99, 0));
     time.pass(Duration.ofSeconds(70));
     traffic.look(Set.of(1000L));
     assertThat(traffic.uses()).containsOnlyKeys(1000L);

@@ -1,4 +1,4 @@
-package io.flotilla.node.raft.ratis;
+package io.flotilla.node.raft;
 
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -6,12 +6,12 @@ import java.util.concurrent.atomic.AtomicLong;
  * Numbers for requests to Ratis: never used twice in a process, since Ratis would answer the second
  * with the outcome of the first.
  */
-public final class CallIds {
+final class CallIds {
   private static final AtomicLong NEXT = new AtomicLong(1);
 
   private CallIds() {}
 
-  public static long next() {
+  static long next() {
     return NEXT.getAndIncrement();
   }
 }

@@ -14,11 +14,12 @@ import java.util.zip.CRC32C;
  * @param block the rows (store.RowBlock), their keys without the place
  * @param crc CRC-32C of all of the above
  */
-public record GroupChunk(long number, String table, long partition, ByteString block, int crc) {
+public record RaftGroupChunk(long number, String table, long partition, ByteString block, int crc) {
 
   /** A chunk with its checksum. */
-  public static GroupChunk of(long number, String table, long partition, ByteString block) {
-    return new GroupChunk(number, table, partition, block, crc(number, table, partition, block));
+  public static RaftGroupChunk of(long number, String table, long partition, ByteString block) {
+    return new RaftGroupChunk(
+        number, table, partition, block, crc(number, table, partition, block));
   }
 
   private static int crc(long number, String table, long partition, ByteString block) {

@@ -6,7 +6,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** The {@link Shares} of a replica of each Raft group. Immutable. */
-final class GroupShares {
+final class RaftGroupShares {
 
   /** Of each node. A cluster that stores, or writes, less than that is balanced by partitions. */
   private static final double STORED_MIN = 1L << 30;
@@ -15,13 +15,13 @@ final class GroupShares {
 
   private final Map<Long, Shares> shares = new HashMap<>();
 
-  GroupShares(MetadataImage image, Map<Long, GroupTraffic.Use> uses) {
+  RaftGroupShares(MetadataImage image, Map<Long, RaftGroupTraffic.Use> uses) {
     int nodes = image.nodes().size();
     double partitions = image.groups().values().stream().mapToInt(NodeLoad::partitions).sum();
     double stored = uses.values().stream().mapToDouble(use -> use.stored()).sum();
     double written = uses.values().stream().mapToDouble(use -> use.written()).sum();
     for (RaftGroupInfo group : image.groups().values()) {
-      GroupTraffic.Use use = uses.getOrDefault(group.group(), GroupTraffic.Use.NONE);
+      RaftGroupTraffic.Use use = uses.getOrDefault(group.group(), RaftGroupTraffic.Use.NONE);
       shares.put(
           group.group(),
           new Shares(

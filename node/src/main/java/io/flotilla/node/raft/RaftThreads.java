@@ -1,4 +1,4 @@
-package io.flotilla.node.raft.ratis;
+package io.flotilla.node.raft;
 
 import org.apache.ratis.util.OpenCloseState;
 import org.slf4j.Logger;
@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
  * for it. Any other fault that ends one of them is told as Java does by default, on standard error.
  * Thread-safe.
  */
-public final class RaftThreads extends ThreadGroup {
+final class RaftThreads extends ThreadGroup {
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftThreads.class);
 

@@ -6,10 +6,10 @@ package io.flotilla.node.controller;
  * @param stored bytes of the batches that it has
  * @param appended bytes of all batches that it ever had
  */
-public record GroupBytes(long stored, long appended) {
+public record RaftGroupBytes(long stored, long appended) {
 
   /** Of the replica that has more. */
-  public GroupBytes larger(GroupBytes other) {
-    return new GroupBytes(Math.max(stored, other.stored), Math.max(appended, other.appended));
+  public RaftGroupBytes larger(RaftGroupBytes other) {
+    return new RaftGroupBytes(Math.max(stored, other.stored), Math.max(appended, other.appended));
   }
 }

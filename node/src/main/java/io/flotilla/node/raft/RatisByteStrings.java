@@ -1,4 +1,4 @@
-package io.flotilla.node.raft.ratis;
+package io.flotilla.node.raft;
 
 import com.google.protobuf.ByteOutput;
 import com.google.protobuf.ByteString;
@@ -13,13 +13,12 @@ import org.jspecify.annotations.Nullable;
  * Bytes from protobuf to the copy of protobuf that Ratis has under another name, and back: the same
  * array under another wrapper, since neither ever changes it. Stateless.
  */
-public final class RatisByteStrings {
+final class RatisByteStrings {
 
   private RatisByteStrings() {}
 
   /** For Ratis. */
-  public static org.apache.ratis.thirdparty.com.google.protobuf.ByteString toRatis(
-      ByteString bytes) {
+  static org.apache.ratis.thirdparty.com.google.protobuf.ByteString toRatis(ByteString bytes) {
     Array array = new Array(bytes.size());
     try {
       UnsafeByteOperations.unsafeWriteTo(bytes, array);
@@ -31,8 +30,7 @@ public final class RatisByteStrings {
   }
 
   /** From Ratis. */
-  public static ByteString ofRatis(
-      org.apache.ratis.thirdparty.com.google.protobuf.ByteString bytes) {
+  static ByteString ofRatis(org.apache.ratis.thirdparty.com.google.protobuf.ByteString bytes) {
     RatisArray array = new RatisArray(bytes.size());
     try {
       org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations.unsafeWriteTo(

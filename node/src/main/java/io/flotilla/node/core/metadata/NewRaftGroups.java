@@ -15,7 +15,7 @@ import java.util.TreeSet;
  * The Raft groups that one command may open for its topics. Each is opened, and given its number,
  * when the first topic that names it is written. Confined to the thread that applies.
  */
-final class NewGroups {
+final class NewRaftGroups {
 
   private final MetadataState state;
   private final List<ReplicaSet> replicas;
@@ -24,7 +24,7 @@ final class NewGroups {
   /** By their places in the command; 0 = not opened. */
   private final long[] numbers;
 
-  NewGroups(MetadataState state, List<ReplicaSet> replicas, WriteBatch batch) {
+  NewRaftGroups(MetadataState state, List<ReplicaSet> replicas, WriteBatch batch) {
     this.state = state;
     this.replicas = replicas;
     this.batch = batch;

@@ -1,7 +1,7 @@
 package io.flotilla.node.disk;
 
 /** How full a node's disk is. */
-public enum DiskState {
+public enum DiskLevel {
   /** Enough is free. */
   NORMAL,
   /** Little is free: free some, or shorten retention, before writes are refused. */

@@ -4,8 +4,8 @@ import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.StallWatch;
 import io.flotilla.node.grpc.call.StreamWriter;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.model.GroupChunk;
-import io.flotilla.node.model.GroupTotals;
+import io.flotilla.node.model.RaftGroupChunk;
+import io.flotilla.node.model.RaftGroupTotals;
 import io.flotilla.node.partition.RaftGroupExport;
 import io.flotilla.node.partition.RaftGroupExports;
 import io.flotilla.proto.internal.v1.GroupEnd;
@@ -23,7 +23,7 @@ import java.util.concurrent.Executor;
  * executor, on which it also reads the disk, a few chunks a turn. A reader that takes nothing for a
  * while is cut off; the rows wait for it a little longer.
  */
-final class GroupStreamCall {
+final class RaftGroupStreamCall {
 
   private static final int CHUNK_BYTES = 512 << 10;
   private static final int CHUNKS_A_TURN = 4;
@@ -39,7 +39,7 @@ final class GroupStreamCall {
   private boolean complete;
 
   /** Fails as {@link RaftGroupExports#open} does. */
-  GroupStreamCall(
+  RaftGroupStreamCall(
       StreamGroupRequest request,
       RaftGroupExports exports,
       CallThreads threads,
@@ -80,7 +80,7 @@ final class GroupStreamCall {
     writer.drain();
     for (int i = 0; i < CHUNKS_A_TURN && writer.ready(); i++) {
       stall.cleared();
-      GroupChunk chunk = export.next(reader, CHUNK_BYTES);
+      RaftGroupChunk chunk = export.next(reader, CHUNK_BYTES);
       if (chunk == null) {
         end();
         return;
@@ -94,7 +94,7 @@ final class GroupStreamCall {
     }
   }
 
-  private static GroupRows rows(GroupChunk chunk) {
+  private static GroupRows rows(RaftGroupChunk chunk) {
     return GroupRows.newBuilder()
         .setNumber(chunk.number())
         .setTable(chunk.table())
@@ -105,7 +105,7 @@ final class GroupStreamCall {
   }
 
   private void end() {
-    GroupTotals totals = export.totals();
+    RaftGroupTotals totals = export.totals();
     writer.send(
         StreamGroupResponse.newBuilder()
             .setEnd(

@@ -8,15 +8,15 @@ package io.flotilla.node.model;
  * @param bytes bytes of their blocks
  * @param sum over the checksums of all chunks in their order
  */
-public record GroupTotals(long chunks, long bytes, long sum) {
+public record RaftGroupTotals(long chunks, long bytes, long sum) {
 
-  public static final GroupTotals NONE = new GroupTotals(0, 0, 0);
+  public static final RaftGroupTotals NONE = new RaftGroupTotals(0, 0, 0);
 
   private static final long MIX = 0x9E3779B97F4A7C15L;
 
   /** With one chunk more. */
-  public GroupTotals plus(GroupChunk chunk) {
-    return new GroupTotals(
+  public RaftGroupTotals plus(RaftGroupChunk chunk) {
+    return new RaftGroupTotals(
         chunks + 1, bytes + chunk.block().size(), (sum ^ chunk.crc()) * MIX + chunk.number());
   }
 }

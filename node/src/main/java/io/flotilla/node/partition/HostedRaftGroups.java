@@ -17,12 +17,12 @@ import java.util.function.BooleanSupplier;
  * Opens and closes replicas of Raft groups here, as the metadata wants it. Confined to the thread
  * that reconciles.
  */
-final class HostedGroups {
+final class HostedRaftGroups {
 
   private final RaftHost raft;
   private final String peerId;
 
-  HostedGroups(RaftHost raft) {
+  HostedRaftGroups(RaftHost raft) {
     this.raft = raft;
     this.peerId = raft.peerId();
   }

@@ -1,7 +1,7 @@
 package io.flotilla.node.coordinator;
 
 import io.flotilla.node.core.group.GroupImage;
-import io.flotilla.proto.internal.v1.GroupPicture;
+import io.flotilla.proto.internal.v1.GroupSnapshot;
 import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.state.v1.MemberState;
 import java.util.List;
@@ -12,11 +12,11 @@ import java.util.stream.Stream;
  * Converts consumer groups to the messages that describe them to other nodes. Stateless; runs on
  * flotilla-coordinator.
  */
-final class GroupPictures {
+final class GroupSnapshots {
 
-  private GroupPictures() {}
+  private GroupSnapshots() {}
 
-  static List<GroupPicture> of(Coordinator coordinator, ReadGroupsRequest request) {
+  static List<GroupSnapshot> of(Coordinator coordinator, ReadGroupsRequest request) {
     Stream<String> wanted =
         request.getNamesCount() > 0
             ? request.getNamesList().stream().distinct()
@@ -31,9 +31,9 @@ final class GroupPictures {
         .toList();
   }
 
-  private static GroupPicture picture(Coordinator coordinator, GroupImage image, boolean members) {
-    GroupPicture.Builder picture =
-        GroupPicture.newBuilder()
+  private static GroupSnapshot picture(Coordinator coordinator, GroupImage image, boolean members) {
+    GroupSnapshot.Builder picture =
+        GroupSnapshot.newBuilder()
             .setState(image.state().toByteString())
             .setMemberCount(image.members().size())
             .setRebalancing(image.isRebalancing());

@@ -12,7 +12,7 @@ import java.util.List;
  * @param obstacle why it cannot go on now; empty: it can
  * @param bytes of a replica; 0: not known yet
  */
-public record ReplicaMove(
+public record PlannedMove(
     String what,
     List<Integer> from,
     List<Integer> to,
@@ -20,7 +20,7 @@ public record ReplicaMove(
     String obstacle,
     long bytes) {
 
-  public ReplicaMove {
+  public PlannedMove {
     from = List.copyOf(from);
     to = List.copyOf(to);
   }

@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Group commit, which has nothing to do with consumer groups: merges batches of many producers,
  * trims, steps of compaction and offset commits into few large Raft entries. An idle Raft group
- * proposes the first batch at once. While entries are in flight, batches wait here until they fill
- * a large entry or no entry is in flight. Thread-safe; a partition's batches keep their order of
- * arrival. Bounded by its callers' in-flight bytes.
+ * proposes the first batch at once. Later batches wait here until no entry is in flight, or until
+ * they fill a large entry and fewer than {@code entriesInFlightMax} are in flight. Thread-safe; a
+ * partition's batches keep their order of arrival. Bounded by its callers' in-flight bytes.
  *
  * <p>Each partition has a queue, and entries take from the queues in turns, as many bytes from each
  * (deficit round robin). So a busy partition does not hold up the others of its group.

@@ -154,6 +154,12 @@ public final class CallErrors {
     return text.toString();
   }
 
+  /** Its deadline had passed before it began, as after a pause that took longer than planned. */
+  static boolean neverStarted(Status status) {
+    return status.getCode() == Status.Code.DEADLINE_EXCEEDED
+        && String.valueOf(status.getDescription()).startsWith("ClientCall started after");
+  }
+
   /** How far a call came whose status has none of our details, told by what the transport says. */
   private static Reached reached(Status status) {
     for (Throwable c = status.getCause(); c != null; c = c.getCause()) {
@@ -177,6 +183,9 @@ public final class CallErrors {
     String said = description == null ? "" : description.toLowerCase(Locale.ROOT);
     if (said.startsWith("unable to resolve host")) {
       return Reached.NOTHING;
+    }
+    if (neverStarted(status)) {
+      return Reached.NAME_RESOLVED;
     }
     return switch (status.getCode()) {
       case UNAVAILABLE -> Reached.CONNECTED;

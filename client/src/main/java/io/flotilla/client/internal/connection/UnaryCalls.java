@@ -61,6 +61,7 @@ public final class UnaryCalls {
     long connected = Deadlines.deadline(connectTimeout);
     Map<Address, ServerAttempt> attempts = new LinkedHashMap<>();
     int failures = 0;
+    CallError before = null;
     while (true) {
       List<Address> all = servers.all();
       int index = Math.floorMod(preferred.get(), all.size());
@@ -70,7 +71,11 @@ public final class UnaryCalls {
         S at = stub.apply(channels.to(ServerRoute.proxied(server)));
         return request.apply(at.withDeadlineAfter(nanos, TimeUnit.NANOSECONDS));
       } catch (StatusRuntimeException e) {
+        if (before != null && CallErrors.neverStarted(e.getStatus())) {
+          throw exhausted(before, attempts, repeat, timeout); // This attempt says nothing new.
+        }
         CallError error = CallErrors.read(e);
+        before = error;
         failures++;
         attempts.put(
             server, new ServerAttempt(server.toString(), error.reached(), error.message()));

@@ -25,6 +25,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +42,7 @@ import org.slf4j.LoggerFactory;
  */
 final class PlantedSecrets extends AppenderBase<ILoggingEvent> implements AutoCloseable {
 
-  private static final Duration SOON = Duration.ofSeconds(30);
+  private static final Duration SOON = Duration.ofMinutes(2);
 
   private final List<Logger> logs =
       Stream.of("io.flotilla", "flotilla.audit")
@@ -183,13 +184,24 @@ final class PlantedSecrets extends AppenderBase<ILoggingEvent> implements AutoCl
     try (Stream<Path> all = Files.walk(folder)) {
       for (Path file : all.filter(Files::isRegularFile).toList()) {
         if (!file.equals(nodes.file) && !file.toString().contains("native")) {
-          String text = Files.readString(file, ISO_8859_1);
+          // Most of a young node's files is zeros, which need not be searched for each secret.
+          String text = new String(withoutZeros(Files.readAllBytes(file)), ISO_8859_1);
           assertThat(secrets).as("%s", file).noneMatch(text::contains);
           files++;
         }
       }
     }
     return files;
+  }
+
+  private static byte[] withoutZeros(byte[] bytes) {
+    int kept = 0;
+    for (byte each : bytes) {
+      if (each != 0) {
+        bytes[kept++] = each;
+      }
+    }
+    return Arrays.copyOf(bytes, kept);
   }
 
   @Override

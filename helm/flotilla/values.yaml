@@ -1,4 +1,4 @@
-# How many nodes, 9 at most. New nodes join and get replicas. Surplus nodes are first removed from the cluster.
+# How many nodes, 100 at most. New nodes join and get replicas. Surplus nodes are first removed from the cluster.
 replicas: 3
 
 # How many nodes form the cluster at its first start: 1, 3 or 5. Chosen once.

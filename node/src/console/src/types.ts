@@ -34,6 +34,7 @@ export interface NodeRow {
   address: string;
   up: boolean;
   draining: boolean;
+  observer: boolean;
   leaders: number;
   replicas: number;
   disk: 'normal' | 'warn' | 'full' | 'unknown';

@@ -20,6 +20,7 @@ const NODES: Column<NodeRow>[] = [
     cell: (node) => (
       <span>
         <b>{node.id}</b> {node.metadataLeader && <span class="tag">leads the metadata</span>}
+        {node.observer && <span class="tag">observes the metadata</span>}
       </span>
     ),
   },

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param silent how long the node that answered has not heard of it; null: it answers, or that is
  *     not known
  * @param draining its replicas move to other nodes, and it gets no new ones
+ * @param observer it follows the metadata without a vote, because five other nodes vote
  */
 public record NodeDescription(
     int nodeId,
@@ -38,7 +39,8 @@ public record NodeDescription(
     long diskTotalBytes,
     @Nullable Load load,
     @Nullable Duration silent,
-    boolean draining) {
+    boolean draining,
+    boolean observer) {
 
   /**
    * What a node told beside its disk.

@@ -61,8 +61,8 @@ public final class NodeChecks {
       found.fail("no leader of the metadata is known");
     }
     for (NodeDescription node : cluster.nodes()) {
-      // Nodes of before did not tell who votes.
-      if (!cluster.metadataVoters().isEmpty()
+      if (!node.observer()
+          && !cluster.metadataVoters().isEmpty()
           && !cluster.metadataVoters().contains(node.nodeId())) {
         found.warn(name(node) + " has no vote yet: it has a new or damaged disk to catch up with");
       }

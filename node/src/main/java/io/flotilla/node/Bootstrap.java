@@ -6,9 +6,7 @@ import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.NodeIdentity;
-import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.group.AddressBook;
-import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.router.AddressExchange;
 import io.flotilla.node.router.PeerChannels;
 import io.flotilla.proto.internal.v1.HelloRequest;
@@ -108,11 +106,6 @@ final class Bootstrap {
     return self;
   }
 
-  /** The members to begin the metadata with; none when this node has to be let in. */
-  static List<String> founders(NodeIdentity self) {
-    return self.founder() ? self.founders() : List.of();
-  }
-
   /**
    * The identity with cluster id and founders. Waits while another process has this node's id; the
    * first time also until every bootstrap node has answered, and writes the identity down.
@@ -129,19 +122,9 @@ final class Bootstrap {
     return formed;
   }
 
-  /**
-   * Opens the metadata's group. Where the others went on from a single copy meanwhile, it joins
-   * with nothing: what it has must not be served, not even for a moment.
-   */
-  void openMetadata(RaftHost raft, NodeIdentity identity) {
-    if (recoveries > raft.recoveries(RaftGroupIds.METADATA)) {
-      raft.copies().joinRecovered(RaftGroupIds.METADATA, recoveries);
-    } else if (raft.replica(RaftGroupIds.METADATA) == null
-        || (identity.founder()
-            && raft.recoveries(RaftGroupIds.METADATA) == 0
-            && raft.isStillborn(RaftGroupIds.METADATA))) {
-      raft.addGroup(RaftGroupIds.METADATA, founders(identity));
-    }
+  /** How often the metadata went on from a single copy, as the others said. */
+  int recoveries() {
+    return recoveries;
   }
 
   /**

@@ -11,6 +11,7 @@ import io.flotilla.node.raft.disk.RaftGroupRows;
 import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.node.raft.group.DamagedReplica;
 import io.flotilla.node.raft.group.RaftGroupIds;
+import io.flotilla.node.router.MetadataCopyFile;
 import io.flotilla.node.router.PeerChannels;
 import io.flotilla.node.store.CorruptStoreException;
 import io.flotilla.node.store.Store;
@@ -52,6 +53,7 @@ final class DamageControl {
   private final AddressBook addresses;
   private final PeerChannels channels;
   private final RaftGroupFolders folders;
+  private final MetadataCopyFile copy;
   private final Path storeDir;
   private final Path aside;
   private NodeIdentity identity;
@@ -73,6 +75,7 @@ final class DamageControl {
     this.addresses = addresses;
     this.channels = channels;
     this.folders = new RaftGroupFolders(config.dir().resolve("raft"));
+    this.copy = new MetadataCopyFile(config.dir());
     this.storeDir = config.dir().resolve("store");
     this.aside = config.dir().resolve("damaged");
     this.identity =
@@ -121,7 +124,7 @@ final class DamageControl {
           group.group(),
           group.what());
     }
-    MetadataImage known = MetadataReader.open(store);
+    MetadataImage known = copy.orNewer(MetadataReader.open(store));
     requireOthers(known, damaged.get(0).what());
     takeAnotherName(known, damaged.get(0).what());
     List<Long> groups = damaged.stream().map(DamagedReplica::group).toList();
@@ -176,12 +179,14 @@ final class DamageControl {
   /** As far as what is left of the store tells which groups are here; answers its metadata. */
   private MetadataImage requireOthers(String what) {
     try (Store left = RocksStore.openGivenUp(storeDir, settings)) {
-      MetadataImage known = MetadataReader.open(left);
+      MetadataImage known = copy.orNewer(MetadataReader.open(left));
       requireOthers(known, what);
       return known;
     } catch (CorruptStoreException | RocksFault e) {
       LOG.warn("what groups the damaged store held cannot be read any more", e);
-      return MetadataImage.EMPTY;
+      MetadataImage known = copy.orNewer(MetadataImage.EMPTY);
+      requireOthers(known, what);
+      return known;
     }
   }
 

@@ -16,7 +16,6 @@ import io.flotilla.node.core.group.GroupMachine;
 import io.flotilla.node.core.log.LogListener;
 import io.flotilla.node.core.log.PartitionGroupMachine;
 import io.flotilla.node.core.metadata.MetadataImage;
-import io.flotilla.node.core.metadata.MetadataReader;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.SettingRules;
 import io.flotilla.node.disk.DiskGuard;
@@ -46,7 +45,9 @@ import io.flotilla.node.raft.group.RaftListener;
 import io.flotilla.node.router.AddressExchange;
 import io.flotilla.node.router.CoordinatorRoutes;
 import io.flotilla.node.router.LeaderReports;
+import io.flotilla.node.router.MetadataGroup;
 import io.flotilla.node.router.MetadataImages;
+import io.flotilla.node.router.MetadataObserver;
 import io.flotilla.node.router.PeerChannels;
 import io.flotilla.node.router.PeerGroupSource;
 import io.flotilla.node.router.PeerReports;
@@ -97,6 +98,7 @@ public final class FlotillaNode implements AutoCloseable {
   private final PeerChannels channels;
   private final AddressBook book;
   private final AddressExchange addresses;
+  private final MetadataObserver observer;
   private final Router router;
   private final MemberRepair members;
   private final ReplicaBalancer replicas;
@@ -172,23 +174,22 @@ public final class FlotillaNode implements AutoCloseable {
     Controller controller =
         new Controller(
             raft, proposer, images::get, partitionConfig, raftConfig.entryBytesMax(), disks);
-    router = new Router(config.id(), raft, partitions, images, channels, proposer, book);
+    observer = new MetadataObserver(raft, store, images, book, channels, config.dir());
+    MetadataGroup group = MetadataGroup.of(raft, store, images, observer, controller::fetchedBy);
+    router = new Router(config.id(), raft, partitions, group, channels, proposer, book);
     partitions.leaveWhen(router::isCaughtUp);
     members = new MemberRepair(raft, images::get, command -> router.propose(command, REPORT_MAX));
     Recovery recovery = new Recovery(raft, partitions);
     replicas = controller.balancer(new RaftGroupSizes(router, recovery));
     addresses =
         new AddressExchange(
-            () -> identity, book, images, channels, config.topics(), recovery, peers);
+            () -> identity, book, group, channels, config.topics(), recovery, peers);
     raft.rebuildFrom(new PeerGroupSource(router));
     router.readiness().whenReady(health::whole);
     reports = new LeaderReports(router, raft);
     registration = new Registration(router, config.self(), identity, config.rack(), Version.get());
     StoredTopicSettings defaults =
-        SettingRules.COMPACTION_DEFAULTS.toBuilder()
-            .setRetentionMs(config.topics().retentionTime().toMillis())
-            .setRetentionBytes(config.topics().retentionBytes())
-            .build();
+        SettingRules.defaults(config.topics().retentionTime(), config.topics().retentionBytes());
     cleaner = new LogCleaner(partitions, images::get, defaults, trusted);
     traces = Traces.of(config.tracing(), config.id(), Version.get());
     scrubber = new Scrubber(partitionConfig, router, partitions, Time.SYSTEM);
@@ -269,15 +270,14 @@ public final class FlotillaNode implements AutoCloseable {
     diskGuard.start();
     grpc.start();
     web.start();
-    MetadataImage known = MetadataReader.open(store);
+    MetadataImage known = observer.stored();
     FeatureLevel.demandKnown(known.featureLevel());
     Bootstrap bootstrap = new Bootstrap(identity, Bootstrap.nodes(config, known), book, channels);
     identity = bootstrap.enter(identityFile, addresses.process());
     stage = Stage.OPENING;
     addresses.start(known);
     raft.start();
-    bootstrap.openMetadata(raft, identity);
-    metadata.start();
+    metadata.start(raft, observer, identity, bootstrap.recoveries());
     partitions.start();
     coordinators.start();
     balancer.start();
@@ -326,6 +326,7 @@ public final class FlotillaNode implements AutoCloseable {
     closing.step(killed ? balancer::close : () -> balancer.handOver(HAND_OVER_MAX));
     closing.step(killed ? grpc::cut : () -> grpc.shutdown(DRAIN_MAX));
     closing.step(addresses::close);
+    closing.step(observer::close);
     closing.step(reports::close);
     closing.step(scrubber::close);
     closing.step(replicas::close);
@@ -381,7 +382,8 @@ public final class FlotillaNode implements AutoCloseable {
     @Override
     public long votesFrom(long group) {
       RaftGroupInfo info = metadata.image().group(group);
-      return info == null ? -1 : info.votesFrom(identity.peerId());
+      long placed = info == null ? -1 : info.votesFrom(identity.peerId());
+      return group == RaftGroupIds.METADATA ? observer.votesFrom() : placed;
     }
 
     @Override

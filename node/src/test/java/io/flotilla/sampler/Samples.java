@@ -24,7 +24,8 @@ public final class Samples {
   private Samples() {}
 
   private static NodeDescription node(int id, State state, DiskState disk) {
-    return new NodeDescription(id, "h", 1, state, "", "", "", 0, 0, disk, 1, 2, null, null, false);
+    return new NodeDescription(
+        id, "h", 1, state, "", "", "", 0, 0, disk, 1, 2, null, null, false, false);
   }
 
   static ReplicaDescription replica(int partition, int node, Role role, long end) {

@@ -132,7 +132,7 @@ class ValuesTest {
     refused(Map.of("drainSeconds", "60"), "drainSeconds");
     refused(Map.of("monitoring.rules.enabld", "true"), "enabld");
     refused(Map.of("extra.enviroment[0].name", "A"), "enviroment");
-    refused(Map.of("replicas", "10"), "replicas");
+    refused(Map.of("replicas", "101"), "replicas");
     refused(Map.of("replicas", "1"), "set founders to 1 for one that begins with one node");
     refused(Map.of("founders", "1"), "begin with 3");
     refused(Map.of("updateStrategy", "Recreate"), "updateStrategy");

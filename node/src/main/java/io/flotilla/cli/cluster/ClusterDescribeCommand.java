@@ -11,6 +11,7 @@ import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
@@ -65,7 +66,13 @@ final class ClusterDescribeCommand extends LookAction {
         cluster.metadataLeader() == null
             ? "no leader is known"
             : "led by node " + cluster.metadataLeader() + " in term " + cluster.metadataTerm();
-    return leader + ", revision " + cluster.revision();
+    String voters =
+        cluster.nodes().stream()
+            .filter(node -> !node.observer())
+            .map(node -> String.valueOf(node.node()))
+            .collect(Collectors.joining(", ", ", voters ", ""));
+    boolean allVote = cluster.nodes().stream().noneMatch(NodeRow::observer);
+    return leader + ", revision " + cluster.revision() + (allVote ? "" : voters);
   }
 
   private static Table<NodeRow> nodes() {

@@ -181,7 +181,7 @@ public final class UpCommand extends Action {
     if (added && folder.nodes().size() >= NODES_MAX) {
       throw CliException.usage(
           "cannot add a node to " + dir(),
-          "a cluster has " + NODES_MAX + " nodes at most",
+          "up runs " + NODES_MAX + " nodes at most",
           "remove one first: flotilla node remove N");
     }
     return added ? folder.grown() : folder;

@@ -37,8 +37,9 @@ import java.util.List;
  *     within {@code partitions.scrub-interval}.
  * @param replaceAfter How long a node must not have answered before its replicas are rebuilt on
  *     other nodes, as far as there are enough. Not while more than a third of the nodes are silent:
- *     then it is the network. 0 s = never. Default 15 min. Lower it to have all replicas sooner;
- *     raise it if nodes are often away for longer.
+ *     then it is the network. An observer also takes its vote on the metadata then. 0 s = never.
+ *     Default 15 min. Lower it to have all replicas sooner; raise it if nodes are often away for
+ *     longer.
  * @param balanceAfter How long nodes must have answered before replicas move between them so that
  *     they are equally loaded: by partitions, bytes stored and bytes written. 0 s = only for {@code
  *     flotilla cluster balance}. Default 1 min. Raise it if nodes often come and go.

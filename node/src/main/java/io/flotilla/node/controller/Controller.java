@@ -88,6 +88,11 @@ public final class Controller {
     return new ReplicaBalancer(raft, proposer, image, config, disks, nodes, traffic);
   }
 
+  /** An observer has fetched the metadata here, so it is alive. */
+  public void fetchedBy(NodeInfo observer) {
+    nodes.fetched(observer);
+  }
+
   /**
    * Creates topics, each for itself. Answers the id of each; fails as it is refused.
    *

@@ -104,17 +104,21 @@ public final class MemberRepair implements AutoCloseable {
           members,
           wanted,
           members.stream()
-              .filter(info == null ? now.removed()::contains : peer -> !wanted.contains(peer))
+              .filter(peer -> info == null ? hasLostItsVote(now, peer) : !wanted.contains(peer))
               .toList());
     }
   }
 
-  /** Who is to be a member, under the name by which it goes now. All nodes have the metadata. */
+  /** Who is to be a member, under the name by which it goes now; null = of the metadata. */
   private static List<String> wanted(MetadataImage now, @Nullable RaftGroupInfo group) {
     return now.nodes().values().stream()
+        .filter(node -> group == null ? !node.observer() : group.wanted().contains(node.peerId()))
         .map(NodeInfo::peerId)
-        .filter(peer -> group == null || group.wanted().contains(peer))
         .toList();
+  }
+
+  private static boolean hasLostItsVote(MetadataImage now, String peer) {
+    return now.removed().contains(peer) || now.isObserver(NodeIdentity.nodeIdOf(peer));
   }
 
   /** The metadata have other members, or do not know that these are all that were wanted. */

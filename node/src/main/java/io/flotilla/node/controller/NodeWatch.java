@@ -25,6 +25,7 @@ final class NodeWatch {
   private final Time time;
   private final Map<String, Seen> seen = new ConcurrentHashMap<>();
   private final Map<Integer, Long> joinedNanos = new ConcurrentHashMap<>();
+  private final Map<String, Long> fetchedNanos = new ConcurrentHashMap<>();
   private volatile @Nullable MetadataImage looked;
 
   NodeWatch(RaftHost raft, Time time) {
@@ -32,10 +33,18 @@ final class NodeWatch {
     this.time = time;
   }
 
+  /** An observer has fetched the metadata here, which it does twice a second at the leader. */
+  void fetched(NodeInfo observer) {
+    fetchedNanos.put(observer.peerId(), time.nanos());
+  }
+
   /** It answers now. */
   boolean answers(NodeInfo node) {
     Replica metadata = raft.replica(RaftGroupIds.METADATA);
+    Long fetched = fetchedNanos.get(node.peerId());
     return metadata == null
+        || (fetched != null
+            && Duration.ofNanos(time.nanos() - fetched).toMillis() < ALIVE_WITHIN_MS)
         || node.peerId().equals(raft.peerId())
         || metadata.isCaughtUp(node.peerId(), ALIVE_WITHIN_MS, Long.MAX_VALUE);
   }

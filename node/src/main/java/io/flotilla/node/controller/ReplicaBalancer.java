@@ -115,6 +115,9 @@ public final class ReplicaBalancer implements AutoCloseable {
     }
     MetadataImage now = image.get();
     nodes.look(now);
+    new VoterPlan(now, states(now), raft.members().of(RaftGroupIds.METADATA), limits.replaceAfter())
+        .next()
+        .ifPresent(change -> await(MetadataCommand.newBuilder().setChangeVoters(change)));
     traffic.look(now.groups().keySet());
     PartitionConfig known = traffic.isKnown() ? limits : limits.balancingAfter(Duration.ZERO);
     MovePlan plan = new MovePlan(now, states(now), known, traffic.uses());

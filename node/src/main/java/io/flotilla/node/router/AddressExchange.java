@@ -46,6 +46,7 @@ public final class AddressExchange implements AutoCloseable {
 
   private final AddressBook addresses;
   private final MetadataImages images;
+  private final MetadataObserver observer;
   private final PeerChannels channels;
   private final Supplier<NodeIdentity> identity;
   private final RetentionCheck retention;
@@ -74,7 +75,7 @@ public final class AddressExchange implements AutoCloseable {
   public AddressExchange(
       Supplier<NodeIdentity> identity,
       AddressBook addresses,
-      MetadataImages images,
+      MetadataGroup metadata,
       PeerChannels channels,
       TopicConfig topics,
       Recovery recovery,
@@ -84,7 +85,8 @@ public final class AddressExchange implements AutoCloseable {
     this.identity = identity;
     this.retention = new RetentionCheck(topics);
     this.addresses = addresses;
-    this.images = images;
+    this.images = metadata.images();
+    this.observer = metadata.observer();
     this.channels = channels;
   }
 
@@ -277,6 +279,9 @@ public final class AddressExchange implements AutoCloseable {
               silent.remove(node.id());
               watchForTwin(node.id(), answer);
               recovery.heard(answer.getMetadataRecoveries());
+              if (answer.getObserver()) {
+                observer.wake();
+              }
               if (answer.getRemoved()) {
                 removed();
               }

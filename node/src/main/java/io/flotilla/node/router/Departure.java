@@ -3,6 +3,7 @@ package io.flotilla.node.router;
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.internal.v1.HelloRequest;
 import io.flotilla.proto.internal.v1.HelloResponse;
@@ -176,11 +177,11 @@ public final class Departure {
             || !router.readiness().isSettled());
   }
 
-  /** The nodes of each Raft group with a replica here. All have the metadata. */
+  /** The nodes of each Raft group with a replica here, the metadata's included. */
   private Set<Set<Integer>> groups() {
     MetadataImage image = router.image();
     Set<Set<Integer>> groups = new HashSet<>();
-    groups.add(image.nodes().keySet());
+    groups.add(image.voters().stream().map(NodeInfo::nodeId).collect(Collectors.toSet()));
     image.groups().values().forEach(group -> groups.add(Set.copyOf(group.nodeIds())));
     groups.removeIf(nodes -> !nodes.contains(router.nodeId()));
     return groups;

@@ -18,7 +18,10 @@ record PlacedReplicas(Router router, RaftHost raft) implements Readiness.Replica
 
   @Override
   public Set<Long> placed() {
-    Set<Long> groups = new HashSet<>(Set.of(RaftGroupIds.METADATA));
+    Set<Long> groups = new HashSet<>();
+    if (!router.image().isObserver(router.nodeId())) {
+      groups.add(RaftGroupIds.METADATA);
+    }
     router.image().groups().values().stream()
         .filter(group -> group.nodeIds().contains(router.nodeId()))
         .forEach(group -> groups.add(group.group()));

@@ -44,7 +44,7 @@ public final class Readiness implements AutoCloseable {
     /** Completes when this node has applied what the metadata's leader had committed by now. */
     CompletableFuture<Void> hearMetadata();
 
-    /** The groups that the metadata places here, its own included. */
+    /** The groups that the metadata places here, its own included on a voter. */
     Set<Long> placed();
 
     RaftMemberState memberState(long group);
@@ -65,7 +65,9 @@ public final class Readiness implements AutoCloseable {
   private final Set<Long> asked = new HashSet<>();
   private final Map<Long, Long> leaderlessSince = new HashMap<>();
   private boolean asksMetadata;
-  private int all;
+
+  /** How many groups were placed here when the metadata was heard; negative until then. */
+  private int all = -1;
 
   private Runnable whenReady = () -> {};
   private volatile String obstacle = NO_METADATA;
@@ -103,7 +105,7 @@ public final class Readiness implements AutoCloseable {
     if (obstacle.isEmpty()) {
       return;
     }
-    if (all == 0) {
+    if (all < 0) {
       askMetadata();
       return;
     }

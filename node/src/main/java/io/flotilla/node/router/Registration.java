@@ -67,7 +67,7 @@ public final class Registration implements AutoCloseable {
 
   private boolean isKnown() {
     NodeInfo now = router.image().nodes().get(self.getNodeId());
-    return now != null && now.equals(expected(now.draining()));
+    return now != null && now.equals(expected(now));
   }
 
   /**
@@ -89,7 +89,8 @@ public final class Registration implements AutoCloseable {
                 });
   }
 
-  private NodeInfo expected(boolean draining) {
+  /** What the cluster decides stays as it is. */
+  private NodeInfo expected(NodeInfo now) {
     return new NodeInfo(
         self.getNodeId(),
         self.getIncarnation(),
@@ -98,8 +99,9 @@ public final class Registration implements AutoCloseable {
         self.getRaftPort(),
         self.getRack(),
         self.getVersion(),
-        draining,
-        self.getFeatureLevel());
+        now.draining(),
+        self.getFeatureLevel(),
+        now.observer());
   }
 
   private void register(int attempt) {

@@ -18,7 +18,6 @@ import io.flotilla.node.partition.ReplicaStatus;
 import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.AddressBook;
-import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftGroupStatus;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
@@ -55,6 +54,7 @@ public final class Router {
   private final RaftHost raft;
   private final PartitionSet partitions;
   private final MetadataImages images;
+  private final MetadataGroup metadataGroup;
   private final PeerChannels channels;
   private final MetadataProposer proposer;
   private final MetadataClient metadata;
@@ -70,14 +70,15 @@ public final class Router {
       int nodeId,
       RaftHost raft,
       PartitionSet partitions,
-      MetadataImages images,
+      MetadataGroup metadataGroup,
       PeerChannels channels,
       MetadataProposer proposer,
       AddressBook addresses) {
     this.nodeId = nodeId;
     this.raft = raft;
     this.partitions = partitions;
-    this.images = images;
+    this.metadataGroup = metadataGroup;
+    this.images = metadataGroup.images();
     this.channels = channels;
     this.proposer = proposer;
     this.addresses = addresses;
@@ -158,9 +159,8 @@ public final class Router {
       throw FlotillaException.throttled("many ask for what node " + nodeId + " lacks", ASK_AGAIN);
     }
     try {
-      Replica metadata = raft.replica(RaftGroupIds.METADATA);
-      long heartbeatMs = metadata == null ? 0 : metadata.heartbeat().toMillis();
-      catchUp().get(heartbeatMs + REFRESH_SLACK_MS, TimeUnit.MILLISECONDS);
+      long waitMs = metadataGroup.catchUpTime().toMillis() + REFRESH_SLACK_MS;
+      catchUp().get(waitMs, TimeUnit.MILLISECONDS);
       demandCaughtUp();
     } catch (ExecutionException | TimeoutException | InterruptedException e) {
       demandCaughtUp();
@@ -172,11 +172,7 @@ public final class Router {
 
   /** Completes when this node has applied what the metadata's leader had committed by now. */
   public CompletableFuture<Void> catchUp() {
-    Replica replica = raft.replica(RaftGroupIds.METADATA);
-    return replica == null
-        ? CompletableFuture.failedFuture(
-            FlotillaException.notLeader("the cluster is not formed yet", null))
-        : replica.readBarrier().thenRun(() -> caughtUp = true);
+    return metadataGroup.catchUp().thenRun(() -> caughtUp = true);
   }
 
   /** A partition of the topic. An unknown one may be new, so it is looked up as topics are. */
@@ -246,19 +242,7 @@ public final class Router {
 
   /** Who leads the metadata. */
   public Route metadataLeader() {
-    Replica replica = raft.replica(RaftGroupIds.METADATA);
-    if (replica == null) {
-      return new Route.Nowhere("the cluster is not formed yet");
-    }
-    RaftGroupStatus status = replica.status();
-    if (status.role() == RaftGroupStatus.Role.LEADER) {
-      return status.ready()
-          ? new Route.Here()
-          : new Route.Nowhere("the new leader of the metadata is not ready yet");
-    }
-    return status.leaderPeer().isEmpty()
-        ? new Route.Nowhere("the metadata has no leader at the moment")
-        : there(NodeIdentity.nodeIdOf(status.leaderPeer()), status.term(), "the metadata");
+    return metadataGroup.leader(this);
   }
 
   /**
@@ -274,12 +258,6 @@ public final class Router {
     return there(others.get(next), 0, "the metadata, perhaps");
   }
 
-  /** The term in which the metadata's leader leads, as far as this node knows. */
-  public long metadataTerm() {
-    Replica replica = raft.replica(RaftGroupIds.METADATA);
-    return replica == null ? 0 : replica.status().term();
-  }
-
   /** Whether this node is whole. */
   public Readiness readiness() {
     return readiness;
@@ -290,12 +268,12 @@ public final class Router {
     return departure;
   }
 
-  /** Whose votes count for the metadata. */
-  public MetadataVotes metadataVotes() {
-    return new MetadataVotes(this, raft);
+  /** What this node knows of the metadata's Raft group. */
+  public MetadataGroup metadataGroup() {
+    return metadataGroup;
   }
 
-  private Route there(int node, long term, String what) {
+  Route there(int node, long term, String what) {
     ClusterNode at = addresses.of(node);
     return at == null
         ? new Route.Nowhere("node " + node + ", which leads " + what + ", is not known here")

@@ -23,7 +23,7 @@ final class ClusterHealthTest {
 
   private static NodeDescription node(int id, State state, DiskState disk, int free) {
     return new NodeDescription(
-        id, "h", 9000 + id, state, "i", "1", "", 1, 1, disk, free, 100, null, null, false);
+        id, "h", 9000 + id, state, "i", "1", "", 1, 1, disk, free, 100, null, null, false, false);
   }
 
   private static Health health(

@@ -62,6 +62,7 @@ final class DiagnosisTest {
         100,
         load,
         null,
+        false,
         false);
   }
 

@@ -51,7 +51,7 @@ final class PartitionJudgeTest {
         load == null ? DiskState.UNKNOWN : free < 5 ? DiskState.FULL : DiskState.NORMAL;
     State state = load == null ? State.UNREACHABLE : State.UP;
     return new NodeDescription(
-        id, "h", 9000 + id, state, "i", "1", "", 1, 1, disk, free, 100, load, silent, false);
+        id, "h", 9000 + id, state, "i", "1", "", 1, 1, disk, free, 100, load, silent, false, false);
   }
 
   private static ReplicaDescription replica(int node, Role role, long lag) {

@@ -242,6 +242,7 @@ class PagesTest {
         node.diskTotalBytes(),
         node.load(),
         node.silent(),
+        false,
         false);
   }
 }

@@ -108,6 +108,7 @@ final class Seen {
         load == null ? 0 : 100,
         load,
         null,
+        false,
         false);
   }
 

@@ -88,6 +88,7 @@ final class MetadataLedger {
           MOVE_GROUPS,
           REPORT_MEMBERS,
           DRAIN_NODES,
+          CHANGE_VOTERS,
           REMOVE_NODE,
           RAISE_FEATURE_LEVEL,
           ADD_JOIN_TOKEN,

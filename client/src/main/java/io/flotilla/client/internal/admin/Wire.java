@@ -183,7 +183,8 @@ public final class Wire {
         node.getDiskTotalBytes(),
         load(node),
         node.getSilentMs() == 0 ? null : Duration.ofMillis(node.getSilentMs()),
-        node.getDraining());
+        node.getDraining(),
+        node.getObserver());
   }
 
   private static NodeDescription.@Nullable Load load(Node node) {

@@ -3,10 +3,12 @@ package io.flotilla.node.core.metadata;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.JoinTokenState;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,6 +76,48 @@ public record MetadataImage(
 
   public @Nullable NodeInfo node(int nodeId) {
     return nodes.get(nodeId);
+  }
+
+  /** The nodes that are to vote on the metadata. */
+  public List<NodeInfo> voters() {
+    return nodes.values().stream().filter(node -> !node.observer()).toList();
+  }
+
+  /** The node is known, and follows the metadata without a vote. */
+  public boolean isObserver(int nodeId) {
+    NodeInfo node = nodes.get(nodeId);
+    return node != null && node.observer();
+  }
+
+  /**
+   * An equal image that shares with an earlier one what did not change. An image that was read from
+   * rows shares nothing, so all its readers would take everything for new.
+   */
+  public MetadataImage sharingWith(MetadataImage earlier) {
+    SortedMap<String, TopicInfo> byName = shared(topics, earlier.topics);
+    Map<Integer, TopicInfo> byId = new HashMap<>();
+    byName.values().forEach(topic -> byId.put(topic.topicId(), topic));
+    return new MetadataImage(
+        revision,
+        shared(nodes, earlier.nodes),
+        byName,
+        Collections.unmodifiableMap(byId),
+        shared(groups, earlier.groups),
+        nextTopicId,
+        nextGroup,
+        removed,
+        featureLevel,
+        joinTokens,
+        access.equals(earlier.access) ? earlier.access : access);
+  }
+
+  private static <K, V> SortedMap<K, V> shared(SortedMap<K, V> now, SortedMap<K, V> earlier) {
+    if (now.equals(earlier)) {
+      return earlier;
+    }
+    SortedMap<K, V> shared = new TreeMap<>(now);
+    shared.replaceAll((key, value) -> value.equals(earlier.get(key)) ? earlier.get(key) : value);
+    return Collections.unmodifiableSortedMap(shared);
   }
 
   public @Nullable TopicInfo topic(String name) {

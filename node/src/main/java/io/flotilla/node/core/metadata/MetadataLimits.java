@@ -3,8 +3,14 @@ package io.flotilla.node.core.metadata;
 /** The bounds that the metadata keeps on apply. They must be the same on every node: constants. */
 public final class MetadataLimits {
 
-  /** Nodes of a cluster: all of them vote on the metadata. */
-  public static final int NODES_MAX = 9;
+  /** Nodes of a cluster. Each asks all others every second how they are. */
+  public static final int NODES_MAX = 100;
+
+  /** Nodes that vote on the metadata; all others are observers. */
+  public static final int VOTERS_MAX = 5;
+
+  /** The feature level from which there are observers. */
+  public static final int OBSERVERS_LEVEL = 2;
 
   public static final int PARTITIONS_PER_TOPIC_MAX = 5_000;
 

@@ -83,6 +83,7 @@ public final class MetadataMachine implements StateMachine {
       case RECOVER_GROUPS -> recoveries.recover(command.getRecoverGroups(), batch);
       case REMOVE_NODE -> nodes.remove(command.getRemoveNode(), batch);
       case DRAIN_NODES -> nodes.drain(command.getDrainNodes(), batch);
+      case CHANGE_VOTERS -> nodes.changeVoters(command.getChangeVoters(), batch);
       case RAISE_FEATURE_LEVEL -> nodes.raiseLevel(command.getRaiseFeatureLevel(), batch);
       case MOVE_GROUPS -> moves.move(command.getMoveGroups(), batch);
       case REPORT_MEMBERS -> moves.report(command.getReportMembers(), batch);

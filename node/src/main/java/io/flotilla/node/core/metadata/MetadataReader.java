@@ -8,6 +8,7 @@ import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.GroupState;
+import io.flotilla.proto.state.v1.MetadataCopy;
 import io.flotilla.proto.state.v1.MetadataCounters;
 import io.flotilla.proto.state.v1.PartitionPlacement;
 import io.flotilla.proto.state.v1.RegisterNode;
@@ -36,40 +37,48 @@ public final class MetadataReader {
 
   /** The image of what the store holds; {@link MetadataImage#EMPTY} when it holds none. */
   public static MetadataImage open(View view) {
+    return image(copy(view));
+  }
+
+  /** The revision of what the store holds; 0 when it holds none. */
+  public static long revision(View view) {
+    return counters(view).getRevision();
+  }
+
+  /** All rows that an image is made of. */
+  public static MetadataCopy copy(View view) {
+    MetadataCopy.Builder copy = MetadataCopy.newBuilder().setCounters(counters(view));
+    rows(view, MetadataKeys.NODES, RegisterNode.parser(), copy::addNodes);
+    rows(view, MetadataKeys.TOPICS, TopicState.parser(), copy::addTopics);
+    rows(view, MetadataKeys.GROUPS, GroupState.parser(), copy::addGroups);
+    rows(view, MetadataKeys.ACCESS, AccessState.parser(), copy::addAccess);
+    return copy.build();
+  }
+
+  /** The image of these rows. */
+  public static MetadataImage image(MetadataCopy copy) {
     SortedMap<Integer, NodeInfo> nodes = new TreeMap<>();
-    rows(
-        view,
-        MetadataKeys.NODES,
-        RegisterNode.parser(),
-        row -> nodes.put(row.getNodeId(), node(row)));
+    copy.getNodesList().forEach(row -> nodes.put(row.getNodeId(), node(row)));
     SortedMap<String, TopicInfo> topics = new TreeMap<>();
     Map<Integer, TopicInfo> topicsById = new HashMap<>();
     Map<Long, List<PartitionId>> carried = new HashMap<>();
-    rows(
-        view,
-        MetadataKeys.TOPICS,
-        TopicState.parser(),
-        row -> {
-          TopicInfo topic = topic(row);
-          topics.put(topic.name(), topic);
-          topicsById.put(topic.topicId(), topic);
-          for (int i = 0; i < topic.partitionCount(); i++) {
-            carried
-                .computeIfAbsent(topic.groups().get(i), group -> new ArrayList<>())
-                .add(new PartitionId(topic.topicId(), i));
-          }
-        });
+    for (TopicState row : copy.getTopicsList()) {
+      TopicInfo topic = topic(row);
+      topics.put(topic.name(), topic);
+      topicsById.put(topic.topicId(), topic);
+      for (int i = 0; i < topic.partitionCount(); i++) {
+        carried
+            .computeIfAbsent(topic.groups().get(i), group -> new ArrayList<>())
+            .add(new PartitionId(topic.topicId(), i));
+      }
+    }
     SortedMap<Long, RaftGroupInfo> groups = new TreeMap<>();
-    rows(
-        view,
-        MetadataKeys.GROUPS,
-        GroupState.parser(),
-        row ->
-            groups.put(
-                row.getGroup(), group(row, carried.getOrDefault(row.getGroup(), List.of()))));
+    for (GroupState row : copy.getGroupsList()) {
+      groups.put(row.getGroup(), group(row, carried.getOrDefault(row.getGroup(), List.of())));
+    }
     SortedMap<String, AccessState> access = new TreeMap<>();
-    rows(view, MetadataKeys.ACCESS, AccessState.parser(), row -> access.put(row.getWho(), row));
-    MetadataCounters counters = counters(view);
+    copy.getAccessList().forEach(row -> access.put(row.getWho(), row));
+    MetadataCounters counters = copy.hasCounters() ? copy.getCounters() : FIRST_COUNTERS;
     return new MetadataImage(
         counters.getRevision(),
         Collections.unmodifiableSortedMap(nodes),
@@ -109,7 +118,8 @@ public final class MetadataReader {
         row.getRack(),
         row.getVersion(),
         row.getDraining(),
-        Math.max(1, row.getFeatureLevel()));
+        Math.max(1, row.getFeatureLevel()),
+        row.getObserver());
   }
 
   static TopicInfo topic(TopicState row) {

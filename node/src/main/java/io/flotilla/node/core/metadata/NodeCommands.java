@@ -3,6 +3,7 @@ package io.flotilla.node.core.metadata;
 import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.store.WriteBatch;
+import io.flotilla.proto.state.v1.ChangeVoters;
 import io.flotilla.proto.state.v1.DrainNodes;
 import io.flotilla.proto.state.v1.GroupLeader;
 import io.flotilla.proto.state.v1.MetadataCounters;
@@ -14,6 +15,7 @@ import io.flotilla.proto.state.v1.ReportLeaders;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +40,7 @@ record NodeCommands(MetadataState state) {
             .clearJoinsAbove()
             .clearFeatureLevelMin()
             .setDraining(before != null && before.draining())
+            .setObserver(before == null ? joinsAsObserver(command) : before.observer())
             .build();
     NodeInfo now = MetadataReader.node(row);
     check(command, now, before);
@@ -56,6 +59,38 @@ record NodeCommands(MetadataState state) {
     if (nodeId > state.counters().getLastNodeId()) {
       state.setCounters(state.counters().toBuilder().setLastNodeId(nodeId).build(), batch);
     }
+    state.raiseRevision(batch);
+  }
+
+  /** A founder is a member of the metadata's Raft group already, however late it registers. */
+  private boolean joinsAsObserver(RegisterNode command) {
+    return command.getJoinsAbove() > 0
+        && state.counters().getFeatureLevel() >= MetadataLimits.OBSERVERS_LEVEL
+        && voters().count() >= MetadataLimits.VOTERS_MAX;
+  }
+
+  private Stream<NodeInfo> voters() {
+    return state.nodes().values().stream().filter(node -> !node.observer());
+  }
+
+  void changeVoters(ChangeVoters command, WriteBatch batch) {
+    NodeInfo promoted = state.nodes().get(command.getPromoted());
+    NodeInfo demoted = state.nodes().get(command.getDemoted());
+    boolean fits =
+        (promoted == null ? command.getPromoted() == 0 : promoted.observer())
+            && (demoted == null ? command.getDemoted() == 0 : !demoted.observer())
+            && (promoted != null || voters().count() > MetadataLimits.VOTERS_MAX);
+    if (!fits) {
+      throw FlotillaException.invalid(
+          "node %d cannot take the vote of node %d: the voters are %s"
+              .formatted(
+                  command.getPromoted(),
+                  command.getDemoted(),
+                  voters().map(NodeInfo::nodeId).toList()));
+    }
+    Stream.of(promoted, demoted)
+        .filter(Objects::nonNull)
+        .forEach(node -> state.putNode(row(node).setObserver(!node.observer()).build(), batch));
     state.raiseRevision(batch);
   }
 
@@ -169,6 +204,10 @@ record NodeCommands(MetadataState state) {
               ? "node " + nodeId + " has replicas of " + held + " Raft groups"
               : "node " + nodeId + " is not drained, so it may get replicas");
     }
+    if (!node.observer() && voters().count() == 1) {
+      throw FlotillaException.notLeader( // To be repeated: an observer is about to get a vote.
+          "node " + nodeId + " is still the only voter of the metadata", null);
+    }
     state.removeNode(nodeId, batch);
     state.setCounters(counters.toBuilder().addRemovedPeers(node.peerId()).build(), batch);
     state.raiseRevision(batch);
@@ -183,6 +222,8 @@ record NodeCommands(MetadataState state) {
         .setRaftPort(node.raftPort())
         .setRack(node.rack())
         .setVersion(node.version())
+        .setDraining(node.draining())
+        .setObserver(node.observer())
         .setFeatureLevel(node.featureLevel());
   }
 

@@ -12,6 +12,7 @@ import io.flotilla.proto.types.v1.ErrorReason;
  * @param rack where it stands; empty when unknown
  * @param draining its replicas are to go to other nodes, and none to it
  * @param featureLevel the highest {@link io.flotilla.node.model.FeatureLevel} that it knows
+ * @param observer it follows the metadata without a vote
  */
 public record NodeInfo(
     int nodeId,
@@ -22,9 +23,10 @@ public record NodeInfo(
     String rack,
     String version,
     boolean draining,
-    int featureLevel) {
+    int featureLevel,
+    boolean observer) {
 
-  /** A node that keeps its replicas. */
+  /** A voter that keeps its replicas. */
   public NodeInfo(
       int nodeId,
       String incarnation,
@@ -33,7 +35,7 @@ public record NodeInfo(
       int raftPort,
       String rack,
       String version) {
-    this(nodeId, incarnation, host, grpcPort, raftPort, rack, version, false, 1);
+    this(nodeId, incarnation, host, grpcPort, raftPort, rack, version, false, 1, false);
   }
 
   /** Refuses a feature level that it does not know. */

@@ -17,6 +17,9 @@ record RecoveryCommands(MetadataState state) {
   /** The same; revisions and ids of producers rise faster. */
   private static final long REVISIONS_AND_PRODUCERS_MAX = 1_000_000;
 
+  /** The same, of ids of nodes. */
+  private static final int NODE_IDS_MAX = 9;
+
   void recover(RecoverGroups command, WriteBatch batch) {
     command.getGroupsList().forEach(this::check);
     boolean changed = false;
@@ -76,7 +79,7 @@ record RecoveryCommands(MetadataState state) {
             .setNextGroup(now.getNextGroup() + TOPICS_AND_GROUPS_MAX)
             .setNextProducerId(now.getNextProducerId() + REVISIONS_AND_PRODUCERS_MAX)
             .setRevision(now.getRevision() + REVISIONS_AND_PRODUCERS_MAX)
-            .setLastNodeId(now.getLastNodeId() + MetadataLimits.NODES_MAX)
+            .setLastNodeId(now.getLastNodeId() + NODE_IDS_MAX)
             .setRecoveries(recoveries)
             .build(),
         batch);

@@ -6,6 +6,7 @@ import io.flotilla.proto.state.v1.AlterTopic;
 import io.flotilla.proto.state.v1.Cleanup;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
+import java.time.Duration;
 import java.util.stream.Collectors;
 
 /**
@@ -38,6 +39,14 @@ public final class SettingRules {
           .build();
 
   private SettingRules() {}
+
+  /** What a topic has that sets nothing, on a node with this retention. */
+  public static StoredTopicSettings defaults(Duration retentionTime, long retentionBytes) {
+    return COMPACTION_DEFAULTS.toBuilder()
+        .setRetentionMs(retentionTime.toMillis())
+        .setRetentionBytes(retentionBytes)
+        .build();
+  }
 
   /** Refuses values out of bounds with INVALID_ARGUMENT. */
   public static void check(StoredTopicSettings settings) {

@@ -267,8 +267,8 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         .setClusterId(identity.get().clusterId())
         .setRevision(image.revision())
         .setMetadataLeader(leader)
-        .setMetadataTerm(router.metadataTerm())
-        .addAllMetadataVoters(router.metadataVotes().nodes())
+        .setMetadataTerm(router.metadataGroup().term())
+        .addAllMetadataVoters(router.metadataGroup().voters())
         .setTopicCount(image.topics().size())
         .setPartitionCount(
             image.topics().values().stream().mapToInt(topic -> topic.partitionCount()).sum())

@@ -22,6 +22,8 @@ import io.flotilla.proto.internal.v1.DescribeReplicasRequest;
 import io.flotilla.proto.internal.v1.DescribeReplicasResponse;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.internal.v1.DigestReplicaResponse;
+import io.flotilla.proto.internal.v1.FetchMetadataRequest;
+import io.flotilla.proto.internal.v1.FetchMetadataResponse;
 import io.flotilla.proto.internal.v1.HelloRequest;
 import io.flotilla.proto.internal.v1.HelloResponse;
 import io.flotilla.proto.internal.v1.JoinRequest;
@@ -93,6 +95,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
         addresses
             .answer(request)
             .setRemoved(isRemoved(request))
+            .setObserver(router.image().isObserver(request.getNodeId()))
             .setNodeId(known.nodeId())
             .setIncarnation(known.incarnation())
             .setClusterId(known.clusterId())
@@ -112,7 +115,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
   /** Not before its vote on the metadata counts no more: until then it has to go on. */
   private boolean isRemoved(HelloRequest caller) {
     String peer = caller.getNodeId() + "." + caller.getIncarnation();
-    return router.image().removed().contains(peer) && !router.metadataVotes().has(peer);
+    return router.image().removed().contains(peer) && !router.metadataGroup().mayNeed(peer);
   }
 
   @Override
@@ -207,6 +210,13 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
           .build();
     }
     throw new CompletionException(cause);
+  }
+
+  @Override
+  public void fetchMetadata(
+      FetchMetadataRequest request, StreamObserver<FetchMetadataResponse> observer) {
+    var answer = router.metadataGroup().feed().fetch(request, threads);
+    UnaryAnswer.answer(observer, answer, CallScope.current(), threads);
   }
 
   @Override

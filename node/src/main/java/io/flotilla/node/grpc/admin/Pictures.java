@@ -116,6 +116,7 @@ final class Pictures {
         .setVersion(node.version())
         .setRack(node.rack())
         .setDraining(node.draining())
+        .setObserver(node.observer())
         .setLeaderCount(leads.getOrDefault(node.nodeId(), 0))
         .setReplicaCount(holds.getOrDefault(node.nodeId(), 0));
   }

@@ -1,0 +1,109 @@
+package io.flotilla.node.router;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.node.core.metadata.MetadataReader;
+import io.flotilla.node.core.metadata.NodeInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.NodeIdentity;
+import io.flotilla.node.raft.RaftHost;
+import io.flotilla.node.raft.Replica;
+import io.flotilla.node.raft.group.RaftGroupIds;
+import io.flotilla.node.raft.group.RaftGroupStatus;
+import io.flotilla.node.store.Snapshot;
+import io.flotilla.node.store.Store;
+import io.flotilla.proto.internal.v1.FetchMetadataRequest;
+import io.flotilla.proto.internal.v1.FetchMetadataResponse;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * A voter's side of {@link MetadataObserver}: answers FetchMetadata, after a majority has confirmed
+ * what is committed. Each revision is serialised once for all observers. Thread-safe; a call that
+ * waits holds no thread.
+ */
+public final class MetadataFeed {
+
+  /** For a newer revision. */
+  static final Duration WAIT_MAX = Duration.ofMillis(500);
+
+  private final RaftHost raft;
+  private final Store store;
+  private final MetadataImages images;
+  private final Consumer<NodeInfo> fetched;
+  private long copyRevision; // guarded by this
+  private ByteString copy = ByteString.EMPTY; // guarded by this
+
+  /**
+   * @param fetched told of each node that asks
+   */
+  MetadataFeed(RaftHost raft, Store store, MetadataImages images, Consumer<NodeInfo> fetched) {
+    this.raft = raft;
+    this.store = store;
+    this.images = images;
+    this.fetched = fetched;
+  }
+
+  /**
+   * @param executor reads the store
+   */
+  public CompletableFuture<FetchMetadataResponse> fetch(
+      FetchMetadataRequest request, Executor executor) {
+    Replica replica = raft.replica(RaftGroupIds.METADATA);
+    if (replica == null) {
+      throw FlotillaException.notLeader("this node does not vote on the metadata", null);
+    }
+    images.get().nodes().values().stream()
+        .filter(node -> node.peerId().equals(request.getPeer()))
+        .forEach(fetched);
+    return newerThan(request.getWait() ? request.getRevision() : -1)
+        .thenComposeAsync(newer -> replica.readBarrier(), executor)
+        .exceptionally(
+            fault -> {
+              throw FlotillaException.notLeader("the metadata's leader does not answer", null);
+            })
+        .thenApplyAsync(confirmed -> answer(request, replica.status()), executor);
+  }
+
+  /** Completes with a newer revision, or after the longest wait. */
+  private CompletableFuture<Boolean> newerThan(long revision) {
+    CompletableFuture<Boolean> newer = new CompletableFuture<>();
+    Runnable look =
+        () -> {
+          if (images.get().revision() > revision) {
+            newer.complete(true);
+          }
+        };
+    Runnable forget = images.listen(look);
+    look.run();
+    return newer
+        .completeOnTimeout(false, WAIT_MAX.toMillis(), TimeUnit.MILLISECONDS)
+        .whenComplete((done, fault) -> forget.run());
+  }
+
+  private synchronized FetchMetadataResponse answer( // guards the copy
+      FetchMetadataRequest request, RaftGroupStatus status) {
+    FetchMetadataResponse.Builder answer = FetchMetadataResponse.newBuilder();
+    try (Snapshot rows = store.snapshot()) {
+      answer.setRevision(MetadataReader.revision(rows));
+      if (answer.getRevision() > request.getRevision()) {
+        if (answer.getRevision() != copyRevision) {
+          copy = MetadataReader.copy(rows).toByteString();
+          copyRevision = answer.getRevision();
+        }
+        answer.setCopy(copy);
+      }
+    }
+    String leader =
+        status.role() == RaftGroupStatus.Role.LEADER ? raft.peerId() : status.leaderPeer();
+    return answer
+        .setLeader(leader.isEmpty() ? 0 : NodeIdentity.nodeIdOf(leader))
+        .setTerm(status.term())
+        .addAllMembers(raft.members().of(RaftGroupIds.METADATA))
+        .setMembersIndex(raft.members().index(RaftGroupIds.METADATA))
+        .setRecoveries(raft.recoveries(RaftGroupIds.METADATA))
+        .build();
+  }
+}

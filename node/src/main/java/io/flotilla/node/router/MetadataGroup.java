@@ -1,0 +1,114 @@
+package io.flotilla.node.router;
+
+import io.flotilla.node.core.metadata.NodeInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.NodeIdentity;
+import io.flotilla.node.raft.RaftHost;
+import io.flotilla.node.raft.Replica;
+import io.flotilla.node.raft.group.RaftGroupIds;
+import io.flotilla.node.raft.group.RaftGroupStatus;
+import io.flotilla.node.store.Store;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What this node knows of the metadata's Raft group. A voter knows it from its own replica, an
+ * observer from what a voter said last. Thread-safe.
+ *
+ * @param feed gives the metadata to observers
+ */
+public record MetadataGroup(
+    RaftHost raft, MetadataImages images, MetadataObserver observer, MetadataFeed feed) {
+
+  /** For a fetch by an observer, which writes it to disk. */
+  private static final Duration FETCH_TIME = Duration.ofMillis(800);
+
+  /**
+   * @param fetched told of each observer that fetches the metadata here
+   */
+  public static MetadataGroup of(
+      RaftHost raft,
+      Store store,
+      MetadataImages images,
+      MetadataObserver observer,
+      Consumer<NodeInfo> fetched) {
+    return new MetadataGroup(
+        raft, images, observer, new MetadataFeed(raft, store, images, fetched));
+  }
+
+  /** The replica here, if it is what this node goes by. */
+  private @Nullable Replica replica() {
+    Replica replica = raft.replica(RaftGroupIds.METADATA);
+    return replica != null
+            && (!observer.isObserving() || replica.status().role() == RaftGroupStatus.Role.LEADER)
+        ? replica
+        : null;
+  }
+
+  /** Who leads it. */
+  Route leader(Router router) {
+    Replica replica = replica();
+    if (replica == null && !observer.isObserving()) {
+      return new Route.Nowhere("the cluster is not formed yet");
+    }
+    int leader = observer.heard().getLeader();
+    if (replica != null) {
+      RaftGroupStatus status = replica.status();
+      if (status.role() == RaftGroupStatus.Role.LEADER) {
+        return status.ready()
+            ? new Route.Here()
+            : new Route.Nowhere("the new leader of the metadata is not ready yet");
+      }
+      leader = status.leaderPeer().isEmpty() ? 0 : NodeIdentity.nodeIdOf(status.leaderPeer());
+    }
+    return leader == 0 || leader == router.nodeId()
+        ? new Route.Nowhere("the metadata has no leader at the moment")
+        : router.there(leader, term(), "the metadata");
+  }
+
+  /** The term in which its leader leads. */
+  public long term() {
+    Replica replica = replica();
+    return replica == null ? observer.heard().getTerm() : replica.status().term();
+  }
+
+  /** Completes when this node has what the leader had committed by now. */
+  CompletableFuture<Void> catchUp() {
+    Replica replica = replica();
+    if (replica != null) {
+      return replica.readBarrier();
+    }
+    return observer.isObserving()
+        ? observer.catchUp()
+        : CompletableFuture.failedFuture(
+            FlotillaException.notLeader("the cluster is not formed yet", null));
+  }
+
+  /** How long catching up takes at most while all is well. */
+  Duration catchUpTime() {
+    Replica replica = replica();
+    return replica == null ? FETCH_TIME : replica.heartbeat();
+  }
+
+  /** The nodes whose votes count, in ascending order. */
+  public List<Integer> voters() {
+    List<String> members =
+        observer.isObserving()
+            ? observer.heard().getMembersList()
+            : raft.members().of(RaftGroupIds.METADATA);
+    return images.get().nodes().values().stream()
+        .filter(node -> members.contains(node.peerId()))
+        .map(NodeInfo::nodeId)
+        .toList();
+  }
+
+  /** A peer's vote counts, or may be needed. An observer leaves the answer to the voters. */
+  public boolean mayNeed(String peerId) {
+    return observer.isObserving()
+        || raft.members().index(RaftGroupIds.METADATA) < 0
+        || raft.members().of(RaftGroupIds.METADATA).contains(peerId);
+  }
+}

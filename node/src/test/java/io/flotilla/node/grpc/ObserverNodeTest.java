@@ -1,0 +1,164 @@
+package io.flotilla.node.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.flotilla.client.ClusterDescription;
+import io.flotilla.client.Event;
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.NodeDescription;
+import io.flotilla.client.Producer;
+import io.flotilla.node.config.GrpcConfig;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Five nodes vote on the metadata. Further ones observe it, and take over votes that are free. */
+@Tag("long")
+class ObserverNodeTest {
+
+  private static final Duration SOON = Duration.ofMinutes(2);
+  private static final Duration REPLACE_AFTER = Duration.ofSeconds(8);
+  private static final int NODES = Integer.getInteger("flotilla.nodes", 6);
+  private static final int OBSERVER = 6;
+  private static final String TOPIC = "orders";
+
+  @TempDir Path folder;
+  private LocalCluster cluster;
+  private FlotillaClient client;
+
+  @BeforeEach
+  void growBeyondFiveNodes() throws Exception {
+    cluster =
+        LocalCluster.of(
+            5,
+            folder,
+            GrpcConfig.defaults(),
+            GroupMoves.moving(REPLACE_AFTER, Duration.ofSeconds(2)));
+    client = FlotillaClient.connect(String.join(",", cluster.servers()));
+    client.admin().createTopic(NewTopic.of(TOPIC, 6));
+    for (int node = OBSERVER; node <= NODES; node++) {
+      assertThat(cluster.join(folder.resolve("n" + node))).isEqualTo(node);
+    }
+  }
+
+  @AfterEach
+  void stop() {
+    client.close();
+    cluster.close();
+  }
+
+  private FlotillaClient clientOf(int node) {
+    return FlotillaClient.connect(cluster.servers().get(node - 1));
+  }
+
+  private ClusterDescription seenBy(int node) {
+    try (FlotillaClient asked = clientOf(node)) {
+      return asked.admin().describeCluster(false);
+    }
+  }
+
+  private NodeDescription node(int id) {
+    return client.admin().describeCluster(false).nodes().stream()
+        .filter(node -> node.nodeId() == id)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private Path copyOf(int node) {
+    return folder.resolve("n" + node).resolve("metadata-copy");
+  }
+
+  /** Creates a topic through one node, and reads there at once what is published to it. */
+  private void serves(int node, String topic) {
+    try (FlotillaClient there = clientOf(node);
+        Producer producer = there.producer()) {
+      there.admin().createTopic(NewTopic.of(topic, 1));
+      producer.publish(topic, Event.of("first")).join();
+      assertThat(LocalCluster.read(there, topic)).containsExactly("first");
+    }
+  }
+
+  /** Each event is acknowledged before the next; answers how many there were. */
+  private int publishUntil(AtomicBoolean over) {
+    int published = 0;
+    try (Producer producer = client.producer()) {
+      while (!over.get()) {
+        producer.publish(TOPIC, Event.of(String.valueOf(published++))).join();
+      }
+    }
+    return published;
+  }
+
+  @Test
+  void anObserverServesAndTakesTheVoteOfALostLeaderWhichComesBackAsAnObserver() throws Exception {
+    AtomicBoolean over = new AtomicBoolean();
+    CompletableFuture<Integer> published =
+        CompletableFuture.supplyAsync(() -> publishUntil(over), task -> new Thread(task).start());
+
+    assertThat(seenBy(OBSERVER).metadataVoters()).containsExactly(1, 2, 3, 4, 5);
+    assertThat(cluster.flotilla(0, "cluster", "describe")).contains("voters 1, 2, 3, 4, 5");
+    serves(OBSERVER, "through-an-observer");
+    await().atMost(SOON).until(() -> node(OBSERVER).replicaCount() > 0);
+
+    cluster.stop(OBSERVER);
+    Files.writeString(copyOf(OBSERVER), "damaged");
+    cluster.begin(OBSERVER).get(SOON.toSeconds(), TimeUnit.SECONDS);
+    cluster.flotilla(0, "cluster", "health", "--wait", "--timeout", "2m");
+
+    int lost = seenBy(OBSERVER).metadataLeader();
+    cluster.kill(lost);
+    serves(OBSERVER, "without-the-leader");
+    await()
+        .atMost(SOON)
+        .untilAsserted(
+            () ->
+                assertThat(seenBy(OBSERVER).metadataVoters())
+                    .hasSize(5)
+                    .contains(OBSERVER)
+                    .doesNotContain(lost));
+    await().atMost(SOON).until(() -> !Files.exists(copyOf(OBSERVER)));
+
+    cluster.begin(lost).get(SOON.toSeconds(), TimeUnit.SECONDS);
+    await().atMost(SOON).until(() -> Files.exists(copyOf(lost)));
+    cluster.restart(lost);
+    serves(lost, "through-a-former-voter");
+    assertThat(node(lost).observer()).isTrue();
+
+    int leaving = lost == 1 ? 2 : 1;
+    cluster.flotilla(0, "node", "remove", String.valueOf(leaving));
+    await().atMost(SOON).until(() -> !cluster.runs(leaving) && !Files.exists(copyOf(lost)));
+    assertThat(seenBy(lost).metadataVoters()).hasSize(5).contains(lost);
+
+    over.set(true);
+    List<String> all = IntStream.range(0, published.get()).mapToObj(String::valueOf).toList();
+    assertThat(LocalCluster.read(client, TOPIC)).containsExactlyInAnyOrderElementsOf(all);
+  }
+
+  @Test
+  void anObserverFollowsARecoveryOfTheMetadataAndGetsAVote() throws Exception {
+    List.of(1, 2, 3).forEach(cluster::kill);
+    cluster.restart(OBSERVER); // It serves by its own copy, although the metadata has no leader.
+    assertThat(seenBy(OBSERVER).topicCount()).isOne();
+
+    try (FlotillaClient there = clientOf(OBSERVER)) {
+      await()
+          .atMost(SOON)
+          .until(() -> there.admin().recoverCluster(List.of(), true).metadataNode() != null);
+      there.admin().recoverCluster(List.of(1, 2, 3), false);
+    }
+    await().atMost(SOON).until(() -> seenBy(OBSERVER).metadataVoters().contains(OBSERVER));
+    serves(OBSERVER, "after-the-recovery");
+  }
+}

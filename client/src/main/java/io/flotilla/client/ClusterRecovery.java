@@ -11,13 +11,19 @@ import org.jspecify.annotations.Nullable;
  * @param lostNodes the nodes whose replicas are given up, in ascending order
  * @param metadataNode the node whose copy of the metadata counts; null: the metadata has its
  *     majority
+ * @param forgottenTopics topics that are newer than that copy: they are deleted with all their
+ *     events
  */
 public record ClusterRecovery(
-    List<Copy> partitions, List<Integer> lostNodes, @Nullable Integer metadataNode) {
+    List<Copy> partitions,
+    List<Integer> lostNodes,
+    @Nullable Integer metadataNode,
+    List<String> forgottenTopics) {
 
   public ClusterRecovery {
     partitions = List.copyOf(partitions);
     lostNodes = List.copyOf(lostNodes);
+    forgottenTopics = List.copyOf(forgottenTopics);
   }
 
   /** Nothing can be recovered, or has to be. */

@@ -8,6 +8,7 @@ import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.controller.Controller;
 import io.flotilla.node.controller.MemberRepair;
 import io.flotilla.node.controller.MetadataProposer;
+import io.flotilla.node.controller.NodeWatch;
 import io.flotilla.node.controller.ReplicaBalancer;
 import io.flotilla.node.coordinator.CoordinatorSet;
 import io.flotilla.node.coordinator.GroupTime;
@@ -45,6 +46,7 @@ import io.flotilla.node.raft.group.RaftListener;
 import io.flotilla.node.router.AddressExchange;
 import io.flotilla.node.router.CoordinatorRoutes;
 import io.flotilla.node.router.LeaderReports;
+import io.flotilla.node.router.MetadataFeed;
 import io.flotilla.node.router.MetadataGroup;
 import io.flotilla.node.router.MetadataImages;
 import io.flotilla.node.router.MetadataObserver;
@@ -171,15 +173,17 @@ public final class FlotillaNode implements AutoCloseable {
         new LeaderBalancer(
             raft.peerId(), partitions, images::get, Time.SYSTEM, config.raft().balanceHold());
     MetadataProposer proposer = new MetadataProposer(raft, Time.SYSTEM);
+    int entryBytesMax = raftConfig.entryBytesMax();
+    NodeWatch watch = new NodeWatch(raft, peers::silence, Time.SYSTEM);
     Controller controller =
-        new Controller(
-            raft, proposer, images::get, partitionConfig, raftConfig.entryBytesMax(), disks);
+        new Controller(raft, proposer, images::get, partitionConfig, entryBytesMax, disks, watch);
     observer = new MetadataObserver(raft, store, images, book, channels, config.dir());
-    MetadataGroup group = MetadataGroup.of(raft, store, images, observer, controller::fetchedBy);
+    MetadataGroup group =
+        new MetadataGroup(raft, images, observer, new MetadataFeed(raft, store, images));
     router = new Router(config.id(), raft, partitions, group, channels, proposer, book);
     partitions.leaveWhen(router::isCaughtUp);
     members = new MemberRepair(raft, images::get, command -> router.propose(command, REPORT_MAX));
-    Recovery recovery = new Recovery(raft, partitions);
+    Recovery recovery = new Recovery(group, partitions);
     replicas = controller.balancer(new RaftGroupSizes(router, recovery));
     addresses =
         new AddressExchange(

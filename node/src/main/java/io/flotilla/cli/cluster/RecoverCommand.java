@@ -43,6 +43,8 @@ final class RecoverCommand extends ClusterAction {
           List<Integer> lostNodes,
       @Doc("The node whose copy of the metadata counts; null: the metadata has its majority.")
           @Nullable Integer metadataNode,
+      @Doc("Topics that are newer than that copy: they are deleted with all their events.")
+          List<String> forgottenTopics,
       @Doc("False with --dry-run, and when there was nothing to do.") boolean recovered) {
 
     static Answer of(ClusterRecovery recovery, boolean recovered) {
@@ -50,6 +52,7 @@ final class RecoverCommand extends ClusterAction {
           recovery.partitions().stream().map(Answer::row).toList(),
           recovery.lostNodes(),
           recovery.metadataNode(),
+          recovery.forgottenTopics(),
           recovered);
     }
 
@@ -158,6 +161,10 @@ final class RecoverCommand extends ClusterAction {
     lines.add("");
     if (answer.metadataNode() != null) {
       lines.add("the metadata; node " + answer.metadataNode() + " has the copy that goes on");
+    }
+    if (!answer.forgottenTopics().isEmpty()) {
+      lines.add("That copy may lack these topics. Then they are DELETED, so copy them first:");
+      lines.add("  " + String.join(" ", answer.forgottenTopics()));
     }
     if (!answer.partitions().isEmpty()) {
       lines.addAll(

@@ -67,13 +67,14 @@ public final class Controller {
       Supplier<MetadataImage> image,
       PartitionConfig config,
       int entryBytesMax,
-      FullDisks disks) {
+      FullDisks disks,
+      NodeWatch nodes) {
     this.raft = raft;
     this.proposer = proposer;
     this.image = image;
     this.config = config;
     this.disks = disks;
-    this.nodes = new NodeWatch(raft, Time.SYSTEM);
+    this.nodes = nodes;
     this.queue = new TopicQueue(this::propose, entryBytesMax / 2);
     proposer.completeBy(this::placed);
   }
@@ -86,11 +87,6 @@ public final class Controller {
   public ReplicaBalancer balancer(Supplier<Map<Long, RaftGroupBytes>> sizes) {
     RaftGroupTraffic traffic = new RaftGroupTraffic(sizes, Time.SYSTEM);
     return new ReplicaBalancer(raft, proposer, image, config, disks, nodes, traffic);
-  }
-
-  /** An observer has fetched the metadata here, so it is alive. */
-  public void fetchedBy(NodeInfo observer) {
-    nodes.fetched(observer);
   }
 
   /**
@@ -205,7 +201,7 @@ public final class Controller {
     if (joining.getJoinsAbove() > 0
         && known != null
         && !known.incarnation().equals(joining.getIncarnation())
-        && nodes.answers(known)) {
+        && nodes.answers(known, image.get())) {
       throw FlotillaException.invalid(
           "node "
               + known.nodeId()
@@ -258,7 +254,7 @@ public final class Controller {
 
   private Placement placement(MetadataImage now) {
     List<NodeInfo> silent = new ArrayList<>(roomy(now));
-    List<NodeInfo> alive = silent.stream().filter(nodes::answers).toList();
+    List<NodeInfo> alive = silent.stream().filter(node -> nodes.answers(node, now)).toList();
     silent.removeAll(alive);
     return new Placement(now, alive, silent, config);
   }

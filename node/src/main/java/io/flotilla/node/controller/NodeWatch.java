@@ -9,44 +9,50 @@ import io.flotilla.node.raft.group.RaftGroupIds;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Which nodes answer the leader of the metadata, which this node is, and since when it has seen
  * that. A new leader begins anew. Thread-safe.
  */
-final class NodeWatch {
+public final class NodeWatch {
 
   private static final long ALIVE_WITHIN_MS = 5_000;
 
   private record Seen(boolean answers, long sinceNanos) {}
 
   private final RaftHost raft;
+  private final IntFunction<@Nullable Duration> silence;
   private final Time time;
   private final Map<String, Seen> seen = new ConcurrentHashMap<>();
   private final Map<Integer, Long> joinedNanos = new ConcurrentHashMap<>();
-  private final Map<String, Long> fetchedNanos = new ConcurrentHashMap<>();
   private volatile @Nullable MetadataImage looked;
 
-  NodeWatch(RaftHost raft, Time time) {
+  /**
+   * @param silence how long ago another node answered a Hello; null: it has not since the start
+   */
+  public NodeWatch(RaftHost raft, IntFunction<@Nullable Duration> silence, Time time) {
+    this.silence = silence;
     this.raft = raft;
     this.time = time;
   }
 
-  /** An observer has fetched the metadata here, which it does twice a second at the leader. */
-  void fetched(NodeInfo observer) {
-    fetchedNanos.put(observer.peerId(), time.nanos());
-  }
-
-  /** It answers now. */
-  boolean answers(NodeInfo node) {
+  /**
+   * It answers now: in Raft, or else its Hello. In a cluster without observers a node cannot serve
+   * before it is a member, so its Hello does not count.
+   */
+  boolean answers(NodeInfo node, MetadataImage now) {
     Replica metadata = raft.replica(RaftGroupIds.METADATA);
-    Long fetched = fetchedNanos.get(node.peerId());
-    return metadata == null
-        || (fetched != null
-            && Duration.ofNanos(time.nanos() - fetched).toMillis() < ALIVE_WITHIN_MS)
-        || node.peerId().equals(raft.peerId())
-        || metadata.isCaughtUp(node.peerId(), ALIVE_WITHIN_MS, Long.MAX_VALUE);
+    if (metadata == null || node.peerId().equals(raft.peerId())) {
+      return true;
+    }
+    if (now.nodes().size() <= now.voters().size()
+        || raft.members().of(RaftGroupIds.METADATA).contains(node.peerId())) {
+      return metadata.isCaughtUp(node.peerId(), ALIVE_WITHIN_MS, Long.MAX_VALUE);
+    }
+    Duration silent = silence.apply(node.nodeId());
+    return silent != null && silent.toMillis() < ALIVE_WITHIN_MS;
   }
 
   /** Compares with what was seen before. */
@@ -57,7 +63,7 @@ final class NodeWatch {
       if (last != null && !last.groups().isEmpty() && last.node(node.nodeId()) == null) {
         joinedNanos.put(node.nodeId(), time.nanos());
       }
-      boolean answers = answers(node);
+      boolean answers = answers(node, now);
       seen.compute(
           node.peerId(),
           (peer, before) ->

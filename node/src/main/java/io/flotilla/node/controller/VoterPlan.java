@@ -30,6 +30,9 @@ record VoterPlan(
     List<String> members,
     Duration replaceAfter) {
 
+  /** Of a voter that is no member of the Raft group: a recovery has given it up, for instance. */
+  private static final Duration OUTSIDER_SILENT_MAX = Duration.ofSeconds(10);
+
   /** What is to be proposed now, if anything. */
   Optional<ChangeVoters> next() {
     if (image.featureLevel() < MetadataLimits.OBSERVERS_LEVEL) {
@@ -75,6 +78,7 @@ record VoterPlan(
   private boolean isLost(NodeInfo node) {
     NodeState state = state(node);
     return (node.draining() && !state.answers())
+        || (!members.contains(node.peerId()) && state.silent().compareTo(OUTSIDER_SILENT_MAX) > 0)
         || (!replaceAfter.isZero() && state.silent().compareTo(replaceAfter) > 0);
   }
 

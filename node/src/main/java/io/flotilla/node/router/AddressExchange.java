@@ -125,10 +125,15 @@ public final class AddressExchange implements AutoCloseable {
    * this one is, and whether the caller's id is taken.
    */
   public HelloResponse.Builder answer(HelloRequest hello) {
-    if (hello.getNodeId() != 0 && !isRemoved(hello.getNodeId() + "." + hello.getIncarnation())) {
+    NodeIdentity self = identity.get();
+    boolean member = self.formed() && hello.getClusterId().equals(self.clusterId());
+    // An observer that lost its copy of the metadata may know none of the voters.
+    boolean unknowable = member && images.get().revision() == 0;
+    if (hello.getNodeId() != 0
+        && !unknowable
+        && !isRemoved(hello.getNodeId() + "." + hello.getIncarnation())) {
       demandMember(hello.getNodeId());
     }
-    NodeIdentity self = identity.get();
     if (self.founder()
         && !hello.getClusterId().isEmpty()
         && !hello.getClusterId().equals(self.clusterId())
@@ -143,7 +148,6 @@ public final class AddressExchange implements AutoCloseable {
         HelloResponse.newBuilder()
             .setProcess(process)
             .setAddress(address(Objects.requireNonNull(addresses.configured(self.nodeId()))));
-    boolean member = self.formed() && hello.getClusterId().equals(self.clusterId());
     if (hello.hasAddress() && (member || hello.getClusterId().isEmpty())) {
       NodeAddress taken = processes.other(hello);
       if (taken != null) {

@@ -2,7 +2,6 @@ package io.flotilla.node.router;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.node.core.metadata.MetadataReader;
-import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.raft.RaftHost;
@@ -17,7 +16,6 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 
 /**
  * A voter's side of {@link MetadataObserver}: answers FetchMetadata, after a majority has confirmed
@@ -32,21 +30,18 @@ public final class MetadataFeed {
   private final RaftHost raft;
   private final Store store;
   private final MetadataImages images;
-  private final Consumer<NodeInfo> fetched;
   private long copyRevision; // guarded by this
   private ByteString copy = ByteString.EMPTY; // guarded by this
 
-  /**
-   * @param fetched told of each node that asks
-   */
-  MetadataFeed(RaftHost raft, Store store, MetadataImages images, Consumer<NodeInfo> fetched) {
+  public MetadataFeed(RaftHost raft, Store store, MetadataImages images) {
     this.raft = raft;
     this.store = store;
     this.images = images;
-    this.fetched = fetched;
   }
 
   /**
+   * Answers an observer.
+   *
    * @param executor reads the store
    */
   public CompletableFuture<FetchMetadataResponse> fetch(
@@ -55,9 +50,6 @@ public final class MetadataFeed {
     if (replica == null) {
       throw FlotillaException.notLeader("this node does not vote on the metadata", null);
     }
-    images.get().nodes().values().stream()
-        .filter(node -> node.peerId().equals(request.getPeer()))
-        .forEach(fetched);
     return newerThan(request.getWait() ? request.getRevision() : -1)
         .thenComposeAsync(newer -> replica.readBarrier(), executor)
         .exceptionally(

@@ -7,11 +7,9 @@ import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftGroupStatus;
-import io.flotilla.node.store.Store;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,19 +23,6 @@ public record MetadataGroup(
 
   /** For a fetch by an observer, which writes it to disk. */
   private static final Duration FETCH_TIME = Duration.ofMillis(800);
-
-  /**
-   * @param fetched told of each observer that fetches the metadata here
-   */
-  public static MetadataGroup of(
-      RaftHost raft,
-      Store store,
-      MetadataImages images,
-      MetadataObserver observer,
-      Consumer<NodeInfo> fetched) {
-    return new MetadataGroup(
-        raft, images, observer, new MetadataFeed(raft, store, images, fetched));
-  }
 
   /** The replica here, if it is what this node goes by. */
   private @Nullable Replica replica() {

@@ -22,11 +22,13 @@ import io.flotilla.proto.state.v1.MetadataCopy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -45,6 +47,7 @@ public final class MetadataObserver implements AutoCloseable {
   private static final FetchMetadataResponse NOTHING = FetchMetadataResponse.getDefaultInstance();
   private static final Duration ANSWER_MAX = MetadataFeed.WAIT_MAX.plusSeconds(2);
   private static final int COPY_BYTES_MAX = 64 << 20;
+  private static final int ANY_NODE_EVERY = 4;
 
   /** Between two fetches: changes that follow each other quickly share one copy. */
   private static final Duration PAUSE = Duration.ofMillis(50);
@@ -56,12 +59,12 @@ public final class MetadataObserver implements AutoCloseable {
   private final PeerChannels channels;
   private final MetadataCopyFile file;
   private final int nodeId;
-  private final AtomicInteger turns = new AtomicInteger();
 
   /** Taken until the start, and while fetches follow each other. */
   private final AtomicBoolean busy = new AtomicBoolean(true);
 
   private volatile boolean observing;
+  private volatile int failedLeader;
   private volatile MetadataCopy copy;
   private volatile FetchMetadataResponse heard = NOTHING;
   private final TaskThread thread =
@@ -100,7 +103,7 @@ public final class MetadataObserver implements AutoCloseable {
    *     of before that is not used
    */
   public void start(int recoveries) {
-    if (copy.getCounters().getRecoveries() < recoveries) {
+    if (recoveries() < recoveries) {
       copy = MetadataCopy.getDefaultInstance();
     }
     if (copy.hasCounters()) {
@@ -129,6 +132,11 @@ public final class MetadataObserver implements AutoCloseable {
     return copy.getVotesFrom() > 0 ? copy.getVotesFrom() : -1;
   }
 
+  /** How often the metadata went on from a single copy, by the copy here. */
+  int recoveries() {
+    return copy.getCounters().getRecoveries();
+  }
+
   /** What a voter said last; it names no leader while none answers. */
   FetchMetadataResponse heard() {
     return heard;
@@ -154,9 +162,10 @@ public final class MetadataObserver implements AutoCloseable {
 
   private CompletableFuture<Void> fetch(boolean wait) {
     int leader = heard.getLeader();
-    ClusterNode voter = addresses.of(leader == 0 ? anyVoter() : leader);
+    int asked = leader == 0 ? anyVoter() : leader;
+    ClusterNode voter = addresses.of(asked);
     if (voter == null) {
-      return CompletableFuture.failedFuture(noAnswer("its address is not known"));
+      return CompletableFuture.failedFuture(noAnswer(asked, "its address is not known"));
     }
     long revision = copy.getCounters().getRevision();
     ListenableFuture<FetchMetadataResponse> call =
@@ -165,35 +174,49 @@ public final class MetadataObserver implements AutoCloseable {
             .withDeadlineAfter(ANSWER_MAX.toMillis(), TimeUnit.MILLISECONDS)
             .fetchMetadata(
                 FetchMetadataRequest.newBuilder()
-                    .setPeer(raft.peerId())
                     .setRevision(revision)
                     .setWait(wait && leader != 0)
                     .build());
     CompletableFuture<Void> taken = new CompletableFuture<>();
-    call.addListener(() -> answered(call, revision, taken), thread);
+    call.addListener(() -> answered(asked, call, revision, taken), thread);
     return taken;
   }
 
-  /** The voters in turn, and between them all nodes: the voters may be others by now. */
+  /**
+   * A voter, and now and then any node: the voters may be others by now. Rarely the leader that
+   * failed last: one that hangs would cost seconds each time.
+   */
   private int anyVoter() {
-    int turn = turns.getAndIncrement() & Integer.MAX_VALUE;
-    List<Integer> voters = images.get().voters().stream().map(NodeInfo::nodeId).toList();
-    List<Integer> nodes = turn % 2 == 0 && !voters.isEmpty() ? voters : addresses.nodes();
-    return nodes.get(turn / 2 % nodes.size());
+    Random random = ThreadLocalRandom.current();
+    List<Integer> voters =
+        images.get().voters().stream()
+            .map(NodeInfo::nodeId)
+            .filter(node -> node != failedLeader)
+            .toList();
+    List<Integer> nodes =
+        voters.isEmpty() || random.nextInt(ANY_NODE_EVERY) == 0 ? addresses.nodes() : voters;
+    return nodes.get(random.nextInt(nodes.size()));
   }
 
-  private FlotillaException noAnswer(String why) {
-    LOG.debug("a voter does not give the metadata: {}", why);
-    heard = heard.toBuilder().clearLeader().build();
-    return FlotillaException.notLeader("no voter gives the metadata: " + why, null);
+  private FlotillaException noAnswer(int node, String why) {
+    LOG.debug("node {} does not give the metadata: {}", node, why);
+    if (node == heard.getLeader()) {
+      failedLeader = node;
+      heard = heard.toBuilder().clearLeader().build();
+    }
+    return FlotillaException.notLeader("node " + node + " gives no metadata: " + why, null);
   }
 
   private void answered(
-      ListenableFuture<FetchMetadataResponse> call, long revision, CompletableFuture<Void> taken) {
+      int asked,
+      ListenableFuture<FetchMetadataResponse> call,
+      long revision,
+      CompletableFuture<Void> taken) {
     try {
-      FetchMetadataResponse answer = Futures.getDone(call);
+      FetchMetadataResponse answer = Objects.requireNonNull(Futures.getDone(call));
       if (answer.getRevision() < revision) { // Lost nodes that came back, and know of no recovery.
-        taken.completeExceptionally(noAnswer("it has the old revision " + answer.getRevision()));
+        taken.completeExceptionally(
+            noAnswer(asked, "it has the old revision " + answer.getRevision()));
         return;
       }
       if (answer.getRevision() >= copy.getCounters().getRevision()) { // Or it was overtaken.
@@ -201,7 +224,7 @@ public final class MetadataObserver implements AutoCloseable {
       }
       taken.complete(null);
     } catch (ExecutionException | InvalidProtocolBufferException e) {
-      taken.completeExceptionally(noAnswer(e.toString()));
+      taken.completeExceptionally(noAnswer(asked, e.toString()));
     } catch (RuntimeException e) {
       taken.completeExceptionally(e);
       throw e;

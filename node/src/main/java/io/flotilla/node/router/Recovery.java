@@ -1,5 +1,7 @@
 package io.flotilla.node.router;
 
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.partition.LogEnd;
 import io.flotilla.node.partition.PartitionSet;
@@ -12,6 +14,7 @@ import io.flotilla.proto.internal.v1.DescribeGroupsResponse;
 import io.flotilla.proto.internal.v1.GroupCopy;
 import io.flotilla.proto.internal.v1.PartitionCopy;
 import io.flotilla.proto.types.v1.ErrorReason;
+import java.util.Comparator;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -22,7 +25,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 public final class Recovery implements AutoCloseable {
 
+  private static final int NEWEST_TOPICS_MAX = 100;
+
   private final RaftHost raft;
+  private final MetadataGroup metadata;
   private final PartitionSet partitions;
   private final AtomicBoolean following = new AtomicBoolean();
   private volatile boolean interrupted;
@@ -31,20 +37,28 @@ public final class Recovery implements AutoCloseable {
       new TaskThread(
           "flotilla-recovery", "the recovered metadata could not be joined; it is tried again");
 
-  public Recovery(RaftHost raft, PartitionSet partitions) {
-    this.raft = raft;
+  public Recovery(MetadataGroup metadata, PartitionSet partitions) {
+    this.raft = metadata.raft();
+    this.metadata = metadata;
     this.partitions = partitions;
   }
 
   /** How often the metadata went on from a single copy, as far as this node has followed. */
   public int metadataRecoveries() {
-    return raft.recoveries(RaftGroupIds.METADATA);
+    return Math.max(raft.recoveries(RaftGroupIds.METADATA), metadata.observer().recoveries());
   }
 
   /** How complete the copies here are. */
   public DescribeGroupsResponse copies() {
+    MetadataImage image = metadata.images().get();
     DescribeGroupsResponse.Builder copies =
-        DescribeGroupsResponse.newBuilder().setPeer(raft.peerId());
+        DescribeGroupsResponse.newBuilder()
+            .setPeer(raft.peerId())
+            .setNextTopicId(image.nextTopicId());
+    image.topics().values().stream()
+        .sorted(Comparator.comparingInt(TopicInfo::topicId).reversed())
+        .limit(NEWEST_TOPICS_MAX)
+        .forEach(topic -> copies.putNewestTopics(topic.topicId(), topic.name()));
     for (long group : raft.groups()) {
       Replica replica = raft.replica(group);
       CopyState state = replica == null ? null : replica.copy();
@@ -85,7 +99,7 @@ public final class Recovery implements AutoCloseable {
 
   /** Another node has followed so many recoveries of the metadata. Never blocks. */
   void heard(int recoveries) {
-    boolean behind = recoveries > metadataRecoveries();
+    boolean behind = recoveries > raft.recoveries(RaftGroupIds.METADATA);
     boolean open = raft.replica(RaftGroupIds.METADATA) != null || interrupted;
     if (behind && open && following.compareAndSet(false, true)) {
       thread.execute(() -> follow(recoveries));

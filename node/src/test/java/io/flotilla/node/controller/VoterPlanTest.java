@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -36,7 +37,8 @@ class VoterPlanTest {
   }
 
   private void drain(int id) {
-    put(id, nodes.get(id).rack(), true, nodes.get(id).observer());
+    NodeInfo node = Objects.requireNonNull(nodes.get(id));
+    put(id, node.rack(), true, node.observer());
   }
 
   private void silent(int id, Duration since) {
@@ -88,6 +90,13 @@ class VoterPlanTest {
     assertThat(plan()).isEqualTo("+6 -2");
     silent(6, Duration.ofSeconds(6));
     assertThat(plan()).as("nobody could take over").isEqualTo("nothing");
+  }
+
+  @Test
+  void aVoterThatARecoveryGaveUpIsReplacedWithinSeconds() {
+    cluster("AAAAAa");
+    silent(2, Duration.ofSeconds(11));
+    assertThat(plan(List.of("1.i"))).isEqualTo("+6 -2");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.flotilla.node.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.client.ClusterDescription;
@@ -19,7 +20,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,23 +29,25 @@ import org.junit.jupiter.api.io.TempDir;
 class ObserverNodeTest {
 
   private static final Duration SOON = Duration.ofMinutes(2);
-  private static final Duration REPLACE_AFTER = Duration.ofSeconds(8);
   private static final int NODES = Integer.getInteger("flotilla.nodes", 6);
   private static final int OBSERVER = 6;
   private static final String TOPIC = "orders";
 
   @TempDir Path folder;
+
+  @SuppressWarnings("NullAway.Init") // Each test begins with growBeyondFiveNodes.
   private LocalCluster cluster;
+
+  @SuppressWarnings("NullAway.Init") // Likewise.
   private FlotillaClient client;
 
-  @BeforeEach
-  void growBeyondFiveNodes() throws Exception {
+  private void growBeyondFiveNodes(Duration replaceAfter) throws Exception {
     cluster =
         LocalCluster.of(
             5,
             folder,
             GrpcConfig.defaults(),
-            GroupMoves.moving(REPLACE_AFTER, Duration.ofSeconds(2)));
+            GroupMoves.moving(replaceAfter, Duration.ofSeconds(2)));
     client = FlotillaClient.connect(String.join(",", cluster.servers()));
     client.admin().createTopic(NewTopic.of(TOPIC, 6));
     for (int node = OBSERVER; node <= NODES; node++) {
@@ -103,6 +105,7 @@ class ObserverNodeTest {
 
   @Test
   void anObserverServesAndTakesTheVoteOfALostLeaderWhichComesBackAsAnObserver() throws Exception {
+    growBeyondFiveNodes(Duration.ofSeconds(8));
     AtomicBoolean over = new AtomicBoolean();
     CompletableFuture<Integer> published =
         CompletableFuture.supplyAsync(() -> publishUntil(over), task -> new Thread(task).start());
@@ -147,18 +150,29 @@ class ObserverNodeTest {
   }
 
   @Test
-  void anObserverFollowsARecoveryOfTheMetadataAndGetsAVote() throws Exception {
-    List.of(1, 2, 3).forEach(cluster::kill);
-    cluster.restart(OBSERVER); // It serves by its own copy, although the metadata has no leader.
-    assertThat(seenBy(OBSERVER).topicCount()).isOne();
-
+  void aRecoveryNeedsAVoterNamesWhatOnlyObserversKnowAndGivesThemVotes() throws Exception {
+    growBeyondFiveNodes(Duration.ofHours(1));
+    cluster.flotilla(0, "cluster", "health", "--wait", "--timeout", "2m");
+    List.of(4, 5).forEach(cluster::stop);
     try (FlotillaClient there = clientOf(OBSERVER)) {
+      there.admin().createTopic(NewTopic.of("young", 1).withReplicationFactor(1));
+      List.of(1, 2, 3).forEach(cluster::kill);
+      cluster.restart(OBSERVER);
+      assertThat(seenBy(OBSERVER).topicCount()).as("by its own copy").isEqualTo(2);
+      assertThatThrownBy(() -> there.admin().recoverCluster(List.of(), true))
+          .hasMessageContaining("start one of the nodes [1, 2, 3, 4, 5] with its disk");
+
+      cluster.begin(4).get(SOON.toSeconds(), TimeUnit.SECONDS);
       await()
           .atMost(SOON)
-          .until(() -> there.admin().recoverCluster(List.of(), true).metadataNode() != null);
-      there.admin().recoverCluster(List.of(1, 2, 3), false);
+          .ignoreExceptions()
+          .untilAsserted(
+              () ->
+                  assertThat(there.admin().recoverCluster(List.of(), true).forgottenTopics())
+                      .containsExactly("young"));
+      there.admin().recoverCluster(List.of(1, 2, 3, 5), false);
+      await().atMost(SOON).until(() -> seenBy(OBSERVER).metadataVoters().contains(OBSERVER));
+      there.admin().createTopic(NewTopic.of("after", 1).withReplicationFactor(2));
     }
-    await().atMost(SOON).until(() -> seenBy(OBSERVER).metadataVoters().contains(OBSERVER));
-    serves(OBSERVER, "after-the-recovery");
   }
 }

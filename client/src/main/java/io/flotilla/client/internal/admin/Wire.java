@@ -139,7 +139,8 @@ public final class Wire {
     return new ClusterRecovery(
         answer.getPartitionsList().stream().map(Wire::copy).toList(),
         answer.getLostNodesList(),
-        answer.getMetadataNode() == 0 ? null : answer.getMetadataNode());
+        answer.getMetadataNode() == 0 ? null : answer.getMetadataNode(),
+        answer.getForgottenTopicsList());
   }
 
   private static ClusterRecovery.Copy copy(RecoveredPartition partition) {

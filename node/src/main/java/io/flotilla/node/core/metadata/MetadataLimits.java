@@ -12,6 +12,9 @@ public final class MetadataLimits {
   /** The feature level from which there are observers. */
   public static final int OBSERVERS_LEVEL = 2;
 
+  /** Nodes of a cluster below that level. */
+  public static final int NODES_WITHOUT_OBSERVERS_MAX = 9;
+
   public static final int PARTITIONS_PER_TOPIC_MAX = 5_000;
 
   /** Producer ids that one command may take. */

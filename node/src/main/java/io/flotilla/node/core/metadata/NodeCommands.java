@@ -65,8 +65,18 @@ record NodeCommands(MetadataState state) {
   /** A founder is a member of the metadata's Raft group already, however late it registers. */
   private boolean joinsAsObserver(RegisterNode command) {
     return command.getJoinsAbove() > 0
-        && state.counters().getFeatureLevel() >= MetadataLimits.OBSERVERS_LEVEL
+        && allowsObservers()
         && voters().count() >= MetadataLimits.VOTERS_MAX;
+  }
+
+  private boolean allowsObservers() {
+    return state.counters().getFeatureLevel() >= MetadataLimits.OBSERVERS_LEVEL;
+  }
+
+  private int nodesMax() {
+    return allowsObservers()
+        ? MetadataLimits.NODES_MAX
+        : MetadataLimits.NODES_WITHOUT_OBSERVERS_MAX;
   }
 
   private Stream<NodeInfo> voters() {
@@ -117,7 +127,7 @@ record NodeCommands(MetadataState state) {
               + now.nodeId()
               + " was removed from the cluster; with an empty folder it may join as a new one");
     }
-    if (before == null && state.nodes().size() >= MetadataLimits.NODES_MAX) {
+    if (before == null && state.nodes().size() >= nodesMax()) {
       throw FlotillaException.invalid(
           "the cluster has " + state.nodes().size() + " nodes, the most that it may have");
     }

@@ -1,6 +1,7 @@
 package io.flotilla.node.grpc.admin;
 
 import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.admin.RecoveryPlan.Copy;
@@ -54,7 +55,14 @@ record RecoverCall(
         .thenComposeAsync(
             told -> {
               RecoveryPlan plan = RecoveryPlan.of(image, told);
-              RecoverClusterResponse answer = answer(image, plan);
+              if (plan.lacksVoter() && image.isObserver(router.nodeId())) {
+                throw FlotillaException.invalid(
+                    "the metadata cannot be recovered without a voter: start one of the nodes "
+                        + image.voters().stream().map(NodeInfo::nodeId).toList()
+                        + " with its disk");
+              }
+              RecoverClusterResponse answer =
+                  answer(image, plan).addAllForgottenTopics(plan.forgottenTopics(told)).build();
               return request.getValidateOnly()
                   ? done(answer)
                   : carryOut(plan).thenApply(x -> answer);
@@ -141,7 +149,7 @@ record RecoverCall(
     return MetadataCommand.newBuilder().setRecoverGroups(groups).build();
   }
 
-  private static RecoverClusterResponse answer(MetadataImage image, RecoveryPlan plan) {
+  private static RecoverClusterResponse.Builder answer(MetadataImage image, RecoveryPlan plan) {
     List<RecoveredPartition> partitions = new ArrayList<>();
     for (Loss loss : plan.losses()) {
       RaftGroupInfo group = image.group(loss.group());
@@ -157,8 +165,7 @@ record RecoverCall(
     return RecoverClusterResponse.newBuilder()
         .addAllPartitions(partitions)
         .addAllLostNodes(plan.lostNodes())
-        .setMetadataNode(copy == null ? 0 : copy.node())
-        .build();
+        .setMetadataNode(copy == null ? 0 : copy.node());
   }
 
   private static RecoveredPartition partition(

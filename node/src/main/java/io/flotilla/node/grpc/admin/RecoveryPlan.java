@@ -10,8 +10,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -101,6 +103,32 @@ record RecoveryPlan(List<Loss> losses) {
         .filter(loss -> loss.group() == RaftGroupIds.METADATA)
         .findFirst()
         .orElse(null);
+  }
+
+  /** No node that answers is a member of the metadata's Raft group. */
+  boolean lacksVoter() {
+    return losses.stream()
+        .anyMatch(loss -> loss.group() == RaftGroupIds.METADATA && loss.best() == null);
+  }
+
+  /**
+   * Topics that other nodes know, and the copy of the metadata that goes on does not. An observer
+   * can be ahead of all voters that are left.
+   */
+  SortedSet<String> forgottenTopics(Collection<DescribeGroupsResponse> told) {
+    Loss metadata = metadata();
+    Copy best = metadata == null ? null : metadata.best();
+    long firstUnknown =
+        told.stream()
+            .filter(node -> best != null && node.getPeer().equals(best.peer()))
+            .mapToLong(DescribeGroupsResponse::getNextTopicId)
+            .findFirst()
+            .orElse(Long.MAX_VALUE);
+    return told.stream()
+        .flatMap(node -> node.getNewestTopicsMap().entrySet().stream())
+        .filter(topic -> topic.getKey() >= firstUnknown)
+        .map(Map.Entry::getValue)
+        .collect(Collectors.toCollection(TreeSet::new));
   }
 
   /** The nodes whose replicas are given up. */

@@ -21,7 +21,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -268,8 +267,7 @@ public final class CoordinatorSet implements AutoCloseable {
   }
 
   static FlotillaException refusal(Throwable fault) {
-    Throwable cause =
-        fault instanceof CompletionException && fault.getCause() != null ? fault.getCause() : fault;
+    Throwable cause = FlotillaException.unwrap(fault);
     return cause instanceof FlotillaException known
         ? known
         : new FlotillaException(ErrorReason.ERROR_REASON_INTERNAL, String.valueOf(cause));

@@ -3,6 +3,8 @@ package io.flotilla.node.model;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,6 +72,13 @@ public final class FlotillaException extends RuntimeException {
         Map.of("log_start", Long.toString(logStart), "end", Long.toString(end)),
         null,
         null);
+  }
+
+  /** The failure itself, without what futures have wrapped it in. */
+  public static Throwable unwrap(Throwable thrown) {
+    Throwable cause = thrown.getCause();
+    boolean wrapped = thrown instanceof CompletionException || thrown instanceof ExecutionException;
+    return wrapped && cause != null ? unwrap(cause) : thrown;
   }
 
   public ErrorReason reason() {

@@ -1,9 +1,9 @@
 package io.flotilla.node.raft;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.raft.group.ProposalException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.protocol.Message;
 import org.jspecify.annotations.Nullable;
@@ -56,8 +56,7 @@ final class Proposal implements Message {
           ProposalException.Kind.UNKNOWN, "the entry was applied, its outcome is not known", null);
       return;
     }
-    Throwable cause =
-        fault instanceof CompletionException && fault.getCause() != null ? fault.getCause() : fault;
+    Throwable cause = FlotillaException.unwrap(fault);
     ProposalException.Kind kind =
         cause instanceof ProposalException known ? known.kind() : ProposalException.Kind.UNKNOWN;
     String message = String.valueOf(cause.getMessage());

@@ -18,7 +18,6 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.retry.GrowingPause;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -58,7 +57,7 @@ final class MetadataClient {
                   if (fault == null) {
                     result.complete(outcome);
                   } else if (over(fault, untilNanos)) {
-                    result.completeExceptionally(unwrap(fault));
+                    result.completeExceptionally(FlotillaException.unwrap(fault));
                   } else {
                     Executor later =
                         CompletableFuture.delayedExecutor(
@@ -123,14 +122,8 @@ final class MetadataClient {
     return result;
   }
 
-  private static Throwable unwrap(Throwable fault) {
-    return fault instanceof CompletionException && fault.getCause() != null
-        ? fault.getCause()
-        : fault;
-  }
-
   private static boolean mayRetry(Throwable fault) {
-    return unwrap(fault) instanceof FlotillaException e
+    return FlotillaException.unwrap(fault) instanceof FlotillaException e
         && switch (e.reason()) {
           case ERROR_REASON_NOT_LEADER,
               ERROR_REASON_LEADER_UNKNOWN,

@@ -20,8 +20,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -114,7 +112,7 @@ public final class StatusMapper {
    * Whatever went wrong, as a refusal. Faults of this node's own are logged here, and only here.
    */
   public static FlotillaException refusal(Throwable thrown) {
-    Throwable cause = unwrap(thrown);
+    Throwable cause = FlotillaException.unwrap(thrown);
     if (cause instanceof FlotillaException refusal) {
       return refusal;
     }
@@ -230,14 +228,5 @@ public final class StatusMapper {
       }
     }
     return false;
-  }
-
-  private static Throwable unwrap(Throwable thrown) {
-    Throwable at = thrown;
-    while (at.getCause() != null
-        && (at instanceof CompletionException || at instanceof ExecutionException)) {
-      at = at.getCause();
-    }
-    return at;
   }
 }

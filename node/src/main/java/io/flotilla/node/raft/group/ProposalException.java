@@ -3,7 +3,6 @@ package io.flotilla.node.raft.group;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
-import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /** A proposal that was not answered with an outcome, and what is known about it. */
@@ -40,8 +39,7 @@ public final class ProposalException extends RuntimeException {
 
   /** What a client is told of a proposal that failed with this. */
   public static FlotillaException refusal(@Nullable Throwable fault) {
-    Throwable cause =
-        fault instanceof CompletionException && fault.getCause() != null ? fault.getCause() : fault;
+    Throwable cause = fault == null ? null : FlotillaException.unwrap(fault);
     if (cause instanceof FlotillaException known) {
       return known;
     }

@@ -75,11 +75,7 @@ public final class CoordinatorSet implements AutoCloseable {
     this.thread =
         new ScheduledThreadPoolExecutor(
             1,
-            task -> {
-              Thread t = new Thread(task, "flotilla-coordinator");
-              t.setDaemon(true);
-              return t;
-            },
+            TaskThread.daemons("flotilla-coordinator"),
             // After close there is nobody left to tell.
             new ThreadPoolExecutor.DiscardPolicy());
     thread.setRemoveOnCancelPolicy(true);

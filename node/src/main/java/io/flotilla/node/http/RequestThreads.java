@@ -1,5 +1,6 @@
 package io.flotilla.node.http;
 
+import io.flotilla.node.work.TaskThread;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -25,10 +26,6 @@ final class RequestThreads {
         IDLE_SECONDS_MAX,
         TimeUnit.SECONDS,
         new SynchronousQueue<>(),
-        task -> {
-          Thread thread = new Thread(task, name);
-          thread.setDaemon(true);
-          return thread;
-        });
+        TaskThread.daemons(name));
   }
 }

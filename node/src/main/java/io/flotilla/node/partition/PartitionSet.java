@@ -92,14 +92,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     this.exports = new RaftGroupExports(raft, store, wanted);
     this.tails = new TailCache(config.tailCacheBytes(), time);
     this.nodeInFlight = new InFlightBytes(config.nodeInFlightBytesMax());
-    this.pumps =
-        Executors.newFixedThreadPool(
-            2,
-            task -> {
-              Thread thread = new Thread(task, "flotilla-propose");
-              thread.setDaemon(true);
-              return thread;
-            });
+    this.pumps = Executors.newFixedThreadPool(2, TaskThread.daemons("flotilla-propose"));
     this.committers = new GroupCommitters(raftConfig, time, pumps, this::refusal, () -> traffic);
     this.dropped = new DroppedPartitions(raft, store, committers);
     this.hosted = new HostedRaftGroups(raft);

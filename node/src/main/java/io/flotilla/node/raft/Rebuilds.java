@@ -57,13 +57,7 @@ final class Rebuilds implements AutoCloseable {
     this.rebuildSwitch = rebuildSwitch;
     this.pace = new Pace(config.rebuildBytesPerSecond(), closed);
     this.threads =
-        Executors.newFixedThreadPool(
-            config.rebuildsMax(),
-            task -> {
-              Thread thread = new Thread(task, "flotilla-rebuild");
-              thread.setDaemon(true);
-              return thread;
-            });
+        Executors.newFixedThreadPool(config.rebuildsMax(), TaskThread.daemons("flotilla-rebuild"));
   }
 
   void source(RebuildSource from) {

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -111,6 +112,15 @@ public final class TaskThread implements Executor, AutoCloseable {
     if (!Thread.currentThread().equals(thread)) { // It would wait for itself.
       end(pool, name, max);
     }
+  }
+
+  /** Makes daemon threads of that name, for a pool. */
+  public static ThreadFactory daemons(String name) {
+    return task -> {
+      Thread thread = new Thread(task, name);
+      thread.setDaemon(true);
+      return thread;
+    };
   }
 
   /** Waits until threads that were shut down have ended, for 10 s at most; then says so. */

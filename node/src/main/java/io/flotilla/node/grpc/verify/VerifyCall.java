@@ -10,6 +10,7 @@ import io.flotilla.node.grpc.verify.ReplicaSource.Told;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.Router;
+import io.flotilla.node.work.TaskThread;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.VerifyPartitionRequest;
@@ -85,11 +86,7 @@ public final class VerifyCall {
         IDLE_SECONDS,
         TimeUnit.SECONDS,
         new SynchronousQueue<>(),
-        task -> {
-          Thread thread = new Thread(task, "flotilla-verify");
-          thread.setDaemon(true);
-          return thread;
-        });
+        TaskThread.daemons("flotilla-verify"));
   }
 
   /**

@@ -57,11 +57,7 @@ final class PreVote implements AutoCloseable {
           IDLE_SECONDS,
           TimeUnit.SECONDS,
           new ArrayBlockingQueue<>(QUESTIONS_MAX),
-          work -> {
-            Thread named = new Thread(work, "flotilla-pre-vote");
-            named.setDaemon(true);
-            return named;
-          },
+          TaskThread.daemons("flotilla-pre-vote"),
           new ThreadPoolExecutor.DiscardPolicy());
 
   PreVote() {

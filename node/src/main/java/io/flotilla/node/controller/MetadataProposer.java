@@ -57,7 +57,8 @@ public final class MetadataProposer {
     return replica.propose(stamped).handle(MetadataProposer::outcome);
   }
 
-  private static MetadataOutcome outcome(@Nullable ByteString bytes, @Nullable Throwable fault) {
+  /** The outcome of a command that was accepted; throws its refusal otherwise. */
+  public static MetadataOutcome outcome(@Nullable ByteString bytes, @Nullable Throwable fault) {
     if (bytes == null) {
       throw ProposalException.refusal(fault);
     }

@@ -6,7 +6,8 @@ import com.google.common.util.concurrent.FutureCallback;
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.common.util.concurrent.MoreExecutors;
-import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.ByteString;
+import io.flotilla.node.controller.MetadataProposer;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Leader;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
@@ -85,7 +86,7 @@ final class MetadataClient {
   }
 
   private CompletableFuture<MetadataOutcome> remote(MetadataCommand command, Leader leader) {
-    CompletableFuture<MetadataOutcome> result = new CompletableFuture<>();
+    CompletableFuture<ByteString> result = new CompletableFuture<>();
     ListenableFuture<ProposeMetadataResponse> call =
         PeerServiceGrpc.newFutureStub(router.channel(leader.nodeId()))
             .withDeadlineAfter(TRY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
@@ -96,18 +97,7 @@ final class MetadataClient {
         new FutureCallback<>() {
           @Override
           public void onSuccess(@Nullable ProposeMetadataResponse response) {
-            try {
-              MetadataOutcome outcome =
-                  MetadataOutcome.parseFrom(requireNonNull(response).getOutcome());
-              if (outcome.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED) {
-                result.complete(outcome);
-              } else {
-                result.completeExceptionally(
-                    new FlotillaException(outcome.getError(), outcome.getMessage()));
-              }
-            } catch (InvalidProtocolBufferException e) {
-              result.completeExceptionally(e);
-            }
+            result.complete(requireNonNull(response).getOutcome());
           }
 
           @Override
@@ -119,7 +109,7 @@ final class MetadataClient {
           }
         },
         MoreExecutors.directExecutor());
-    return result;
+    return result.thenApply(bytes -> MetadataProposer.outcome(bytes, null));
   }
 
   private static boolean mayRetry(Throwable fault) {

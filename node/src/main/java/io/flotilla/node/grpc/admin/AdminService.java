@@ -121,7 +121,6 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
             () ->
                 controller
                     .alterTopic(change, exact.getValidateOnly())
-                    .thenApply(MetadataLeaderCalls::accepted)
                     .thenApply(done -> altered(topicId, change)),
             stub -> stub.alterTopic(exact));
     CompletableFuture<AlterTopicResponse> seen =

@@ -7,8 +7,6 @@ import io.flotilla.node.grpc.call.Retrying;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.Route;
 import io.flotilla.node.router.Router;
-import io.flotilla.proto.state.v1.MetadataOutcome;
-import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.AdminServiceGrpc.AdminServiceFutureStub;
 import io.grpc.Channel;
@@ -72,13 +70,5 @@ final class MetadataLeaderCalls {
                           throw FlotillaException.notLeader(
                               "the metadata's leader does not say what there is", null);
                         }));
-  }
-
-  /** The outcome, or the refusal that it is. */
-  static MetadataOutcome accepted(MetadataOutcome outcome) {
-    if (outcome.getError() != ErrorReason.ERROR_REASON_UNSPECIFIED) {
-      throw new FlotillaException(outcome.getError(), outcome.getMessage());
-    }
-    return outcome;
   }
 }

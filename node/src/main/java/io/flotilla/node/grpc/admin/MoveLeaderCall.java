@@ -51,7 +51,6 @@ record MoveLeaderCall(
             () ->
                 controller
                     .preferLeader(change, exact.getValidateOnly())
-                    .thenApply(MetadataLeaderCalls::accepted)
                     .thenApply(done -> answer(id, exact.getNodeId())),
             stub -> stub.moveLeader(exact));
     if (exact.getValidateOnly() || scope.direct()) {

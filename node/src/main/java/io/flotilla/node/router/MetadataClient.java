@@ -17,6 +17,7 @@ import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.retry.GrowingPause;
+import io.grpc.Status;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs metadata commands that are safe to repeat on the metadata's leader, wherever it is, again
- * and again until one is answered or the time is over. Thread-safe; no thread waits.
+ * and again until one is answered or refused, or the time is over. Thread-safe; no thread waits.
  */
 final class MetadataClient {
 
@@ -102,17 +103,35 @@ final class MetadataClient {
 
           @Override
           public void onFailure(Throwable fault) {
-            result.completeExceptionally(
-                new FlotillaException(
-                    ErrorReason.ERROR_REASON_NODE_UNREACHABLE,
-                    "node " + leader.nodeId() + ", which leads the metadata: " + fault));
+            result.completeExceptionally(refusal(command, leader.nodeId(), fault));
           }
         },
         MoreExecutors.directExecutor());
     return result.thenApply(bytes -> MetadataProposer.outcome(bytes, null));
   }
 
-  private static boolean mayRetry(Throwable fault) {
+  /**
+   * Why the call to a node failed. A refusal of the command or of this node's certificate is passed
+   * on. Everything else may pass, and is tried again.
+   */
+  static FlotillaException refusal(MetadataCommand command, int node, Throwable fault) {
+    Status status = Status.fromThrowable(fault);
+    ErrorReason reason =
+        switch (status.getCode()) {
+          // A node with old metadata does not know those that joined since; the leader does.
+          case INVALID_ARGUMENT ->
+              command.hasRegisterNode() && command.getRegisterNode().getJoinsAbove() == 0
+                  ? ErrorReason.ERROR_REASON_LEADER_UNKNOWN
+                  : ErrorReason.ERROR_REASON_INVALID_ARGUMENT;
+          case UNAUTHENTICATED -> ErrorReason.ERROR_REASON_UNAUTHENTICATED;
+          case PERMISSION_DENIED -> ErrorReason.ERROR_REASON_PERMISSION_DENIED;
+          default -> ErrorReason.ERROR_REASON_NODE_UNREACHABLE;
+        };
+    return new FlotillaException(
+        reason, "node " + node + " was asked to change the metadata: " + fault.getMessage());
+  }
+
+  static boolean mayRetry(Throwable fault) {
     return FlotillaException.unwrap(fault) instanceof FlotillaException e
         && switch (e.reason()) {
           case ERROR_REASON_NOT_LEADER,

@@ -132,7 +132,7 @@ public final class GrpcServer {
             config.connectionAgeMax(),
             config.connectionGrace(),
             config.streamSilenceMax());
-    this.contact = new Contact(() -> !(router.metadataLeader() instanceof Route.Nowhere), threads);
+    this.contact = new Contact(() -> !(router.metadataLeader() instanceof Route.Nowhere));
     Audit audit = new Audit();
     Authentication callers = new Authentication(security, router, audit, Time.SYSTEM);
     JoinService joins = new JoinService(security, router, audit, threads);

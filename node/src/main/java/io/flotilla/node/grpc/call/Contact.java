@@ -1,45 +1,39 @@
 package io.flotilla.node.grpc.call;
 
+import io.flotilla.node.work.TaskThread;
 import java.time.Duration;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
  * Whether this node hears of the cluster. Once it has known no leader of the metadata for three
  * seconds it is probably cut off, while other nodes go on: what it cannot answer by itself it
  * refuses then instead of waiting, so that clients ask another node, and those who watch here are
- * sent there. What it leads and knows it goes on serving. One look every 250 ms on the executor;
- * thread-safe.
+ * sent there. What it leads and knows it goes on serving. Checks every 250 ms on {@code
+ * flotilla-contact}; thread-safe.
  */
 public final class Contact implements AutoCloseable {
-  private static final long LOOK_MS = 250;
+  private static final Duration LOOK_EVERY = Duration.ofMillis(250);
   private static final Duration LOST_AFTER = Duration.ofSeconds(3);
 
   private final BooleanSupplier led;
-  private final Executor executor;
+  private final TaskThread thread =
+      new TaskThread("flotilla-contact", "the check of contact with the cluster failed");
   private final Set<Runnable> watching = ConcurrentHashMap.newKeySet();
   private volatile boolean lost;
-  private volatile boolean closed;
-  private long ledNanos = System.nanoTime(); // confined to one look after the other
+  private long ledNanos = System.nanoTime(); // confined to the thread
 
   /**
    * @param led a leader of the metadata is known now
    */
-  public Contact(BooleanSupplier led, Executor executor) {
+  public Contact(BooleanSupplier led) {
     this.led = led;
-    this.executor = executor;
   }
 
   /** Begins to look. */
   public void start() {
-    if (!closed) {
-      CompletableFuture.delayedExecutor(LOOK_MS, TimeUnit.MILLISECONDS, executor)
-          .execute(this::look);
-    }
+    thread.repeat(LOOK_EVERY, LOOK_EVERY, this::look);
   }
 
   private void look() {
@@ -49,9 +43,8 @@ public final class Contact implements AutoCloseable {
       lost = false;
     } else if (!lost && now - ledNanos > LOST_AFTER.toNanos()) {
       lost = true;
-      watching.forEach(Runnable::run);
+      watching.forEach(thread::execute); // One that throws does not stop the others.
     }
-    start();
   }
 
   /** Nothing has been heard for too long. */
@@ -67,6 +60,6 @@ public final class Contact implements AutoCloseable {
 
   @Override
   public void close() {
-    closed = true;
+    thread.close();
   }
 }

@@ -48,7 +48,15 @@ public final class Streams implements AutoCloseable {
   }
 
   private void look() {
-    open.stream().filter(one -> one.stalled(STALL_MAX.toNanos())).forEach(EventStream::close);
+    for (EventStream stream : open) {
+      try {
+        if (stream.stalled(STALL_MAX.toNanos())) {
+          stream.close();
+        }
+      } catch (RuntimeException e) { // It would cancel all later checks.
+        LOG.warn("a stalled stream of the console could not be closed", e);
+      }
+    }
   }
 
   /** Takes over the exchange, or refuses when too many are open. */

@@ -3,6 +3,7 @@ package io.flotilla.node.figures;
 import com.google.protobuf.ByteString;
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
+import io.flotilla.cli.bench.Percentiles;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.PartitionGroupMachine;
@@ -22,13 +23,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntToLongFunction;
 import java.util.stream.Stream;
+import org.HdrHistogram.Histogram;
 
 /**
  * Measures a partition's log on a real disk, without Raft: {@code LogFigures times|space FOLDER
@@ -118,26 +119,18 @@ public final class LogFigures {
 
   private void lookUp(String what, PartitionId partition) {
     LogReader reader = new LogReader(store, partition);
-    long[] nanos = new long[LOOKUPS];
+    Histogram micros = new Histogram(3);
     int found = 0;
     for (int i = -LOOKUPS / 5; i < LOOKUPS; i++) {
       long wanted = random.nextInt(EVENTS);
       long started = System.nanoTime();
       boolean hit = reader.firstAtOrAfter(wanted, EVENTS, BatchLimits.defaults()) != null;
       if (i >= 0) {
-        nanos[i] = System.nanoTime() - started;
+        micros.recordValue((System.nanoTime() - started) / 1000);
         found += hit ? 1 : 0;
       }
     }
-    Arrays.sort(nanos);
-    say(
-        "%s: lookup p50 %d us, p99 %d us, max %d us (%d of %d found)",
-        what,
-        nanos[LOOKUPS / 2] / 1000,
-        nanos[LOOKUPS * 99 / 100] / 1000,
-        nanos[LOOKUPS - 1] / 1000,
-        found,
-        LOOKUPS);
+    say("%s: lookup %s (%d of %d found)", what, Percentiles.of(micros).text(), found, LOOKUPS);
   }
 
   /**

@@ -80,7 +80,6 @@ final class NodeSettings {
         Duration.ofMillis(size == 1 ? 100 : 500),
         Duration.ofMillis(size == 1 ? 150 : 900),
         d.entryBytesMax(),
-        d.entriesInFlightMax(),
         8 * MIB,
         d.checkpointBytes(),
         d.checkpointInterval(),

@@ -24,20 +24,13 @@ import java.util.List;
  *     heap. Lower it to reserve memory for other work.
  * @param connectionAgeMax Age at which clients are asked to connect again, so that they spread over
  *     new nodes. Default 60 min. Lower it to spread load sooner behind a load balancer.
- * @param connectionGrace How long the streams of such a connection may go on, until what they
- *     delivered is acknowledged. Default 10 min. Raise it for consumers that process one event for
- *     longer.
- * @param firstMessageMax A stream whose client has sent nothing for so long after opening it is
- *     closed. Default 30 s. Raise it for clients on very slow networks.
- * @param publishWindowBatches Batches in flight on one PublishStream. Default 1024. Raise it for
- *     producers that write to thousands of partitions at a time; it costs memory on the node.
- * @param publishWindowBytes Bytes of the batches in flight on one PublishStream. Default 8 MiB.
- *     Raise it for the same reason as {@code grpc.publish-window-batches}.
+ * @param firstMessageMax a stream whose client has sent nothing for so long after opening it is
+ *     closed; not a key of its own
+ * @param publishWindowBatches batches in flight on one PublishStream; not a key of its own
  * @param publishBytesMax Bytes of the batches in flight on all PublishStreams of this node,
  *     forwarded ones included. When streams are too many for full windows, each window is halved as
  *     often as needed, down to 64 KiB. Default: 0, which means: a quarter of the heap, at most 256
- *     MiB, at least {@code grpc.publish-window-bytes}. Raise it for many producers on a node with a
- *     large heap.
+ *     MiB, at least 8 MiB. Raise it for many producers on a node with a large heap.
  * @param streamSilenceMax A stream on which the client has heard nothing for so long is sent an
  *     empty message, so that proxies do not close it. Default 8 s. Raise it to send fewer; it must
  *     stay below the idle timeout of every proxy (nginx: 60 s).
@@ -50,12 +43,16 @@ public record GrpcConfig(
     int callThreads,
     int connectionsMax,
     Duration connectionAgeMax,
-    Duration connectionGrace,
     Duration firstMessageMax,
     int publishWindowBatches,
-    long publishWindowBytes,
     long publishBytesMax,
     Duration streamSilenceMax) {
+
+  /** How long the streams of an old connection may go on, until their events are acknowledged. */
+  public static final Duration CONNECTION_GRACE = Duration.ofMinutes(10);
+
+  /** Bytes of the batches in flight on one PublishStream. A single batch may be larger. */
+  public static final long PUBLISH_WINDOW_BYTES = 8L << 20;
 
   public static GrpcConfig defaults() {
     return new GrpcConfig(
@@ -66,10 +63,8 @@ public record GrpcConfig(
         Math.max(4, 2 * Runtime.getRuntime().availableProcessors()),
         0,
         Duration.ofMinutes(60),
-        Duration.ofMinutes(10),
         Duration.ofSeconds(30),
         1024,
-        8L << 20,
         0,
         Duration.ofSeconds(8));
   }
@@ -94,10 +89,8 @@ public record GrpcConfig(
         callThreads,
         otherConnectionsMax,
         connectionAgeMax,
-        connectionGrace,
         firstMessageMax,
         publishWindowBatches,
-        publishWindowBytes,
         otherPublishBytesMax,
         streamSilenceMax);
   }
@@ -118,15 +111,11 @@ public record GrpcConfig(
     check(faults, callThreads >= 1 && callThreads <= 1024, "call-threads must be 1 to 1024");
     check(faults, connectionsMax >= 0, "connections-max must not be negative");
     positive(faults, connectionAgeMax, "connection-age-max");
-    positive(faults, connectionGrace, "connection-grace");
-    positive(faults, firstMessageMax, "first-message-max");
     positive(faults, streamSilenceMax, "stream-silence-max");
-    check(faults, publishWindowBatches >= 1, "publish-window-batches must be at least 1");
-    check(faults, publishWindowBytes >= 2 << 20, "publish-window-bytes must be at least 2MiB");
     check(
         faults,
-        publishBytesMax == 0 || publishBytesMax >= publishWindowBytes,
-        "publish-bytes-max must be 0 or at least publish-window-bytes");
+        publishBytesMax == 0 || publishBytesMax >= PUBLISH_WINDOW_BYTES,
+        "publish-bytes-max must be 0 or at least 8MiB");
     return faults;
   }
 

@@ -144,7 +144,7 @@ public record MemoryPlan(
     GrpcConfig grpc = config.grpc();
     long share = Math.min(machine.heapBytes / PUBLISH_HEAP_SHARE, PUBLISH_MAX);
     return grpc.within(
-        or(grpc.publishBytesMax(), Math.max(grpc.publishWindowBytes(), share)),
+        or(grpc.publishBytesMax(), Math.max(GrpcConfig.PUBLISH_WINDOW_BYTES, share)),
         (int) or(grpc.connectionsMax(), connectionsMax));
   }
 
@@ -184,15 +184,6 @@ public record MemoryPlan(
               + " of a heap of "
               + mib(machine.heapBytes)
               + ": raise -Xmx or lower them");
-    }
-    int wanted = config.partitions().groupsMax();
-    if (groupsMax < wanted && wanted != PartitionConfig.defaults().groupsMax()) {
-      warnings.add(
-          "memory, open files and threads suffice for "
-              + groupsMax
-              + " groups, not for partitions.groups-max = "
-              + wanted
-              + ": more need a larger -XX:MaxDirectMemorySize, ulimit -n or pids.max");
     }
     if (connectionsMax < CONNECTIONS_FEW) {
       warnings.add(

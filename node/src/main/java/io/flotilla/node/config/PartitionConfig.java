@@ -22,10 +22,9 @@ import java.util.List;
  * @param groupsPerNode Raft groups that a node opens for partitions before topics share them. Each
  *     costs memory, six threads and a little processor time at rest. Counts when a topic is
  *     created. Default 32. Raise it on nodes with many processors, if busy topics slow each other.
- * @param groupsMax Raft groups that a node may hold in any case. A topic that asks for groups of
- *     its own beyond that is refused with PARTITION_LIMIT. Each group takes 2.2 MB of direct
- *     memory, so the limit is lower where {@code -XX:MaxDirectMemorySize} does not suffice. Default
- *     1000. Raise it for more topics with groups of their own on nodes with more direct memory.
+ * @param groupsMax Raft groups that a node may hold in any case; not a key of its own. A topic that
+ *     asks for groups of its own beyond that is refused with PARTITION_LIMIT. {@link MemoryPlan}
+ *     lowers it to what direct memory, open files and threads allow.
  * @param tailCacheBytes Heap for the newest batches of partitions whose end is being read, shared
  *     by all readers and partitions. Key {@code partitions.tail-cache}. Default: 0, which means: a
  *     sixteenth of the heap. Raise it if readers at the end of busy topics cause disk reads.
@@ -131,9 +130,6 @@ public record PartitionConfig(
     }
     if (groupsPerNode < 1) {
       faults.add("partitions.groups-per-node must be at least 1");
-    }
-    if (groupsMax < 1) {
-      faults.add("partitions.groups-max must be at least 1");
     }
     if (tailCacheBytes < 0) {
       faults.add("partitions.tail-cache must not be negative; 0 = by the heap");

@@ -21,8 +21,6 @@ import java.util.List;
  *     raft.election-timeout-min}.
  * @param entryBytesMax Largest Raft entry; it must hold the largest batch. Default 2 MiB. Raise it
  *     together with {@code batch.max-bytes}; each Raft group then takes more direct memory.
- * @param entriesInFlightMax Entries of one Raft group that are proposed and not yet applied.
- *     Default 4. Raise it where the network between nodes is slow; entries become smaller then.
  * @param segmentBytes Largest file of a Raft log. Whole files are purged. Files are smaller where
  *     many groups share {@code memory.raft-cache}. Default 16 MiB. Lower it to purge in smaller
  *     steps.
@@ -56,7 +54,6 @@ public record RaftConfig(
     Duration electionTimeoutMin,
     Duration electionTimeoutMax,
     int entryBytesMax,
-    int entriesInFlightMax,
     long segmentBytes,
     long checkpointBytes,
     Duration checkpointInterval,
@@ -86,7 +83,6 @@ public record RaftConfig(
         Duration.ofMillis(800),
         Duration.ofMillis(1400),
         2 << 20,
-        4,
         16L << 20,
         64L << 20,
         Duration.ofSeconds(30),
@@ -115,7 +111,6 @@ public record RaftConfig(
         electionTimeoutMin,
         electionTimeoutMax,
         entryBytesMax,
-        entriesInFlightMax,
         segmentBytes,
         checkpointBytes,
         checkpointInterval,
@@ -168,9 +163,6 @@ public record RaftConfig(
     }
     if (entryBytesMax < 64 << 10 || entryBytesMax > 16 << 20) {
       faults.add("raft.entry-bytes-max must be 64KiB to 16MiB");
-    }
-    if (entriesInFlightMax < 1 || entriesInFlightMax > 64) {
-      faults.add("raft.entries-in-flight-max must be 1 to 64");
     }
     if (segmentBytes < 4L * entryBytesMax) {
       faults.add("raft.segment-bytes must be at least four times raft.entry-bytes-max");

@@ -130,7 +130,7 @@ public final class GrpcServer {
         new OpenStreams(
             threads,
             config.connectionAgeMax(),
-            config.connectionGrace(),
+            GrpcConfig.CONNECTION_GRACE,
             config.streamSilenceMax());
     this.contact = new Contact(() -> !(router.metadataLeader() instanceof Route.Nowhere));
     Audit audit = new Audit();
@@ -253,7 +253,7 @@ public final class GrpcServer {
         .maxConnectionIdle(IDLE_MAX.toMillis(), TimeUnit.MILLISECONDS)
         .maxConnectionAge(config.connectionAgeMax().toMillis(), TimeUnit.MILLISECONDS)
         .maxConnectionAgeGrace(
-            OpenStreams.connectionGrace(config.connectionAgeMax(), config.connectionGrace())
+            OpenStreams.connectionGrace(config.connectionAgeMax(), GrpcConfig.CONNECTION_GRACE)
                 .toMillis(),
             TimeUnit.MILLISECONDS);
   }

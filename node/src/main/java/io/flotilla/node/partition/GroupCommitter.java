@@ -39,6 +39,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupCommitter {
 
+  /** Entries of one Raft group that are proposed and not yet applied. */
+  static final int ENTRIES_IN_FLIGHT_MAX = 4;
+
   /** Minimum size of an entry while others are in flight; smaller ones wait for more batches. */
   static final int ENTRY_BYTES_MIN = 512 << 10;
 

@@ -60,7 +60,7 @@ final class GroupCommitters {
         time,
         pumps,
         config.entryBytesMax(),
-        config.entriesInFlightMax(),
+        GroupCommitter.ENTRIES_IN_FLIGHT_MAX,
         refused,
         traffic.get());
   }

@@ -61,11 +61,9 @@ class BoundsTest {
             d.callThreads(),
             CONNECTIONS,
             d.connectionAgeMax(),
-            d.connectionGrace(),
             PATIENCE,
             8,
-            d.publishWindowBytes(),
-            4 * d.publishWindowBytes(),
+            4 * GrpcConfig.PUBLISH_WINDOW_BYTES,
             d.streamSilenceMax());
     cluster =
         LocalCluster.of(

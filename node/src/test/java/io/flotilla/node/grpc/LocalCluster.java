@@ -155,7 +155,6 @@ final class LocalCluster implements AutoCloseable {
         d.electionTimeoutMin(),
         d.electionTimeoutMax(),
         d.entryBytesMax(),
-        d.entriesInFlightMax(),
         d.segmentBytes(),
         d.checkpointBytes(),
         d.checkpointInterval(),

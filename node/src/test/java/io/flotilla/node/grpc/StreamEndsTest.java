@@ -71,10 +71,8 @@ class StreamEndsTest {
             d.callThreads(),
             d.connectionsMax(),
             AGE,
-            d.connectionGrace(),
             d.firstMessageMax(),
             d.publishWindowBatches(),
-            d.publishWindowBytes(),
             d.publishBytesMax(),
             SILENCE);
     cluster = LocalCluster.of(1, folder, restless, PartitionConfig.defaults());

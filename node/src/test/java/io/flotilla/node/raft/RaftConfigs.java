@@ -47,7 +47,6 @@ public final class RaftConfigs {
         electionMin,
         electionMax,
         64 << 10,
-        4,
         256 << 10,
         1L << 30,
         Duration.ofHours(1),

@@ -93,7 +93,8 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
     this.writer = new StreamWriter<>(observer);
     this.throttle = new Throttle(serial, this::proceed);
     this.lanes =
-        new AnswerLanes(config.publishWindowBatches(), config.publishWindowBytes(), this::answer);
+        new AnswerLanes(
+            config.publishWindowBatches(), GrpcConfig.PUBLISH_WINDOW_BYTES, this::answer);
     this.routing =
         new BatchRouting(router, onDemand, limits, traces, scope, serial, lanes, this::proceed);
   }
@@ -262,7 +263,7 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
               "more is in flight than the window allows: "
                   + config.publishWindowBatches()
                   + " batches, "
-                  + config.publishWindowBytes()
+                  + GrpcConfig.PUBLISH_WINDOW_BYTES
                   + " bytes"));
     }
   }

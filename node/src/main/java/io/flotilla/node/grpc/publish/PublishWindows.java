@@ -62,7 +62,7 @@ final class PublishWindows {
   }
 
   private Window window(int open) {
-    long bytes = config.publishWindowBytes();
+    long bytes = GrpcConfig.PUBLISH_WINDOW_BYTES;
     int batches = config.publishWindowBatches();
     while (bytes > BYTES_MIN && bytes * open > config.publishBytesMax()) {
       bytes /= 2;

@@ -27,7 +27,7 @@ class PublishWindowsTest {
   void everyStreamHasTheFullWindowWhileThereIsRoom() {
     open(32); // 32 times 8 MiB are 256 MiB.
 
-    assertThat(windows.current().getBytes()).isEqualTo(config.publishWindowBytes());
+    assertThat(windows.current().getBytes()).isEqualTo(GrpcConfig.PUBLISH_WINDOW_BYTES);
     assertThat(windows.current().getBatches()).isEqualTo(config.publishWindowBatches());
     assertThat(told).isEmpty();
   }
@@ -36,10 +36,10 @@ class PublishWindowsTest {
   void windowsAreHalvedWhenThereIsNotAndOnlyThenAreTheStreamsTold() {
     open(64);
 
-    assertThat(windows.current().getBytes()).isEqualTo(config.publishWindowBytes() / 2);
+    assertThat(windows.current().getBytes()).isEqualTo(GrpcConfig.PUBLISH_WINDOW_BYTES / 2);
     assertThat(told).hasSize(32);
     open.subList(0, 32).forEach(windows::leave);
-    assertThat(windows.current().getBytes()).isEqualTo(config.publishWindowBytes());
+    assertThat(windows.current().getBytes()).isEqualTo(GrpcConfig.PUBLISH_WINDOW_BYTES);
   }
 
   @Test

@@ -35,10 +35,6 @@ public final class Guard {
     this.actions = actions;
   }
 
-  public boolean actions() {
-    return actions;
-  }
-
   /** Refuses what no page of this console would ask. */
   public void check(HttpExchange exchange) {
     Headers headers = exchange.getRequestHeaders();

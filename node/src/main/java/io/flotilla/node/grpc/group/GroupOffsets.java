@@ -19,7 +19,6 @@ import io.flotilla.proto.internal.v1.ReadOffsetsRequest;
 import io.flotilla.proto.internal.v1.UpdateOffsetsRequest;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.OffsetCommand;
-import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.types.v1.Retry;
 import java.time.Duration;
@@ -82,21 +81,6 @@ public final class GroupOffsets {
     this.router = router;
     this.local = local;
     this.executor = executor;
-  }
-
-  /** The outcome of one command, or why not. */
-  CompletableFuture<AppendOutcome> update(OffsetUpdate update, CallScope scope) {
-    return updateAll(List.of(update), scope)
-        .thenApply(
-            results -> {
-              Result result = results.get(update.id());
-              if (result == null || result.outcome() == null) {
-                throw result == null || result.failure() == null
-                    ? new FlotillaException(ErrorReason.ERROR_REASON_INTERNAL, "no result")
-                    : result.failure();
-              }
-              return result.outcome();
-            });
   }
 
   /** Runs commands of different partitions; completes when each has a result. Never fails. */

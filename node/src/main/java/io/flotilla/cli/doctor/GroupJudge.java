@@ -28,7 +28,7 @@ final class GroupJudge {
 
   private final GroupDescription group;
   private final Duration apart;
-  private final List<Stand> stands;
+  private final List<PartitionLag> lags;
 
   /**
    * @param first null: one look was enough
@@ -45,13 +45,13 @@ final class GroupJudge {
             : first.partitions().stream()
                 .collect(
                     Collectors.toMap(GroupPartitionDescription::partition, Function.identity()));
-    this.stands =
+    this.lags =
         second.partitions().stream()
-            .map(now -> Stand.of(second, now, before.get(now.partition()), this.apart, time))
+            .map(now -> PartitionLag.of(second, now, before.get(now.partition()), this.apart, time))
             .sorted(
-                Comparator.comparing(Stand::standing)
-                    .thenComparing(Comparator.comparing(Stand::lag).reversed())
-                    .thenComparing(stand -> stand.now().partition()))
+                Comparator.comparing(PartitionLag::status)
+                    .thenComparing(Comparator.comparing(PartitionLag::lag).reversed())
+                    .thenComparing(lag -> lag.now().partition()))
             .toList();
   }
 
@@ -67,10 +67,11 @@ final class GroupJudge {
   }
 
   GroupCase judge() {
-    Map<Standing, List<Stand>> wrong =
-        stands.stream()
-            .filter(stand -> stand.standing().isWrong())
-            .collect(Collectors.groupingBy(Stand::standing, TreeMap::new, Collectors.toList()));
+    Map<LagStatus, List<PartitionLag>> wrong =
+        lags.stream()
+            .filter(lag -> lag.status().isWrong())
+            .collect(
+                Collectors.groupingBy(PartitionLag::status, TreeMap::new, Collectors.toList()));
     GroupChange last = group.changes().isEmpty() ? null : group.changes().get(0);
     return new GroupCase(
         group.name(),
@@ -81,16 +82,17 @@ final class GroupJudge {
         apart.toMillis(),
         last == null ? null : last.what(),
         last == null ? null : last.time(),
-        stands.stream().map(GroupJudge::row).toList());
+        lags.stream().map(GroupJudge::row).toList());
   }
 
   private String message(boolean well) {
-    if (stands.stream().anyMatch(GroupJudge::neverCommits)) {
+    if (lags.stream().anyMatch(GroupJudge::neverCommits)) {
       return group.name() + " has members that do not commit";
     }
     String headline = GroupText.headline(group);
     boolean said = headline.contains("catching up") || headline.contains("falling behind");
-    List<Duration> catchUp = stands.stream().map(Stand::catchUp).filter(Objects::nonNull).toList();
+    List<Duration> catchUp =
+        lags.stream().map(PartitionLag::catchUp).filter(Objects::nonNull).toList();
     if (said || !well || catchUp.isEmpty()) {
       return headline;
     }
@@ -98,8 +100,8 @@ final class GroupJudge {
     return headline + ", catching up, clear in about " + GroupText.span(longest);
   }
 
-  private static boolean neverCommits(Stand stand) {
-    return stand.standing() == Standing.NOT_COMMITTING && stand.now().committedOffset() == null;
+  private static boolean neverCommits(PartitionLag lag) {
+    return lag.status() == LagStatus.NOT_COMMITTING && lag.now().committedOffset() == null;
   }
 
   private String where() {
@@ -111,26 +113,26 @@ final class GroupJudge {
         + (apart.isZero() ? "" : ", twice, " + Text.duration(apart) + " apart");
   }
 
-  private Reason reason(Standing standing, List<Stand> all) {
-    Stand worst = all.get(0);
-    String runbook = standing == Standing.FALLING_BEHIND ? Check.GROUP_LAGGING.runbook() : "";
+  private Reason reason(LagStatus status, List<PartitionLag> all) {
+    PartitionLag worst = all.get(0);
+    String runbook = status == LagStatus.FALLING_BEHIND ? Check.GROUP_LAGGING.runbook() : "";
     return new Reason(
-        standing.cause(), names(all) + ": " + because(standing, worst, all), hint(worst), runbook);
+        status.cause(), names(all) + ": " + because(status, worst, all), hint(worst), runbook);
   }
 
-  private static String names(List<Stand> all) {
+  private static String names(List<PartitionLag> all) {
     return all.get(0).name()
         + (all.size() == 1 ? "" : " and " + Text.count(all.size() - 1) + " more");
   }
 
-  private String because(Standing standing, Stand worst, List<Stand> all) {
-    long events = all.stream().mapToLong(Stand::lagEvents).sum();
+  private String because(LagStatus status, PartitionLag worst, List<PartitionLag> all) {
+    long events = all.stream().mapToLong(PartitionLag::lagEvents).sum();
     String waiting =
         Text.count(events, "event")
             + (events == 1 ? " waits" : " wait")
             + " for "
             + GroupText.span(worst.lag());
-    return switch (standing) {
+    return switch (status) {
       case UNTOLD -> "its leader cannot tell how far it is: " + worst.now().problem();
       case NO_MEMBERS -> "nobody reads: the group has no members; " + waiting;
       case OWNER_LOST ->
@@ -151,41 +153,45 @@ final class GroupJudge {
     };
   }
 
-  private static String owner(Stand stand) {
-    GroupMemberDescription owner = Objects.requireNonNull(stand.owner());
+  private static String owner(PartitionLag lag) {
+    GroupMemberDescription owner = Objects.requireNonNull(lag.owner());
     return "its owner " + owner.memberId() + " at " + owner.host();
   }
 
-  private static String silence(Stand stand) {
+  private static String silence(PartitionLag lag) {
     return GroupText.span(
-        Stand.silence(
-            stand.now(),
-            Objects.requireNonNull(stand.now().progress()),
-            Objects.requireNonNull(stand.owner())));
+        PartitionLag.silence(
+            lag.now(),
+            Objects.requireNonNull(lag.now().progress()),
+            Objects.requireNonNull(lag.owner())));
   }
 
-  private static String falling(List<Stand> all) {
+  private static String falling(List<PartitionLag> all) {
     double growth =
-        all.stream().map(Stand::growth).filter(Objects::nonNull).mapToDouble(each -> each).sum();
+        all.stream()
+            .map(PartitionLag::growth)
+            .filter(Objects::nonNull)
+            .mapToDouble(each -> each)
+            .sum();
     long perSecond = Math.round(growth);
     return perSecond > 0
         ? "more is published than read, +" + Text.count(perSecond) + " events/s"
         : "it does not become less";
   }
 
-  private static String deleted(Stand stand) {
-    Progress progress = Objects.requireNonNull(stand.now().progress());
+  private static String deleted(PartitionLag lag) {
+    Progress progress = Objects.requireNonNull(lag.now().progress());
     return "events were deleted before they were read: "
-        + Text.count(Objects.requireNonNull(stand.now().committedOffset()))
+        + Text.count(Objects.requireNonNull(lag.now().committedOffset()))
         + " was the next offset, "
         + Text.count(progress.logStartOffset())
         + " is the first that is kept";
   }
 
-  private String hint(Stand stand) {
-    String topic = stand.now().partition().topic();
-    return switch (stand.standing()) {
-      case UNTOLD -> "flotilla explain partition " + stand.name();
+  private String hint(PartitionLag lag) {
+    String topic = lag.now().partition().topic();
+    return switch (lag.status()) {
+      case UNTOLD -> "flotilla explain partition " + lag.name();
       case NO_MEMBERS ->
           "start a member, such as: flotilla subscribe "
               + topic
@@ -195,7 +201,7 @@ final class GroupJudge {
               + group.name();
       case OWNER_LOST ->
           "wait for its session timeout of "
-              + GroupText.span(Objects.requireNonNull(stand.owner()).sessionTimeout())
+              + GroupText.span(Objects.requireNonNull(lag.owner()).sessionTimeout())
               + ": another member takes over; if there is none, start one";
       case NOT_COMMITTING ->
           "look at that member: its processing hangs, or it never commits; restart it";
@@ -219,17 +225,17 @@ final class GroupJudge {
     };
   }
 
-  private static PartitionRow row(Stand stand) {
-    Progress progress = stand.now().progress();
-    Duration catchUp = stand.catchUp();
+  private static PartitionRow row(PartitionLag lag) {
+    Progress progress = lag.now().progress();
+    Duration catchUp = lag.catchUp();
     return new PartitionRow(
-        stand.now().partition().topic(),
-        stand.now().partition().partition(),
-        stand.standing().text(),
-        stand.now().memberId().isEmpty() ? null : stand.now().memberId(),
+        lag.now().partition().topic(),
+        lag.now().partition().partition(),
+        lag.status().text(),
+        lag.now().memberId().isEmpty() ? null : lag.now().memberId(),
         progress == null ? null : (Long) progress.lagEvents(),
         progress == null ? null : (Long) progress.lag().toMillis(),
-        stand.growth(),
+        lag.growth(),
         catchUp == null ? null : (Long) catchUp.toMillis());
   }
 }

@@ -2,8 +2,8 @@ package io.flotilla.cli.doctor;
 
 import java.util.Locale;
 
-/** How a group stands in one partition, the worst first. */
-enum Standing {
+/** What the lag of a consumer group in one partition means, the worst first. */
+enum LagStatus {
   UNTOLD("GroupUntold"),
   NO_MEMBERS("GroupWithoutMembers"),
   OWNER_LOST("OwnerLost"),
@@ -18,7 +18,7 @@ enum Standing {
 
   private final String cause;
 
-  Standing(String cause) {
+  LagStatus(String cause) {
     this.cause = cause;
   }
 

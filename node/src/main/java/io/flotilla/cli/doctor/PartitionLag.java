@@ -9,15 +9,15 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a group stands in one partition, judged from two looks a short time apart. Pure.
+ * The lag of a consumer group in one partition, judged from two looks a short time apart. Pure.
  *
  * @param now how it was at the second look
  * @param owner the member that has it; null: none
  * @param growth by how many events a second more wait; null: there was one look only
  * @param catchUp when nothing will wait any more; null: it cannot be told
  */
-record Stand(
-    Standing standing,
+record PartitionLag(
+    LagStatus status,
     GroupPartitionDescription now,
     @Nullable GroupMemberDescription owner,
     @Nullable Double growth,
@@ -34,7 +34,7 @@ record Stand(
    * @param apart how long before that was
    * @param time of the second look
    */
-  static Stand of(
+  static PartitionLag of(
       GroupDescription group,
       GroupPartitionDescription now,
       @Nullable GroupPartitionDescription before,
@@ -47,16 +47,16 @@ record Stand(
             .orElse(null);
     Progress progress = now.progress();
     if (progress == null) {
-      return new Stand(Standing.UNTOLD, now, owner, null, null);
+      return new PartitionLag(LagStatus.UNTOLD, now, owner, null, null);
     }
     Double growth = growth(progress, before == null ? null : before.progress(), apart);
     Duration catchUp = catchUp(progress, growth);
-    Standing standing =
+    LagStatus status =
         now.committedOffset() == null && owner != null
             ? uncommitted(progress, before == null ? null : before.progress(), owner, time)
-            : standing(group, now, progress, owner, catchUp);
-    return new Stand(
-        standing, now, owner, growth, standing == Standing.CATCHING_UP ? catchUp : null);
+            : status(group, now, progress, owner, catchUp);
+    return new PartitionLag(
+        status, now, owner, growth, status == LagStatus.CATCHING_UP ? catchUp : null);
   }
 
   private static @Nullable Double growth(Progress now, @Nullable Progress before, Duration apart) {
@@ -74,18 +74,18 @@ record Stand(
   }
 
   /** Where it began is not known: whether it reads shows by what is published meanwhile. */
-  private static Standing uncommitted(
+  private static LagStatus uncommitted(
       Progress now, @Nullable Progress before, GroupMemberDescription owner, Instant time) {
     if (now.endOffset() == now.logStartOffset()) {
-      return Standing.CAUGHT_UP;
+      return LagStatus.CAUGHT_UP;
     }
     boolean published = before != null && now.endOffset() > before.endOffset();
     return published && owner.joined().plus(SILENT_MIN).isBefore(time)
-        ? Standing.NOT_COMMITTING
-        : Standing.NEVER_COMMITTED;
+        ? LagStatus.NOT_COMMITTING
+        : LagStatus.NEVER_COMMITTED;
   }
 
-  private static Standing standing(
+  private static LagStatus status(
       GroupDescription group,
       GroupPartitionDescription now,
       Progress progress,
@@ -93,28 +93,28 @@ record Stand(
       @Nullable Duration catchUp) {
     Long committed = now.committedOffset();
     if (progress.lagEvents() == 0) {
-      return Standing.CAUGHT_UP;
+      return LagStatus.CAUGHT_UP;
     }
     if (group.members().isEmpty() && group.memberCount() == 0) {
-      return Standing.NO_MEMBERS;
+      return LagStatus.NO_MEMBERS;
     }
     if (owner == null) {
-      return Standing.NO_OWNER;
+      return LagStatus.NO_OWNER;
     }
     if (owner.node() == null) {
-      return Standing.OWNER_LOST;
+      return LagStatus.OWNER_LOST;
     }
     if (progress.lag().compareTo(SILENT_MIN) >= 0
         && silence(now, progress, owner).compareTo(SILENT_MIN) >= 0) {
-      return Standing.NOT_COMMITTING;
+      return LagStatus.NOT_COMMITTING;
     }
     if (committed != null && committed < progress.logStartOffset()) {
-      return Standing.EVENTS_DELETED;
+      return LagStatus.EVENTS_DELETED;
     }
     if (progress.lag().compareTo(WAITING_MIN) < 0) {
-      return Standing.KEEPING_UP;
+      return LagStatus.KEEPING_UP;
     }
-    return catchUp == null ? Standing.FALLING_BEHIND : Standing.CATCHING_UP;
+    return catchUp == null ? LagStatus.FALLING_BEHIND : LagStatus.CATCHING_UP;
   }
 
   /** By the leader's clock: for how long its owner has committed nothing. */

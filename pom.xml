@@ -47,7 +47,7 @@
     <rocksdb.version>11.8.1</rocksdb.version>
     <micrometer.version>1.17.2</micrometer.version>
     <opentelemetry.version>1.66.0</opentelemetry.version>
-    <!-- As io.flotilla.node.trace.SpanNames has it; only tests need the artefact. -->
+    <!-- As io.flotilla.node.trace.NodeSpanNames has it; only tests need the artefact. -->
     <opentelemetry-semconv.version>1.37.0-alpha</opentelemetry-semconv.version>
     <jackson.version>2.22.4</jackson.version>
     <nimbus.version>10.11.1</nimbus.version>

@@ -33,7 +33,7 @@ public final class Pages {
 
   /** All that the front page shows. */
   record Overview(
-      Health health,
+      Headline health,
       DoctorPage.Sum doctor,
       long atMs,
       String cluster,
@@ -113,7 +113,7 @@ public final class Pages {
     List<GroupRow> groups = GroupRow.all(monitor);
     List<Finding> findings = DoctorPage.findings(sample, monitor);
     return new Overview(
-        Health.of(sample, findings),
+        Headline.of(sample, findings),
         DoctorPage.sum(findings),
         sample.atMs(),
         sample.cluster().clusterId(),

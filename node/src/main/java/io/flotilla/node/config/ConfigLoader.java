@@ -44,8 +44,8 @@ public final class ConfigLoader {
    * @param file null: the environment says everything
    */
   public static Loaded read(@Nullable Path file, Map<String, String> environment) {
-    Settings settings =
-        new Settings(file == null ? ConfigFile.none() : ConfigFile.read(file), environment);
+    SettingsReader settings =
+        new SettingsReader(file == null ? ConfigFile.none() : ConfigFile.read(file), environment);
     NodeConfig config = node(settings);
     List<String> faults = settings.faults();
     if (faults.isEmpty()) {
@@ -62,7 +62,7 @@ public final class ConfigLoader {
     return new Loaded(config, settings.given());
   }
 
-  private static NodeConfig node(Settings s) {
+  private static NodeConfig node(SettingsReader s) {
     List<ClusterNode> nodes = new ArrayList<>();
     for (String text : s.list("cluster.nodes")) {
       try {
@@ -102,7 +102,7 @@ public final class ConfigLoader {
   }
 
   /** Its id and its host may be unknown until the cluster has answered. */
-  private static ClusterNode joining(Settings s, int id, List<String> join) {
+  private static ClusterNode joining(SettingsReader s, int id, List<String> join) {
     boolean local = join.stream().allMatch(ClusterNode::isLoopback);
     return new ClusterNode(
         id,
@@ -111,7 +111,7 @@ public final class ConfigLoader {
         s.integer("raft.port", RaftConfig.defaults().port()));
   }
 
-  private static GrpcConfig grpc(Settings s, @Nullable ClusterNode self) {
+  private static GrpcConfig grpc(SettingsReader s, @Nullable ClusterNode self) {
     GrpcConfig d = GrpcConfig.defaults();
     return new GrpcConfig(
         s.text("grpc.host", self == null ? d.host() : self.listens()),
@@ -127,7 +127,7 @@ public final class ConfigLoader {
         s.duration("grpc.stream-silence-max", d.streamSilenceMax()));
   }
 
-  private static RaftConfig raft(Settings s, @Nullable ClusterNode self) {
+  private static RaftConfig raft(SettingsReader s, @Nullable ClusterNode self) {
     RaftConfig d = RaftConfig.defaults();
     return new RaftConfig(
         s.text("raft.host", self == null ? d.host() : self.listens()),
@@ -146,7 +146,7 @@ public final class ConfigLoader {
         d.cacheBytes());
   }
 
-  private static PartitionConfig partitions(Settings s) {
+  private static PartitionConfig partitions(SettingsReader s) {
     PartitionConfig d = PartitionConfig.defaults();
     return new PartitionConfig(
         s.size("partitions.in-flight-bytes-max", d.inFlightBytesMax()),
@@ -162,7 +162,7 @@ public final class ConfigLoader {
         s.duration("partitions.balance-after", d.balanceAfter()));
   }
 
-  private static TopicConfig topics(Settings s) {
+  private static TopicConfig topics(SettingsReader s) {
     TopicConfig d = TopicConfig.defaults();
     return new TopicConfig(
         s.durationOrUnlimited("topics.retention-time", d.retentionTime()),
@@ -171,7 +171,7 @@ public final class ConfigLoader {
         s.flag("topics.auto-create", d.autoCreate()));
   }
 
-  private static DiskConfig disk(Settings s) {
+  private static DiskConfig disk(SettingsReader s) {
     DiskConfig d = DiskConfig.defaults();
     return new DiskConfig(
         s.integer("disk.warn-free-percent", d.warnFreePercent()),
@@ -182,7 +182,7 @@ public final class ConfigLoader {
         s.size("disk.reserve-bytes", d.reserveBytes()));
   }
 
-  private static HttpConfig http(Settings s) {
+  private static HttpConfig http(SettingsReader s) {
     HttpConfig d = HttpConfig.defaults();
     return new HttpConfig(
         s.text("http.host", d.host()),
@@ -194,7 +194,7 @@ public final class ConfigLoader {
             s.list("http.console.hosts")));
   }
 
-  private static MetricsConfig metrics(Settings s) {
+  private static MetricsConfig metrics(SettingsReader s) {
     MetricsConfig d = MetricsConfig.defaults();
     return new MetricsConfig(
         s.integer("metrics.topics-max", d.topicsMax()),
@@ -204,7 +204,7 @@ public final class ConfigLoader {
         s.duration("metrics.otlp-interval", d.otlpInterval()));
   }
 
-  private static SecurityConfig security(Settings s, @Nullable ClusterNode self) {
+  private static SecurityConfig security(SettingsReader s, @Nullable ClusterNode self) {
     SecurityConfig d = SecurityConfig.defaults();
     String file = s.text("security.cluster-file", JoinTokenSource.clusterFile(s, d.clusterFile()));
     boolean alone =
@@ -239,7 +239,7 @@ public final class ConfigLoader {
         oidc(s));
   }
 
-  private static OidcConfig oidc(Settings s) {
+  private static OidcConfig oidc(SettingsReader s) {
     OidcConfig d = OidcConfig.defaults();
     return new OidcConfig(
         s.text("security.oidc.issuer", d.issuer()),
@@ -249,7 +249,7 @@ public final class ConfigLoader {
         s.text("security.oidc.ca", d.ca()));
   }
 
-  private static MemoryConfig memory(Settings s) {
+  private static MemoryConfig memory(SettingsReader s) {
     MemoryConfig d = MemoryConfig.defaults();
     return new MemoryConfig(
         s.size("memory.store", d.storeBytes()),

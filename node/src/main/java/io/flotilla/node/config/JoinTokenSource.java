@@ -30,7 +30,7 @@ public final class JoinTokenSource {
   }
 
   /** Where a node that joins by a token has, or will have, its cluster file; else the default. */
-  static String clusterFile(Settings s, String byDefault) {
+  static String clusterFile(SettingsReader s, String byDefault) {
     Path kept = Path.of(s.text("node.dir", ""), ClusterFile.NAME);
     boolean token = s.hasVariable(TOKEN) || s.hasVariable(FILE);
     if (token && s.text("security.mode", "").equals("none")) {

@@ -57,14 +57,14 @@ final class OtlpTraces implements Traces {
         provider
             .tracerBuilder("io.flotilla.node")
             .setInstrumentationVersion(version)
-            .setSchemaUrl(SpanNames.SCHEMA_URL)
+            .setSchemaUrl(NodeSpanNames.SCHEMA_URL)
             .build();
   }
 
   private static Resource resource(int node, String version) {
     AttributesBuilder attributes =
         Attributes.builder()
-            .put("service.name", SpanNames.SYSTEM_NAME)
+            .put("service.name", NodeSpanNames.SYSTEM_NAME)
             .put("service.version", version)
             .put("service.instance.id", String.valueOf(node));
     pairs("OTEL_RESOURCE_ATTRIBUTES").forEach(attributes::put);
@@ -97,8 +97,8 @@ final class OtlpTraces implements Traces {
       return TraceSpan.NONE;
     }
     return new Running(
-        begin(SpanNames.PUBLISH, SpanKind.SERVER, parent, topic)
-            .setAttribute(SpanNames.BATCH_COUNT, (long) events));
+        begin(NodeSpanNames.PUBLISH, SpanKind.SERVER, parent, topic)
+            .setAttribute(NodeSpanNames.BATCH_COUNT, (long) events));
   }
 
   @Override
@@ -108,9 +108,9 @@ final class OtlpTraces implements Traces {
       return TraceSpan.NONE;
     }
     return new Running(
-        begin(SpanNames.APPEND, SpanKind.INTERNAL, parent, topic)
-            .setAttribute(SpanNames.PARTITION, String.valueOf(partition))
-            .setAttribute(SpanNames.BATCH_COUNT, (long) events));
+        begin(NodeSpanNames.APPEND, SpanKind.INTERNAL, parent, topic)
+            .setAttribute(NodeSpanNames.PARTITION, String.valueOf(partition))
+            .setAttribute(NodeSpanNames.BATCH_COUNT, (long) events));
   }
 
   @Override
@@ -120,11 +120,11 @@ final class OtlpTraces implements Traces {
       return;
     }
     Span span =
-        begin(SpanNames.DELIVER, SpanKind.INTERNAL, parent, topic)
-            .setAttribute(SpanNames.PARTITION, String.valueOf(partition))
-            .setAttribute(SpanNames.OFFSET, offset);
+        begin(NodeSpanNames.DELIVER, SpanKind.INTERNAL, parent, topic)
+            .setAttribute(NodeSpanNames.PARTITION, String.valueOf(partition))
+            .setAttribute(NodeSpanNames.OFFSET, offset);
     if (!group.isEmpty()) {
-      span.setAttribute(SpanNames.GROUP, group);
+      span.setAttribute(NodeSpanNames.GROUP, group);
     }
     span.end();
   }
@@ -137,9 +137,9 @@ final class OtlpTraces implements Traces {
         .spanBuilder(operation + " " + topic)
         .setSpanKind(kind)
         .setParent(Context.root().with(Span.wrap(remote)))
-        .setAttribute(SpanNames.SYSTEM, SpanNames.SYSTEM_NAME)
-        .setAttribute(SpanNames.OPERATION, operation)
-        .setAttribute(SpanNames.DESTINATION, topic)
+        .setAttribute(NodeSpanNames.SYSTEM, NodeSpanNames.SYSTEM_NAME)
+        .setAttribute(NodeSpanNames.OPERATION, operation)
+        .setAttribute(NodeSpanNames.DESTINATION, topic)
         .startSpan();
   }
 
@@ -166,14 +166,14 @@ final class OtlpTraces implements Traces {
     @Override
     public void end(long offset) {
       if (offset >= 0) {
-        span.setAttribute(SpanNames.OFFSET, offset);
+        span.setAttribute(NodeSpanNames.OFFSET, offset);
       }
       span.end();
     }
 
     @Override
     public void fail(String reason) {
-      span.setStatus(StatusCode.ERROR).setAttribute(SpanNames.ERROR, reason).end();
+      span.setStatus(StatusCode.ERROR).setAttribute(NodeSpanNames.ERROR, reason).end();
     }
   }
 }

@@ -98,8 +98,8 @@ class PagesTest {
       DoctorPage.Sum sum = DoctorPage.sum(DoctorPage.findings(sample, monitor));
       assertThat(sum.fail()).isEqualTo(2);
       assertThat(sum.warn()).isEqualTo(2);
-      Health health = Health.of(sample, DoctorPage.findings(sample, monitor));
-      assertThat(health.level()).isEqualTo(Health.Level.BAD);
+      Headline health = Headline.of(sample, DoctorPage.findings(sample, monitor));
+      assertThat(health.level()).isEqualTo(Headline.Level.BAD);
       assertThat(health.sentence()).endsWith("has no leader: nobody can publish there");
       assertThat(health.more()).contains("Node 2 at node-2:9095 does not answer the others");
     }
@@ -108,8 +108,8 @@ class PagesTest {
   @Test
   void aClusterInWhichNothingIsFoundIsHealthy() throws Exception {
     try (ClusterMonitor monitor = new ClusterMonitor(new Seen(2, 3, 0)::admin)) {
-      Health health = Health.of(monitor.now(), List.of());
-      assertThat(health.level()).isEqualTo(Health.Level.OK);
+      Headline health = Headline.of(monitor.now(), List.of());
+      assertThat(health.level()).isEqualTo(Headline.Level.OK);
       assertThat(health.sentence()).startsWith("Healthy: ").endsWith("all led and replicated");
     }
   }

@@ -160,7 +160,7 @@ class ConfigurationReferenceTest {
     return "| `%s`<br>`%s` | %s | %s | %s | %s |\n"
         .formatted(
             setting.key(),
-            Settings.environmentName(setting.key()),
+            SettingsReader.environmentName(setting.key()),
             byDefault,
             values(setting.key(), kind),
             setting.meaning(),
@@ -171,7 +171,7 @@ class ConfigurationReferenceTest {
   private String values(String key, Kind kind) {
     for (String extreme : kind.extremes()) {
       Map<String, String> environment = environment();
-      environment.put(Settings.environmentName(key), extreme);
+      environment.put(SettingsReader.environmentName(key), extreme);
       try {
         ConfigLoader.load(Path.of("/dev/null"), environment);
       } catch (ConfigException e) {

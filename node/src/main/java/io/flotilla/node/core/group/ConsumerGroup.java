@@ -54,7 +54,7 @@ final class ConsumerGroup {
             .setName(name)
             .setBornGeneration(generation)
             .setGeneration(generation)
-            .setAssignor(Assignor.STICKY)
+            .setAssignor(PartitionAssignor.STICKY)
             .setCreatedUnixMs(timeMs)
             .setIdleSinceUnixMs(timeMs)
             .build());
@@ -265,7 +265,7 @@ final class ConsumerGroup {
     leaveTopics(timeMs);
     int assignor = assignorInForce();
     Map<String, SortedSet<PartitionId>> shares =
-        Assignor.of(assignor).assign(members, topics.values());
+        PartitionAssignor.of(assignor).assign(members, topics.values());
     boolean changed = fenceDue;
     for (Member member : members.values()) {
       SortedSet<PartitionId> share = shares.getOrDefault(member.id(), new TreeSet<>());
@@ -318,9 +318,9 @@ final class ConsumerGroup {
   private int assignorInForce() {
     Map<Integer, Integer> votes = new TreeMap<>();
     for (Member member : members.values()) {
-      votes.merge(Math.max(Assignor.STICKY, member.row().getAssignor()), 1, Integer::sum);
+      votes.merge(Math.max(PartitionAssignor.STICKY, member.row().getAssignor()), 1, Integer::sum);
     }
-    int best = members.isEmpty() ? Math.max(Assignor.STICKY, state.getAssignor()) : 0;
+    int best = members.isEmpty() ? Math.max(PartitionAssignor.STICKY, state.getAssignor()) : 0;
     int most = 0;
     for (Map.Entry<Integer, Integer> vote : votes.entrySet()) {
       if (vote.getValue() > most) {

@@ -14,7 +14,7 @@ import java.util.TreeSet;
  * Topic by topic, a run of neighbours to each member, in the order of their ids; so equal numbers
  * of topics with as many partitions meet in one member (Kafka's RangeAssignor). Stateless.
  */
-final class RangeAssignor implements Assignor {
+final class RangeAssignor implements PartitionAssignor {
 
   @Override
   public Map<String, SortedSet<PartitionId>> assign(

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * has a replica in its rack, up to a fair share: evenness first, then racks (Kafka's KIP-881), and
  * nothing moves for a rack alone. Stateless; no order depends on hashing.
  */
-final class StickyAssignor implements Assignor {
+final class StickyAssignor implements PartitionAssignor {
 
   private final boolean byRack;
 

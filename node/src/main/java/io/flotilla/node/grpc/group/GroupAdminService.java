@@ -43,7 +43,7 @@ public final class GroupAdminService extends GroupAdminServiceGrpc.GroupAdminSer
 
   private final GroupCalls calls;
   private final GroupDescriber describer;
-  private final GroupReset reset;
+  private final GroupResetCall reset;
   private final GroupTopicDelete topicDelete;
   private final CallThreads threads;
 
@@ -51,7 +51,7 @@ public final class GroupAdminService extends GroupAdminServiceGrpc.GroupAdminSer
       Router router, GroupCalls calls, GroupOffsets committedOffsets, CallThreads threads) {
     this.calls = calls;
     this.describer = new GroupDescriber(router, calls, committedOffsets);
-    this.reset = new GroupReset(router, calls, committedOffsets, threads);
+    this.reset = new GroupResetCall(router, calls, committedOffsets, threads);
     this.topicDelete = new GroupTopicDelete(router, calls, committedOffsets);
     this.threads = threads;
   }

@@ -304,8 +304,8 @@ class RebalanceTranscriptTest {
   void rangesKeepNeighboursAndEqualNumbersTogether() {
     groups.topic("t1", 3).topic("t2", 3);
     groups.apply(
-        Groups.join(groups.member("a", "t*").setAssignor(Assignor.RANGE)),
-        Groups.join(groups.member("b", "t*").setAssignor(Assignor.RANGE)));
+        Groups.join(groups.member("a", "t*").setAssignor(PartitionAssignor.RANGE)),
+        Groups.join(groups.member("b", "t*").setAssignor(PartitionAssignor.RANGE)));
     sees("gen 2 | a: 1-0@2 1-1@2 2-0@2 2-1@2 | b: 1-2@2 2-2@2");
   }
 
@@ -322,14 +322,14 @@ class RebalanceTranscriptTest {
         Groups.join(
             groups
                 .member("a", "t1")
-                .setAssignor(Assignor.RACK_AWARE)
+                .setAssignor(PartitionAssignor.RACK_AWARE)
                 .setRack("south")
                 .clearKnownTopics()
                 .addKnownTopics(racks)),
         Groups.join(
             groups
                 .member("b", "t1")
-                .setAssignor(Assignor.RACK_AWARE)
+                .setAssignor(PartitionAssignor.RACK_AWARE)
                 .setRack("north")
                 .clearKnownTopics()));
     sees("gen 2 | a: 1-2@2 1-3@2 | b: 1-0@2 1-1@2");
@@ -339,9 +339,9 @@ class RebalanceTranscriptTest {
   void whatMostMembersWantIsDone() {
     groups.topic("t1", 3);
     groups.apply(
-        Groups.join(groups.member("a", "t1").setAssignor(Assignor.RANGE)),
+        Groups.join(groups.member("a", "t1").setAssignor(PartitionAssignor.RANGE)),
         groups.join("b", "t1"),
         groups.join("c", "t1"));
-    assertThat(groups.image().state().getAssignor()).isEqualTo(Assignor.STICKY);
+    assertThat(groups.image().state().getAssignor()).isEqualTo(PartitionAssignor.STICKY);
   }
 }

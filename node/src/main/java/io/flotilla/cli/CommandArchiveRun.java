@@ -33,7 +33,7 @@ import java.util.Set;
  * nobody listens, and then one where a server says that there is a topic and knows of nothing else,
  * which is enough to learn how to connect and how to hear an answer.
  */
-final class ArchiveRun {
+final class CommandArchiveRun {
 
   private static final String NOBODY = "127.0.0.1:1";
 
@@ -59,7 +59,7 @@ final class ArchiveRun {
     }
   }
 
-  private ArchiveRun() {}
+  private CommandArchiveRun() {}
 
   public static void main(String[] ignored) throws IOException {
     Terminal nowhere = terminal(Map.of());

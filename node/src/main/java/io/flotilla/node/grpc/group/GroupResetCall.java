@@ -30,16 +30,17 @@ import org.slf4j.LoggerFactory;
  * generation begins, so that nothing that an old member still commits can undo it; every reset is
  * in the log of the node that did it and in the committed offset itself. Thread-safe.
  */
-final class GroupReset {
+final class GroupResetCall {
 
-  private static final Logger LOG = LoggerFactory.getLogger(GroupReset.class);
+  private static final Logger LOG = LoggerFactory.getLogger(GroupResetCall.class);
 
   private final Router router;
   private final GroupCalls calls;
   private final GroupOffsets committedOffsets;
   private final StartPositions positions;
 
-  GroupReset(Router router, GroupCalls calls, GroupOffsets committedOffsets, Executor executor) {
+  GroupResetCall(
+      Router router, GroupCalls calls, GroupOffsets committedOffsets, Executor executor) {
     this.router = router;
     this.calls = calls;
     this.committedOffsets = committedOffsets;

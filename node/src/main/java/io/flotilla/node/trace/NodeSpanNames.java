@@ -4,7 +4,7 @@ package io.flotilla.node.trace;
  * All names in a node's spans: those of OpenTelemetry's conventions for messaging at one version,
  * which are still "development", and our own, {@code flotilla.*}. A test holds them against it.
  */
-final class SpanNames {
+final class NodeSpanNames {
 
   /** The version of the conventions. */
   static final String CONVENTIONS = "1.37.0";
@@ -27,5 +27,5 @@ final class SpanNames {
   static final String APPEND = "append";
   static final String DELIVER = "deliver";
 
-  private SpanNames() {}
+  private NodeSpanNames() {}
 }

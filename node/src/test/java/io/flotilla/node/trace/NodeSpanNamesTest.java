@@ -9,23 +9,24 @@ import io.opentelemetry.semconv.incubating.MessagingIncubatingAttributes;
 import org.junit.jupiter.api.Test;
 
 /** Our names are those of the version of the conventions that we say we keep to. */
-class SpanNamesTest {
+class NodeSpanNamesTest {
 
   @Test
   void namesAreThoseOfTheConventions() {
-    assertThat(SpanNames.SCHEMA_URL).isEqualTo(SchemaUrls.V1_37_0);
-    assertThat(SpanNames.SYSTEM).isEqualTo(MessagingIncubatingAttributes.MESSAGING_SYSTEM.getKey());
-    assertThat(SpanNames.OPERATION)
+    assertThat(NodeSpanNames.SCHEMA_URL).isEqualTo(SchemaUrls.V1_37_0);
+    assertThat(NodeSpanNames.SYSTEM)
+        .isEqualTo(MessagingIncubatingAttributes.MESSAGING_SYSTEM.getKey());
+    assertThat(NodeSpanNames.OPERATION)
         .isEqualTo(MessagingIncubatingAttributes.MESSAGING_OPERATION_NAME.getKey());
-    assertThat(SpanNames.DESTINATION)
+    assertThat(NodeSpanNames.DESTINATION)
         .isEqualTo(MessagingIncubatingAttributes.MESSAGING_DESTINATION_NAME.getKey());
-    assertThat(SpanNames.PARTITION)
+    assertThat(NodeSpanNames.PARTITION)
         .isEqualTo(MessagingIncubatingAttributes.MESSAGING_DESTINATION_PARTITION_ID.getKey());
-    assertThat(SpanNames.BATCH_COUNT)
+    assertThat(NodeSpanNames.BATCH_COUNT)
         .isEqualTo(MessagingIncubatingAttributes.MESSAGING_BATCH_MESSAGE_COUNT.getKey());
-    assertThat(SpanNames.GROUP)
+    assertThat(NodeSpanNames.GROUP)
         .isEqualTo(MessagingIncubatingAttributes.MESSAGING_CONSUMER_GROUP_NAME.getKey());
-    assertThat(SpanNames.ERROR).isEqualTo(ErrorAttributes.ERROR_TYPE.getKey());
+    assertThat(NodeSpanNames.ERROR).isEqualTo(ErrorAttributes.ERROR_TYPE.getKey());
   }
 
   @Test

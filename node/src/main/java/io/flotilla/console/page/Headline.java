@@ -15,7 +15,7 @@ import java.util.Locale;
  * @param sentence what is the matter first, or that nothing is
  * @param more what else is the matter
  */
-record Health(Level level, String sentence, List<String> more) {
+record Headline(Level level, String sentence, List<String> more) {
 
   /** How bad it is. */
   enum Level {
@@ -32,7 +32,7 @@ record Health(Level level, String sentence, List<String> more) {
   /**
    * @param findings the worst first
    */
-  static Health of(ClusterSample sample, List<Finding> findings) {
+  static Headline of(ClusterSample sample, List<Finding> findings) {
     List<String> wrong =
         findings.stream()
             .filter(Finding::wrong)
@@ -41,10 +41,10 @@ record Health(Level level, String sentence, List<String> more) {
             .limit(1 + MORE_MAX)
             .toList();
     if (wrong.isEmpty()) {
-      return new Health(Level.OK, healthy(sample), List.of());
+      return new Headline(Level.OK, healthy(sample), List.of());
     }
     Level level = Checks.result(findings) == Verdict.FAIL ? Level.BAD : Level.WARN;
-    return new Health(level, wrong.get(0), wrong.subList(1, wrong.size()));
+    return new Headline(level, wrong.get(0), wrong.subList(1, wrong.size()));
   }
 
   private static String healthy(ClusterSample sample) {

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * FLOTILLA_NODE_DIR}; one that is empty counts as not given, since Compose and pods make such ones.
  * Confined.
  */
-final class Settings {
+final class SettingsReader {
 
   private static final Pattern DURATION = Pattern.compile("(\\d{1,9})\\s*(ms|s|m|h|d)");
   private static final Pattern SIZE = Pattern.compile("(\\d{1,18})\\s*(B|([KMGT])iB?)?");
@@ -49,7 +49,7 @@ final class Settings {
   private final Set<String> known = new LinkedHashSet<>();
   private final List<String> faults = new ArrayList<>();
 
-  Settings(ConfigFile file, Map<String, String> environment) {
+  SettingsReader(ConfigFile file, Map<String, String> environment) {
     this.file = file;
     this.environment = new TreeMap<>(environment);
     this.environment
@@ -230,7 +230,7 @@ final class Settings {
 
   /** A variable that is none of a setting, but begins like one, or is nearly one. */
   private Optional<String> mistaken(String variable) {
-    List<String> names = known.stream().map(Settings::environmentName).toList();
+    List<String> names = known.stream().map(SettingsReader::environmentName).toList();
     String nearest = Similar.nearest(variable, names);
     boolean section =
         known.stream()

@@ -11,7 +11,7 @@ import java.util.SortedSet;
  * Says who should have which partition. A pure function of its arguments: the same on every
  * replica.
  */
-interface Assignor {
+interface PartitionAssignor {
 
   /** As flotilla.v1.Assignor. */
   int STICKY = 1;
@@ -29,7 +29,7 @@ interface Assignor {
   Map<String, SortedSet<PartitionId>> assign(
       SortedMap<String, Member> members, Collection<GroupTopic> topics);
 
-  static Assignor of(int number) {
+  static PartitionAssignor of(int number) {
     return switch (number) {
       case RANGE -> new RangeAssignor();
       case RACK_AWARE -> new StickyAssignor(true);

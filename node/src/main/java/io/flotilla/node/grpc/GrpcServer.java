@@ -16,7 +16,7 @@ import io.flotilla.node.grpc.admin.AdminService;
 import io.flotilla.node.grpc.admin.ClusterService;
 import io.flotilla.node.grpc.admin.NodeFacts;
 import io.flotilla.node.grpc.admin.PeerService;
-import io.flotilla.node.grpc.admin.SelfPicture;
+import io.flotilla.node.grpc.admin.SelfDescription;
 import io.flotilla.node.grpc.call.CallGate;
 import io.flotilla.node.grpc.call.CallMeter;
 import io.flotilla.node.grpc.call.CallThreads;
@@ -158,8 +158,8 @@ public final class GrpcServer {
     cleaner =
         new OffsetCleaner(groups.partitions(), groupCalls, groups.offsetRetention(), groups.time());
     SecurityReport report = new SecurityReport(security, router, streams);
-    SelfPicture self =
-        new SelfPicture(
+    SelfDescription self =
+        new SelfDescription(
             router,
             disk,
             groups.partitions().limits(),

@@ -109,7 +109,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
         AlterTopic.newBuilder()
             .setName(exact.getTopic())
             .setTopicId(topicId)
-            .setSet(SettingPictures.kept(exact.getSet()))
+            .setSet(SettingDescriptions.kept(exact.getSet()))
             .addAllReset(exact.getResetList())
             .setPartitions(exact.getPartitions())
             .setReplicationFactor(exact.getReplicationFactor())
@@ -150,7 +150,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
         || (SettingRules.altered(topic.settings(), change).equals(topic.settings())
             && topic.replicationFactor() == factor(topic, change)
             && topic.partitionCount() >= change.getPartitions()
-            && (change.getPartitions() == 0 || Pictures.led(image, topic)));
+            && (change.getPartitions() == 0 || Descriptions.led(image, topic)));
   }
 
   private static int factor(TopicInfo topic, AlterTopic change) {
@@ -171,11 +171,11 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     var inForce = defaults.toBuilder().mergeFrom(own).build();
     return AlterTopicResponse.newBuilder()
         .setTopic(
-            Pictures.brief(topic, defaults).toBuilder()
+            Descriptions.brief(topic, defaults).toBuilder()
                 .setPartitionCount(Math.max(topic.partitionCount(), change.getPartitions()))
                 .setReplicationFactor(factor(topic, change))
-                .setOwnSettings(SettingPictures.of(own))
-                .setSettings(SettingPictures.of(inForce)))
+                .setOwnSettings(SettingDescriptions.of(own))
+                .setSettings(SettingDescriptions.of(inForce)))
         .build();
   }
 
@@ -220,7 +220,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   private DescribeTopicResponse described(String name) {
     TopicInfo topic = router.topic(name, 0);
     return DescribeTopicResponse.newBuilder()
-        .setTopic(Pictures.full(router.image(), topic, defaults))
+        .setTopic(Descriptions.full(router.image(), topic, defaults))
         .build();
   }
 

@@ -56,7 +56,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
   private final CallThreads threads;
   private final OpenStreams streams;
   private final ReplicaCollector collector;
-  private final SelfPicture self;
+  private final SelfDescription self;
   private final IntFunction<@Nullable Duration> silence;
   private final Recovery recovery;
   private final Controller controller;
@@ -75,7 +75,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
       StoredTopicSettings defaults,
       boolean topicAutoCreate,
       Supplier<NodeIdentity> identity,
-      SelfPicture self,
+      SelfDescription self,
       IntFunction<@Nullable Duration> silence,
       Recovery recovery,
       Controller controller,
@@ -107,7 +107,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         request.getIncludeReplicas()
             ? collector.collect(image, scope).thenApply(told -> withReplicas(image, told))
             : CompletableFuture.completedFuture(
-                picture(image).addAllNodes(Pictures.nodes(image)).build());
+                picture(image).addAllNodes(Descriptions.nodes(image)).build());
     UnaryAnswer.answer(observer, answer, scope, threads);
   }
 
@@ -238,17 +238,17 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
   private DescribeClusterResponse withReplicas(
       MetadataImage image, Map<Integer, ReplicaCollector.Told> told) {
     DescribeClusterResponse.Builder picture = picture(image);
-    for (Node node : Pictures.nodes(image)) {
+    for (Node node : Descriptions.nodes(image)) {
       ReplicaCollector.Told answer = told.get(node.getNodeId());
       picture.addNodes(
           answer == null
-              ? Pictures.silent(node, silence.apply(node.getNodeId()))
-              : Pictures.answered(node, answer));
+              ? Descriptions.silent(node, silence.apply(node.getNodeId()))
+              : Descriptions.answered(node, answer));
     }
     List<Replica> all =
         told.values().stream().flatMap(t -> t.answer().getReplicasList().stream()).toList();
     told.values().forEach(t -> picture.addAllStuckMoves(t.answer().getStuckMovesList()));
-    picture.addAllRunningMoves(Pictures.moves(image));
+    picture.addAllRunningMoves(Descriptions.moves(image));
     told.forEach(
         (id, t) ->
             t.answer()

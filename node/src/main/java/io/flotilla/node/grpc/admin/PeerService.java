@@ -66,7 +66,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
   private final Supplier<NodeIdentity> identity;
   private final CallThreads threads;
   private final ReplicaDigests digests;
-  private final SelfPicture self;
+  private final SelfDescription self;
   private final LocalOffsets committedOffsets;
   private final AddressExchange addresses;
   private final Recovery recovery;
@@ -74,7 +74,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
   public PeerService(
       Router router,
       Supplier<NodeIdentity> identity,
-      SelfPicture self,
+      SelfDescription self,
       CallThreads threads,
       LocalOffsets committedOffsets,
       AddressExchange addresses) {

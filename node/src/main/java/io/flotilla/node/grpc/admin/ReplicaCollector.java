@@ -26,9 +26,9 @@ final class ReplicaCollector {
   private static final Duration ASKING_MAX = Duration.ofSeconds(2);
 
   private final Router router;
-  private final SelfPicture self;
+  private final SelfDescription self;
 
-  ReplicaCollector(Router router, SelfPicture self) {
+  ReplicaCollector(Router router, SelfDescription self) {
     this.router = router;
     this.self = self;
   }

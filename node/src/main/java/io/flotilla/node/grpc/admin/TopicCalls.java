@@ -159,7 +159,7 @@ final class TopicCalls {
             .setName(request.getTopic())
             .setPartitions(request.getPartitions())
             .setReplicationFactor(request.getReplicationFactor())
-            .setSettings(SettingPictures.kept(request.getSettings()))
+            .setSettings(SettingDescriptions.kept(request.getSettings()))
             .setRequestId(request.getRequestId())
             .setOwnGroups(request.getOwnGroups())
             .build();
@@ -189,7 +189,7 @@ final class TopicCalls {
 
   private static boolean isLed(MetadataImage image, int topicId) {
     TopicInfo topic = image.topic(topicId);
-    return topic != null && Pictures.led(image, topic);
+    return topic != null && Descriptions.led(image, topic);
   }
 
   /**
@@ -205,7 +205,7 @@ final class TopicCalls {
         .setTopic(
             topic == null
                 ? Topic.newBuilder().setName(request.getTopic()).setTopicId(topicId).build()
-                : Pictures.full(image, topic, defaults))
+                : Descriptions.full(image, topic, defaults))
         .setReady(isLed(image, topicId))
         .build();
   }
@@ -222,7 +222,7 @@ final class TopicCalls {
                 .setReplicationFactor(replicas)
                 .setOwnSettings(request.getSettings())
                 .setSettings(
-                    SettingPictures.of(defaults).toBuilder().mergeFrom(request.getSettings())))
+                    SettingDescriptions.of(defaults).toBuilder().mergeFrom(request.getSettings())))
         .build();
   }
 

@@ -42,7 +42,7 @@ final class TopicPages {
         page.setNextPageToken(PageToken.behind(page.getTopics(size - 1).getName()));
         break;
       }
-      page.addTopics(Pictures.brief(topic, defaults));
+      page.addTopics(Descriptions.brief(topic, defaults));
     }
     return page.build();
   }

@@ -117,7 +117,7 @@ final class TopologyWatch {
     WatchTopologyResponse.Builder response =
         WatchTopologyResponse.newBuilder()
             .setRevision(image.revision())
-            .addAllNodes(Pictures.nodes(image));
+            .addAllNodes(Descriptions.nodes(image));
     Set<Long> moved =
         image.groups().values().stream()
             .filter(group -> hasMoved(image, group))
@@ -130,7 +130,7 @@ final class TopologyWatch {
             (changed && !image.sharesTopic(topic, told))
                 || (!moved.isEmpty() && topic.groups().stream().anyMatch(moved::contains));
         if (news && wanted(topic.name())) {
-          response.addTopics(Pictures.full(image, topic, defaults));
+          response.addTopics(Descriptions.full(image, topic, defaults));
         }
       }
     }

@@ -25,11 +25,11 @@ import org.jspecify.annotations.Nullable;
  * Converts metadata to the messages that describe topics and nodes to clients; adds the defaults
  * for what topics do not set. Pure.
  */
-final class Pictures {
+final class Descriptions {
 
   private static final int MOVES_MAX = 100;
 
-  private Pictures() {}
+  private Descriptions() {}
 
   /** A topic without its partitions. */
   static Topic brief(TopicInfo topic, StoredTopicSettings defaults) {
@@ -39,8 +39,8 @@ final class Pictures {
         .setPartitionCount(topic.partitionCount())
         .setReplicationFactor(topic.replicationFactor())
         .setCreatedUnixMs(topic.createdUnixMs())
-        .setSettings(SettingPictures.of(topic.settingsOver(defaults)))
-        .setOwnSettings(SettingPictures.of(topic.settings()))
+        .setSettings(SettingDescriptions.of(topic.settingsOver(defaults)))
+        .setOwnSettings(SettingDescriptions.of(topic.settings()))
         .addAllEarlierPartitionCounts(
             topic.growths().stream().map(TopicInfo.Growth::before).toList())
         .build();

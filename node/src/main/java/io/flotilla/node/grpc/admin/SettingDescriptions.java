@@ -7,9 +7,9 @@ import io.flotilla.proto.v1.TopicSettings;
  * Converts topic settings between the client protocol and the metadata; the fields and the values
  * of the enum have the same numbers. Pure.
  */
-final class SettingPictures {
+final class SettingDescriptions {
 
-  private SettingPictures() {}
+  private SettingDescriptions() {}
 
   static TopicSettings of(StoredTopicSettings kept) {
     TopicSettings.Builder said = TopicSettings.newBuilder();

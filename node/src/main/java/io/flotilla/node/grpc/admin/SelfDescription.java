@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /** Describes this node for other nodes: replicas, disk, clock, limits, elections. Thread-safe. */
-public final class SelfPicture {
+public final class SelfDescription {
 
   private final Router router;
   private final Supplier<DiskStatus> disk;
@@ -27,7 +27,7 @@ public final class SelfPicture {
    * @param limits as they are on this machine
    * @param facts what others are told of it beside
    */
-  public SelfPicture(
+  public SelfDescription(
       Router router,
       Supplier<DiskStatus> disk,
       PartitionConfig limits,
@@ -69,7 +69,7 @@ public final class SelfPicture {
   }
 
   NodeDisk disk() {
-    return Pictures.disk(disk.get());
+    return Descriptions.disk(disk.get());
   }
 
   long clockMs() {

@@ -1,5 +1,6 @@
 package io.flotilla.node.grpc.admin;
 
+import com.google.common.util.concurrent.ListenableFuture;
 import io.flotilla.node.controller.Controller;
 import io.flotilla.node.controller.PlannedMove;
 import io.flotilla.node.controller.ReplicaBalancer;
@@ -17,6 +18,7 @@ import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.v1.BalanceReplicasRequest;
 import io.flotilla.proto.v1.BalanceReplicasResponse;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
+import io.flotilla.proto.v1.ClusterServiceGrpc.ClusterServiceFutureStub;
 import io.flotilla.proto.v1.DescribeClusterRequest;
 import io.flotilla.proto.v1.DescribeClusterResponse;
 import io.flotilla.proto.v1.DrainNodesRequest;
@@ -38,6 +40,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -134,62 +137,60 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
 
   @Override
   public void drainNodes(DrainNodesRequest request, StreamObserver<DrainNodesResponse> observer) {
-    CallScope scope = CallScope.current();
-    CompletableFuture<DrainNodesResponse> answer =
-        leader.run(
-            scope,
-            () ->
-                replicas
-                    .drain(
-                        request.getNodeIdsList(),
-                        request.getAboveNodeId(),
-                        request.getCancel(),
-                        request.getValidateOnly())
-                    .thenApply(ClusterService::left),
-            ClusterServiceGrpc::newFutureStub,
-            stub -> stub.drainNodes(request));
-    UnaryAnswer.answer(observer, seen(answer, scope), scope, threads);
+    atLeader(
+        observer,
+        () ->
+            replicas
+                .drain(
+                    request.getNodeIdsList(),
+                    request.getAboveNodeId(),
+                    request.getCancel(),
+                    request.getValidateOnly())
+                .thenApply(ClusterService::left),
+        stub -> stub.drainNodes(request));
   }
 
   @Override
   public void removeNode(RemoveNodeRequest request, StreamObserver<RemoveNodeResponse> observer) {
-    CallScope scope = CallScope.current();
-    CompletableFuture<RemoveNodeResponse> answer =
-        leader.run(
-            scope,
-            () ->
-                replicas
-                    .remove(request.getNodeId())
-                    .thenApply(done -> RemoveNodeResponse.getDefaultInstance()),
-            ClusterServiceGrpc::newFutureStub,
-            stub -> stub.removeNode(request));
-    UnaryAnswer.answer(observer, seen(answer, scope), scope, threads);
+    atLeader(
+        observer,
+        () ->
+            replicas
+                .remove(request.getNodeId())
+                .thenApply(done -> RemoveNodeResponse.getDefaultInstance()),
+        stub -> stub.removeNode(request));
   }
 
   @Override
   public void balanceReplicas(
       BalanceReplicasRequest request, StreamObserver<BalanceReplicasResponse> observer) {
-    CallScope scope = CallScope.current();
-    CompletableFuture<BalanceReplicasResponse> answer =
-        leader.run(
-            scope,
-            () -> replicas.balance(request.getValidateOnly()).thenApply(ClusterService::moves),
-            ClusterServiceGrpc::newFutureStub,
-            stub -> stub.balanceReplicas(request));
-    UnaryAnswer.answer(observer, seen(answer, scope), scope, threads);
+    atLeader(
+        observer,
+        () -> replicas.balance(request.getValidateOnly()).thenApply(ClusterService::moves),
+        stub -> stub.balanceReplicas(request));
   }
 
   @Override
   public void upgradeCluster(
       UpgradeClusterRequest request, StreamObserver<UpgradeClusterResponse> observer) {
+    atLeader(
+        observer,
+        () -> controller.upgrade(request.getValidateOnly()).thenApply(done -> levels()),
+        stub -> stub.upgradeCluster(request));
+  }
+
+  /** Has the metadata's leader answer. Whoever asks this node next is to see what was done. */
+  private <T> void atLeader(
+      StreamObserver<T> observer,
+      Supplier<CompletableFuture<T>> here,
+      Function<ClusterServiceFutureStub, ListenableFuture<T>> there) {
     CallScope scope = CallScope.current();
-    CompletableFuture<UpgradeClusterResponse> answer =
-        leader.run(
-            scope,
-            () -> controller.upgrade(request.getValidateOnly()).thenApply(done -> levels()),
-            ClusterServiceGrpc::newFutureStub,
-            stub -> stub.upgradeCluster(request));
-    UnaryAnswer.answer(observer, seen(answer, scope), scope, threads);
+    CompletableFuture<T> done = leader.run(scope, here, ClusterServiceGrpc::newFutureStub, there);
+    CompletableFuture<T> seen =
+        scope.direct()
+            ? done
+            : done.thenCompose(answer -> leader.seen(scope).thenApply(caughtUp -> answer));
+    UnaryAnswer.answer(observer, seen, scope, threads);
   }
 
   private UpgradeClusterResponse levels() {
@@ -216,13 +217,6 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
                             .build())
                 .toList())
         .build();
-  }
-
-  /** Whoever asks this node next is to see what was done. */
-  private <T> CompletableFuture<T> seen(CompletableFuture<T> done, CallScope scope) {
-    return scope.direct()
-        ? done
-        : done.thenCompose(answer -> leader.seen(scope).thenApply(seen -> answer));
   }
 
   private static DrainNodesResponse left(ReplicaBalancer.Drain drain) {

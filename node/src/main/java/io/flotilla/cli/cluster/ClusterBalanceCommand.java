@@ -11,7 +11,6 @@ import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.ReplicaMove;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -29,8 +28,6 @@ import picocli.CommandLine.Option;
     value = {"flotilla cluster balance --dry-run", "flotilla cluster balance"},
     seeAlso = {"flotilla cluster describe", "flotilla node drain"})
 final class ClusterBalanceCommand extends ClusterAction {
-
-  private static final long ASK_EVERY_MS = 1_000;
 
   /** The answer. */
   @Doc("Replicas that are on the way to other nodes, or should be.")
@@ -91,15 +88,12 @@ final class ClusterBalanceCommand extends ClusterAction {
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) throws InterruptedException {
     List<ReplicaMove> moves = client.admin().balanceReplicas(dryRun);
-    if (!dryRun && canGo(moves) && !printer.terminal().errIsLive()) {
-      printer.terminal().note(going(moves));
+    try (Progress progress = new Progress(printer.terminal())) {
+      while (!dryRun && canGo(moves)) {
+        progress.showAndPause(going(moves), "");
+        moves = client.admin().balanceReplicas(false);
+      }
     }
-    while (!dryRun && canGo(moves)) {
-      printer.terminal().progress(going(moves));
-      TimeUnit.MILLISECONDS.sleep(ASK_EVERY_MS);
-      moves = client.admin().balanceReplicas(false);
-    }
-    printer.terminal().progress("");
     printer.one(new Answer(moves.stream().map(Move::of).toList()), ClusterBalanceCommand::text);
     return dryRun && canGo(moves) ? ExitCode.WOULD_CHANGE : ExitCode.DONE;
   }
@@ -113,7 +107,7 @@ final class ClusterBalanceCommand extends ClusterAction {
     return "replicas of "
         + Text.count(going, "Raft group")
         + " move: "
-        + Text.printable(moves.get(0).what())
+        + moves.get(0).what()
         + (going > 1 ? ", ..." : "");
   }
 

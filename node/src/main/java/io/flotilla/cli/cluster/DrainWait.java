@@ -6,13 +6,10 @@ import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NodeDrain;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /** Waits until nodes that are drained hold nothing, and says how far they are. Stateless. */
 final class DrainWait {
-
-  private static final long ASK_EVERY_MS = 1_000;
 
   private DrainWait() {}
 
@@ -20,27 +17,19 @@ final class DrainWait {
       throws InterruptedException {
     NodeDrain left = client.admin().drainNodes(nodes, true);
     String who = name(nodes);
-    String told = "";
-    if (!left.isDone() && !terminal.errIsLive()) {
-      terminal.note(who + ": " + held(left) + " are to move");
-    }
-    while (!left.isDone()) {
-      String obstacle = left.obstacles().isEmpty() ? "" : "waits: " + left.obstacles().get(0);
-      if (!terminal.errIsLive() && !told.equals(obstacle)) {
-        terminal.note(obstacle.isEmpty() ? "goes on" : Text.printable(obstacle));
-        told = obstacle;
-      }
-      terminal.progress(who + ": " + held(left) + " left. " + obstacle);
-      TimeUnit.MILLISECONDS.sleep(ASK_EVERY_MS);
-      left = client.admin().drainNodes(nodes, true); // Somebody may have cancelled it.
-      if (!left.draining()) {
-        throw CliException.local(
-            "cannot go on: " + who + " would take replicas again",
-            "somebody has cancelled the drain",
-            "run the command again if the drain is still wanted");
+    try (Progress progress = new Progress(terminal)) {
+      while (!left.isDone()) {
+        progress.showAndPause(
+            who + ": " + held(left) + " left", left.obstacles().stream().findFirst().orElse(""));
+        left = client.admin().drainNodes(nodes, true); // Somebody may have cancelled it.
+        if (!left.draining()) {
+          throw CliException.local(
+              "cannot go on: " + who + " would take replicas again",
+              "somebody has cancelled the drain",
+              "run the command again if the drain is still wanted");
+        }
       }
     }
-    terminal.progress("");
     return left;
   }
 

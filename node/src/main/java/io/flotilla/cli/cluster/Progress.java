@@ -1,0 +1,41 @@
+package io.flotilla.cli.cluster;
+
+import io.flotilla.cli.output.Terminal;
+import io.flotilla.cli.output.Text;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Says how far moves are while a command waits for them: in one line on a terminal, and in a line
+ * for each change elsewhere. Confined to the main thread.
+ */
+final class Progress implements AutoCloseable {
+
+  private static final long ASK_EVERY_MS = 1_000;
+
+  private final Terminal terminal;
+  private String told = "";
+
+  Progress(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  /**
+   * Returns when it is time to ask again.
+   *
+   * @param obstacle why something waits; empty: nothing does
+   */
+  void showAndPause(String left, String obstacle) throws InterruptedException {
+    String line = Text.printable(obstacle.isEmpty() ? left : left + "; waits: " + obstacle);
+    if (!terminal.errIsLive() && !line.equals(told)) {
+      terminal.note(line);
+    }
+    told = line;
+    terminal.progress(line);
+    TimeUnit.MILLISECONDS.sleep(ASK_EVERY_MS);
+  }
+
+  @Override
+  public void close() {
+    terminal.progress("");
+  }
+}

@@ -122,6 +122,19 @@ public interface Admin {
   List<ReplicaMove> balanceReplicas(boolean dryRun);
 
   /**
+   * Why replicas move, or should, and how much is left; at most 1,000. An operation that has ended
+   * is not listed, except for a drain: that is done until its node is removed.
+   */
+  List<ClusterOperation> listOperations();
+
+  /**
+   * Ends a drain, or takes back the moves of {@code balance} and pauses automatic balancing for
+   * {@code partitions.balance-after}. Other ids are refused with INVALID_ARGUMENT; the message says
+   * what to do instead.
+   */
+  void cancelOperation(String id);
+
+  /**
    * Allows the features of the newest version that a node runs. Afterwards no node can go back to
    * an older version. Refused with FEATURE_LEVEL while another node runs one. Answers the levels
    * after it. Safe to repeat.

@@ -53,12 +53,21 @@ record HelpExample(String text) {
     List<String> words = words();
     return switch (words.get(0)) {
       case "up", "node" -> words.contains("token") ? Kind.SECURED : Kind.NODES;
+      case "operation" -> words.contains("drain-4") ? Kind.NODES : Kind.ANSWERS;
       case "certs", "security", "user", "acl", "login", "logout" -> Kind.SECURED;
       case "demo" -> Kind.THROW_AWAY;
       case "bench" -> words.get(1).equals("failover") ? Kind.THROW_AWAY : Kind.ANSWERS;
       case "subscribe", "top" -> ends(words) ? Kind.ANSWERS : Kind.GOES_ON;
       default -> words.contains("--watch") ? Kind.GOES_ON : Kind.ANSWERS;
     };
+  }
+
+  /** When an example that changes nodes is run: a drain is there before it is watched. */
+  static int turn(String example) {
+    if (example.matches(".*drain[ -]4")) {
+      return 0;
+    }
+    return example.matches(".*remove (4 5|--above).*") ? 2 : 1;
   }
 
   private static boolean ends(List<String> words) {

@@ -173,7 +173,7 @@ class HelpExamplesTest {
 
     Typed fifth = join(taken(left, "flotilla node --join 10.0.0.1:9095 --data /var/lib/flotilla"));
     List<String> changes = new ArrayList<>(left);
-    changes.sort(Comparator.comparing(change -> change.matches(".*remove (4 5|--above).*")));
+    changes.sort(Comparator.comparing(HelpExample::turn));
     for (String change : changes) {
       Typed typed = type(taken(left, change) + " -s " + address(1));
       assertThat(typed.awaitEnd(WITHIN)).as(typed.said()).isIn(0, WOULD_CHANGE);

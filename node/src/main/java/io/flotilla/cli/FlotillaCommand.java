@@ -9,6 +9,7 @@ import io.flotilla.cli.access.UserCommand;
 import io.flotilla.cli.bench.BenchCommand;
 import io.flotilla.cli.cluster.ClusterCommand;
 import io.flotilla.cli.cluster.NodeCommand;
+import io.flotilla.cli.cluster.OperationCommand;
 import io.flotilla.cli.command.CommandTable;
 import io.flotilla.cli.command.HelpLayout;
 import io.flotilla.cli.demo.DemoCommand;
@@ -93,6 +94,10 @@ final class FlotillaCommand {
             "Lists, describes, moves and deletes consumer groups.",
             () -> GroupCommand.table())
         .with("cluster", "Looks at the cluster as a whole.", () -> ClusterCommand.table())
+        .with(
+            "operation",
+            "Lists, watches and cancels drains and other moves of replicas.",
+            () -> OperationCommand.table())
         .with(
             "user",
             "Creates, lists, locks and deletes users, and makes their tokens.",

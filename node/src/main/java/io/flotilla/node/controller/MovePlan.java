@@ -110,7 +110,12 @@ final class MovePlan {
     return obstacles;
   }
 
-  private NodeState state(int node) {
+  /** The group moves, or is about to, or to be closed. */
+  boolean changes(RaftGroupInfo group) {
+    return group.moves() || moves.containsKey(group.group()) || surplus.contains(group.group());
+  }
+
+  NodeState state(int node) {
     return destinations.state(node);
   }
 
@@ -195,7 +200,7 @@ final class MovePlan {
   }
 
   /** 0 = as many as there are. */
-  private int replicas(RaftGroupInfo group) {
+  int replicas(RaftGroupInfo group) {
     return isCoordinator(group)
         ? Math.max(COORDINATOR_REPLICAS, group.wanted().size())
         : group.partitions().stream()
@@ -214,7 +219,7 @@ final class MovePlan {
     return Coordinators.isCoordinator(group.group());
   }
 
-  private boolean mustLeave(RaftGroupInfo group, int node) {
+  boolean mustLeave(RaftGroupInfo group, int node) {
     NodeState state = state(node);
     boolean arrived = group.nodeIds().contains(node);
     return state.drained()

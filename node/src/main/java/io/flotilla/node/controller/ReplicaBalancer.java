@@ -80,6 +80,7 @@ public final class ReplicaBalancer implements AutoCloseable {
   private final RaftGroupTraffic traffic;
   private volatile List<String> stuck = List.of();
   private volatile int stuckGroups;
+  private volatile long pausedUntilNanos = System.nanoTime();
   private final TaskThread thread =
       new TaskThread("flotilla-moves", "moves of replicas could not be planned; it is tried again");
 
@@ -119,8 +120,7 @@ public final class ReplicaBalancer implements AutoCloseable {
         .next()
         .ifPresent(change -> await(MetadataCommand.newBuilder().setChangeVoters(change)));
     traffic.look(now.groups().keySet());
-    PartitionConfig known = traffic.isKnown() ? limits : limits.balancingAfter(Duration.ZERO);
-    MovePlan plan = new MovePlan(now, states(now), known, traffic.uses());
+    MovePlan plan = plan(now);
     stuck = obstacles(now, now.groups().values(), plan);
     stuckGroups = plan.obstacles().size();
     if (!plan.moves().isEmpty()) {
@@ -134,6 +134,44 @@ public final class ReplicaBalancer implements AutoCloseable {
           MetadataCommand.newBuilder()
               .setDeleteTopics(DeleteTopics.newBuilder().addAllGroups(plan.surplus())));
     }
+  }
+
+  private MovePlan plan(MetadataImage now) {
+    boolean balances = traffic.isKnown() && System.nanoTime() - pausedUntilNanos >= 0;
+    PartitionConfig known = balances ? limits : limits.balancingAfter(Duration.ZERO);
+    return new MovePlan(now, states(now), known, traffic.uses());
+  }
+
+  /** As they are now. On the metadata's leader. */
+  public Operations operations() {
+    MetadataImage now = demandKnown();
+    return new Operations(now, plan(now), traffic.uses());
+  }
+
+  /** See {@link Operations#cancel}. Between two looks, or one could begin moves after it. */
+  public CompletableFuture<MetadataOutcome> cancel(String id) {
+    return CompletableFuture.supplyAsync(
+            () -> {
+              MetadataCommand command = operations().cancel(id);
+              if (id.equals(Operations.BALANCE)) {
+                pausedUntilNanos = System.nanoTime() + limits.balanceAfter().toNanos();
+              }
+              return command;
+            },
+            thread)
+        .thenCompose(proposer::propose);
+  }
+
+  private MetadataImage demandKnown() {
+    MetadataImage now = image.get();
+    NodeInfo self = now.node(NodeIdentity.nodeIdOf(raft.peerId()));
+    if (self == null
+        || !traffic.isKnown()
+        || nodes.answering(self).compareTo(MovePlan.NEW_AFTER) < 0) {
+      throw FlotillaException.notLeader(
+          "the metadata's new leader does not know the nodes yet", null);
+    }
+    return now;
   }
 
   /** Which replicas cannot move that should, and why; empty where the metadata is not led. */
@@ -195,14 +233,9 @@ public final class ReplicaBalancer implements AutoCloseable {
    * @param validateOnly look, change nothing
    */
   public CompletableFuture<List<PlannedMove>> balance(boolean validateOnly) {
-    MetadataImage now = image.get();
-    NodeInfo self = now.node(NodeIdentity.nodeIdOf(raft.peerId()));
-    if (self == null
-        || !traffic.isKnown()
-        || nodes.answering(self).compareTo(MovePlan.NEW_AFTER) < 0) {
-      return CompletableFuture.failedFuture(
-          FlotillaException.notLeader(
-              "the metadata's new leader does not know the nodes yet", null));
+    MetadataImage now = demandKnown();
+    if (!validateOnly) {
+      pausedUntilNanos = System.nanoTime();
     }
     PartitionConfig atOnce = limits.balancingAfter(MovePlan.NEW_AFTER);
     MovePlan plan = new MovePlan(now, states(now), atOnce, traffic.uses());

@@ -79,7 +79,12 @@ class DrainNodeTest {
           .contains("holds nothing, and can be taken away");
       assertThat(node(node).replicaCount()).isZero();
       assertThat(cluster.flotilla(0, "cluster", "describe")).contains("up, draining");
-      assertThat(cluster.flotilla(0, "node", "drain", id, "--cancel"))
+      assertThat(cluster.flotilla(0, "operation", "list"))
+          .containsPattern("drain-" + id + " .* done");
+      assertThat(
+              node == leader
+                  ? cluster.flotilla(0, "node", "drain", id, "--cancel")
+                  : cluster.flotilla(0, "operation", "cancel", "drain-" + id))
           .contains("takes replicas again");
       int back = node;
       await().atMost(SOON).until(() -> node(back).replicaCount() > 0);

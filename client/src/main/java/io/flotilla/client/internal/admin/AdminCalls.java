@@ -2,6 +2,7 @@ package io.flotilla.client.internal.admin;
 
 import io.flotilla.client.Admin;
 import io.flotilla.client.ClusterDescription;
+import io.flotilla.client.ClusterOperation;
 import io.flotilla.client.ClusterRecovery;
 import io.flotilla.client.CommittedOffset;
 import io.flotilla.client.FeatureLevels;
@@ -247,6 +248,17 @@ public final class AdminCalls implements Admin {
   @Override
   public List<ReplicaMove> balanceReplicas(boolean dryRun) {
     return cluster.balance(dryRun);
+  }
+
+  @Override
+  public List<ClusterOperation> listOperations() {
+    return cluster.operations();
+  }
+
+  @Override
+  public void cancelOperation(String id) {
+    Arguments.notNull("id", id);
+    cluster.cancel(id);
   }
 
   @Override

@@ -1,17 +1,20 @@
 package io.flotilla.client.internal.admin;
 
 import io.flotilla.client.ClusterDescription;
+import io.flotilla.client.ClusterOperation;
 import io.flotilla.client.ClusterRecovery;
 import io.flotilla.client.FeatureLevels;
 import io.flotilla.client.NodeDrain;
 import io.flotilla.client.ReplicaMove;
 import io.flotilla.client.internal.connection.UnaryCalls;
 import io.flotilla.proto.v1.BalanceReplicasRequest;
+import io.flotilla.proto.v1.CancelOperationRequest;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
 import io.flotilla.proto.v1.ClusterServiceGrpc.ClusterServiceBlockingStub;
 import io.flotilla.proto.v1.DescribeClusterRequest;
 import io.flotilla.proto.v1.DrainNodesRequest;
 import io.flotilla.proto.v1.DrainNodesResponse;
+import io.flotilla.proto.v1.ListOperationsRequest;
 import io.flotilla.proto.v1.RecoverClusterRequest;
 import io.flotilla.proto.v1.RemoveNodeRequest;
 import io.flotilla.proto.v1.UpgradeClusterRequest;
@@ -76,6 +79,33 @@ record ClusterAdminCalls(UnaryCalls unary, Duration timeout) {
                     move.getObstacle(),
                     move.getReplicaBytes()))
         .toList();
+  }
+
+  List<ClusterOperation> operations() {
+    ListOperationsRequest request = ListOperationsRequest.getDefaultInstance();
+    return unary
+        .call(
+            ClusterServiceGrpc::newBlockingStub,
+            stub -> stub.listOperations(request),
+            UnaryCalls.Repeat.READ,
+            timeout)
+        .getOperationsList()
+        .stream()
+        .map(
+            operation ->
+                new ClusterOperation(
+                    operation.getId(),
+                    operation.getGoal(),
+                    operation.getGroupCount(),
+                    operation.getReplicaBytes(),
+                    operation.getWaiting(),
+                    operation.getObstacle()))
+        .toList();
+  }
+
+  void cancel(String id) {
+    CancelOperationRequest request = CancelOperationRequest.newBuilder().setId(id).build();
+    var unused = cluster(stub -> stub.cancelOperation(request));
   }
 
   FeatureLevels upgrade(boolean dryRun) {

@@ -126,6 +126,10 @@ final class Permissions {
     operate(ClusterServiceGrpc.getDrainNodesMethod());
     operate(ClusterServiceGrpc.getRemoveNodeMethod());
     operate(ClusterServiceGrpc.getBalanceReplicasMethod());
+    need(
+        ClusterServiceGrpc.getListOperationsMethod(),
+        (caller, r) -> caller.demand(OPERATION_DESCRIBE, RESOURCE_CLUSTER, ""));
+    operate(ClusterServiceGrpc.getCancelOperationMethod());
     operate(ClusterServiceGrpc.getUpgradeClusterMethod());
 
     any(AccessServiceGrpc.getWhoAmIMethod());

@@ -2,6 +2,7 @@ package io.flotilla.node.grpc.admin;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import io.flotilla.node.controller.Controller;
+import io.flotilla.node.controller.Operations;
 import io.flotilla.node.controller.PlannedMove;
 import io.flotilla.node.controller.ReplicaBalancer;
 import io.flotilla.node.core.metadata.MetadataImage;
@@ -17,12 +18,16 @@ import io.flotilla.node.router.Router;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.v1.BalanceReplicasRequest;
 import io.flotilla.proto.v1.BalanceReplicasResponse;
+import io.flotilla.proto.v1.CancelOperationRequest;
+import io.flotilla.proto.v1.CancelOperationResponse;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
 import io.flotilla.proto.v1.ClusterServiceGrpc.ClusterServiceFutureStub;
 import io.flotilla.proto.v1.DescribeClusterRequest;
 import io.flotilla.proto.v1.DescribeClusterResponse;
 import io.flotilla.proto.v1.DrainNodesRequest;
 import io.flotilla.proto.v1.DrainNodesResponse;
+import io.flotilla.proto.v1.ListOperationsRequest;
+import io.flotilla.proto.v1.ListOperationsResponse;
 import io.flotilla.proto.v1.Node;
 import io.flotilla.proto.v1.RecoverClusterRequest;
 import io.flotilla.proto.v1.RecoverClusterResponse;
@@ -171,6 +176,27 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
   }
 
   @Override
+  public void listOperations(
+      ListOperationsRequest request, StreamObserver<ListOperationsResponse> observer) {
+    atLeader(
+        observer,
+        () -> CompletableFuture.completedFuture(listed(replicas.operations())),
+        stub -> stub.listOperations(request));
+  }
+
+  @Override
+  public void cancelOperation(
+      CancelOperationRequest request, StreamObserver<CancelOperationResponse> observer) {
+    atLeader(
+        observer,
+        () ->
+            replicas
+                .cancel(request.getId())
+                .thenApply(done -> CancelOperationResponse.getDefaultInstance()),
+        stub -> stub.cancelOperation(request));
+  }
+
+  @Override
   public void upgradeCluster(
       UpgradeClusterRequest request, StreamObserver<UpgradeClusterResponse> observer) {
     atLeader(
@@ -217,6 +243,21 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
                             .build())
                 .toList())
         .build();
+  }
+
+  private static ListOperationsResponse listed(Operations operations) {
+    ListOperationsResponse.Builder listed = ListOperationsResponse.newBuilder();
+    for (Operations.Operation operation : operations.list()) {
+      listed
+          .addOperationsBuilder()
+          .setId(operation.id())
+          .setGoal(operation.goal())
+          .setGroupCount(operation.groups())
+          .setReplicaBytes(operation.bytes())
+          .setWaiting(operation.waiting())
+          .setObstacle(operation.obstacle());
+    }
+    return listed.build();
   }
 
   private static DrainNodesResponse left(ReplicaBalancer.Drain drain) {

@@ -1,0 +1,55 @@
+package io.flotilla.cli.cluster;
+
+import io.flotilla.cli.command.ClusterAction;
+import io.flotilla.cli.command.Examples;
+import io.flotilla.cli.error.ExitCode;
+import io.flotilla.cli.output.Doc;
+import io.flotilla.cli.output.Printer;
+import io.flotilla.cli.output.Shape;
+import io.flotilla.client.FlotillaClient;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code flotilla operation cancel ID}. */
+@Command(
+    footer = {
+      "",
+      "After a drain the node takes replicas again. After balance, replicas stay where they are",
+      "for partitions.balance-after, or until flotilla cluster balance: end that first if it runs.",
+      "To end replace-2, start node 2. To end replicas-orders, set the number back with",
+      "flotilla topic alter."
+    })
+@Examples(
+    value = {"flotilla operation cancel drain-4", "flotilla operation cancel balance"},
+    seeAlso = {"flotilla operation list", "flotilla cluster balance"})
+final class OperationCancelCommand extends ClusterAction {
+
+  /** The answer. */
+  @Doc("What was cancelled.")
+  record Answer(@Doc("The operation.") String id) {}
+
+  @Parameters(paramLabel = "ID", description = "As flotilla operation list shows it.")
+  String id = "";
+
+  @Override
+  public Shape shape() {
+    return Shape.one(Answer.class);
+  }
+
+  @Override
+  protected String intent() {
+    return "cancel " + id;
+  }
+
+  @Override
+  protected ExitCode run(FlotillaClient client, Printer printer) {
+    client.admin().cancelOperation(id);
+    String then =
+        id.equals("balance")
+            ? "it pauses for partitions.balance-after, or until flotilla cluster balance"
+            : "the node takes replicas again";
+    printer.one(new Answer(id), answer -> List.of(id + " is cancelled: " + then));
+    return ExitCode.DONE;
+  }
+}

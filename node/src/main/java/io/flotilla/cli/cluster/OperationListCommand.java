@@ -1,0 +1,92 @@
+package io.flotilla.cli.cluster;
+
+import io.flotilla.cli.command.ClusterAction;
+import io.flotilla.cli.command.Examples;
+import io.flotilla.cli.error.ExitCode;
+import io.flotilla.cli.output.Doc;
+import io.flotilla.cli.output.Printer;
+import io.flotilla.cli.output.Shape;
+import io.flotilla.cli.output.Table;
+import io.flotilla.cli.output.Text;
+import io.flotilla.client.ClusterOperation;
+import io.flotilla.client.FlotillaClient;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Command;
+
+/** {@code flotilla operation list}. */
+@Command(
+    footer = {
+      "",
+      "drain-4          node 4 is drained; done when it holds nothing",
+      "replace-2        node 2 does not answer; its replicas are rebuilt on others once it is lost",
+      "replicas-orders  the topic orders gets more replicas, or fewer",
+      "balance          all other moves: for load, disks and racks, a few at a time",
+      "",
+      "Operations that have ended are not kept. A drain is listed until its node is removed."
+    })
+@Examples(
+    value = {"flotilla operation list", "flotilla operation list -o json"},
+    seeAlso = {"flotilla operation watch", "flotilla cluster balance"})
+final class OperationListCommand extends ClusterAction {
+
+  static final String NONE = "there are no operations: no replica is to move";
+
+  /** One operation. */
+  @Doc("The moves of replicas that have one cause.")
+  record Row(
+      @Doc("drain-NODE, replace-NODE, replicas-TOPIC or balance.") String id,
+      @Doc("What it is to reach, in words.") String goal,
+      @Doc("Raft groups that are left.") int groups,
+      @Doc("Bytes of one replica of each of them, as of the last minute.") long replicaBytes,
+      @Doc("running, waiting or done.") String state,
+      @Doc("Why it waits, or why one of its groups does; empty: none does.") String obstacle) {
+
+    static Row of(ClusterOperation operation) {
+      return new Row(
+          operation.id(),
+          operation.goal(),
+          operation.groups(),
+          operation.replicaBytes(),
+          operation.isDone() ? "done" : operation.waiting() ? "waiting" : "running",
+          operation.obstacle());
+    }
+  }
+
+  @Override
+  public Shape shape() {
+    return Shape.listOf(Row.class);
+  }
+
+  @Override
+  protected String intent() {
+    return "list operations";
+  }
+
+  @Override
+  protected ExitCode run(FlotillaClient client, Printer printer) {
+    List<Row> rows = client.admin().listOperations().stream().map(Row::of).toList();
+    printer.list(rows, all -> text(all, printer.wide()));
+    return ExitCode.DONE;
+  }
+
+  /** Reasons stand below the table, which would cut them off. */
+  private static List<String> text(List<Row> rows, boolean wide) {
+    if (rows.isEmpty()) {
+      return List.of(NONE);
+    }
+    List<String> lines =
+        new ArrayList<>(
+            new Table<Row>()
+                .text("ID", Row::id)
+                .text("GOAL", Row::goal)
+                .number("GROUPS LEFT", Row::groups)
+                .number("SIZE", row -> Text.bytes(row.replicaBytes()))
+                .text("STATE", Row::state)
+                .render(rows, wide));
+    rows.stream()
+        .filter(row -> !row.obstacle().isEmpty())
+        .forEach(row -> lines.add(Text.printable(row.id() + " waits: " + row.obstacle())));
+    return lines;
+  }
+}

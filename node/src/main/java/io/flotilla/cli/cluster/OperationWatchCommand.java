@@ -1,0 +1,95 @@
+package io.flotilla.cli.cluster;
+
+import io.flotilla.cli.command.ClusterAction;
+import io.flotilla.cli.command.Examples;
+import io.flotilla.cli.error.CliException;
+import io.flotilla.cli.error.ExitCode;
+import io.flotilla.cli.output.Doc;
+import io.flotilla.cli.output.Printer;
+import io.flotilla.cli.output.Shape;
+import io.flotilla.cli.output.Text;
+import io.flotilla.client.ClusterOperation;
+import io.flotilla.client.FlotillaClient;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code flotilla operation watch [ID]}. */
+@Command(footer = {"", "Ctrl-C ends the command, not the operation."})
+@Examples(
+    value = {"flotilla operation watch", "flotilla operation watch drain-4"},
+    seeAlso = {"flotilla operation list", "flotilla operation cancel"})
+final class OperationWatchCommand extends ClusterAction {
+
+  /** The answer. */
+  @Doc("What has ended.")
+  record Answer(
+      @Doc("The operations that were seen. Each is done, or was cancelled.") List<String> ended) {}
+
+  @Parameters(
+      paramLabel = "ID",
+      arity = "0..1",
+      description = "As flotilla operation list shows it. Default: all.")
+  @Nullable String id;
+
+  @Override
+  public Shape shape() {
+    return Shape.one(Answer.class);
+  }
+
+  @Override
+  protected String intent() {
+    return "watch " + (id == null ? "operations" : id);
+  }
+
+  @Override
+  protected ExitCode run(FlotillaClient client, Printer printer) throws InterruptedException {
+    List<ClusterOperation> all = client.admin().listOperations();
+    Set<String> seen = new LinkedHashSet<>(ids(watched(all)));
+    if (id != null && seen.isEmpty()) {
+      throw CliException.notFound(
+          "cannot " + intent() + ": there is no such operation",
+          "there are " + (all.isEmpty() ? "none" : String.join(", ", ids(all))),
+          "it may have ended; see what runs: flotilla operation list");
+    }
+    List<ClusterOperation> left = left(all);
+    try (Progress progress = new Progress(printer.terminal())) {
+      while (!left.isEmpty()) {
+        seen.addAll(ids(left));
+        ClusterOperation first = left.get(0);
+        progress.showAndPause(
+            "%s: %s left, %s%s"
+                .formatted(
+                    first.id(),
+                    Text.count(first.groups(), "Raft group"),
+                    Text.bytes(first.replicaBytes()),
+                    left.size() > 1 ? " (and " + (left.size() - 1) + " more)" : ""),
+            first.obstacle());
+        left = left(client.admin().listOperations());
+      }
+    }
+    printer.one(new Answer(List.copyOf(seen)), OperationWatchCommand::text);
+    return ExitCode.DONE;
+  }
+
+  private List<ClusterOperation> watched(List<ClusterOperation> all) {
+    return all.stream().filter(each -> id == null || each.id().equals(id)).toList();
+  }
+
+  private List<ClusterOperation> left(List<ClusterOperation> all) {
+    return watched(all).stream().filter(each -> !each.isDone()).toList();
+  }
+
+  private static List<String> ids(List<ClusterOperation> operations) {
+    return operations.stream().map(ClusterOperation::id).toList();
+  }
+
+  private static List<String> text(Answer answer) {
+    return answer.ended().isEmpty()
+        ? List.of(OperationListCommand.NONE)
+        : answer.ended().stream().map(ended -> ended + " has ended").toList();
+  }
+}

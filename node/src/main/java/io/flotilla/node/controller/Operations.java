@@ -1,0 +1,199 @@
+package io.flotilla.node.controller;
+
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.NodeInfo;
+import io.flotilla.node.core.metadata.RaftGroupInfo;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.state.v1.DrainNodes;
+import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.state.v1.MoveGroups;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * The moves of one moment, sorted by their cause: a node is drained, a node does not answer, a
+ * topic wants another number of replicas, or else nodes are balanced. Derived from the metadata and
+ * a {@link MovePlan}, and never stored. Pure; confined.
+ */
+public final class Operations {
+
+  static final String BALANCE = "balance";
+
+  private static final int LISTED_MAX = 1_000;
+  private static final int NAMED_MAX = 20;
+  private static final String BUSY = "its nodes take part in other moves first";
+
+  /**
+   * The moves that have one cause.
+   *
+   * @param groups Raft groups that are left; 0: it is done
+   * @param bytes of one replica of each
+   * @param waiting none of them can go on now
+   * @param obstacle why it waits, or why one of its groups does; empty: none does
+   */
+  public record Operation(
+      String id, String goal, int groups, long bytes, boolean waiting, String obstacle) {}
+
+  private final MetadataImage image;
+  private final MovePlan plan;
+  private final Map<Long, RaftGroupTraffic.Use> uses;
+  private final List<Operation> all = new ArrayList<>();
+
+  /** By id: makes the command that cancels it, or refuses. */
+  private final Map<String, Supplier<MetadataCommand>> cancels = new HashMap<>();
+
+  Operations(MetadataImage image, MovePlan plan, Map<Long, RaftGroupTraffic.Use> uses) {
+    this.image = image;
+    this.plan = plan;
+    this.uses = uses;
+    for (NodeInfo node : image.nodes().values()) {
+      if (node.draining()) {
+        addDrain(node);
+      } else if (!plan.state(node.nodeId()).answers()) {
+        addReplacement(node.nodeId());
+      }
+    }
+    addBalance();
+    Map<TopicInfo, List<RaftGroupInfo>> resized =
+        new TreeMap<>(Comparator.comparing(TopicInfo::name));
+    for (RaftGroupInfo group : image.groups().values()) {
+      resized(group).forEach(t -> resized.computeIfAbsent(t, none -> new ArrayList<>()).add(group));
+    }
+    resized.forEach(this::addReplicas);
+  }
+
+  /** Those of nodes, then balance, then those of topics. */
+  public List<Operation> list() {
+    return all.stream().limit(LISTED_MAX).toList();
+  }
+
+  /**
+   * The command that ends a drain, or has balanced groups stay with the members that they have.
+   * Balancing can be cancelled also while nothing moves: it may be about to begin.
+   *
+   * @throws FlotillaException for other ids, with what to do instead
+   */
+  MetadataCommand cancel(String id) {
+    Supplier<MetadataCommand> cancel = cancels.get(id);
+    if (cancel == null) {
+      List<String> ids = all.stream().map(Operation::id).limit(NAMED_MAX).toList();
+      throw FlotillaException.invalid(
+          "there is no such operation; there are "
+              + (ids.isEmpty() ? "none" : String.join(", ", ids))
+              + (all.size() > NAMED_MAX ? ", ..." : ""));
+    }
+    return cancel.get();
+  }
+
+  private void addDrain(NodeInfo node) {
+    String id = "drain-" + node.nodeId();
+    List<RaftGroupInfo> held = groups(group -> group.isPlacedOn(node.peerId()));
+    add(id, "move all replicas away from node " + node.nodeId(), held, BUSY);
+    DrainNodes.Builder end = DrainNodes.newBuilder().addNodeIds(node.nodeId()).setCancelled(true);
+    cancels.put(id, () -> MetadataCommand.newBuilder().setDrainNodes(end).build());
+  }
+
+  /** Also before the node counts as lost, or a new leader of the metadata would end it. */
+  private void addReplacement(int node) {
+    String id = "replace-" + node;
+    List<RaftGroupInfo> held = groups(group -> group.nodeIds().contains(node));
+    if (!held.isEmpty()) {
+      String early =
+          "node %d may come back (partitions.replace-after); if not: flotilla node replace %d"
+              .formatted(node, node);
+      boolean lost = plan.mustLeave(held.get(0), node);
+      add(id, "rebuild the replicas of node " + node + " elsewhere", held, lost ? BUSY : early);
+      refuse(id, "it ends when node " + node + " answers: start that node");
+    }
+  }
+
+  private void addReplicas(TopicInfo topic, List<RaftGroupInfo> groups) {
+    String id = "replicas-" + topic.name();
+    String goal = "set the replicas of " + topic.name() + " to " + topic.replicationFactor();
+    add(id, goal, groups, BUSY);
+    refuse(
+        id, "set the number back instead: flotilla topic alter " + topic.name() + " --replicas N");
+  }
+
+  private void addBalance() {
+    List<RaftGroupInfo> balanced = groups(this::isBalanced);
+    if (!balanced.isEmpty()) {
+      add(BALANCE, "balance load, disks and racks", balanced, BUSY);
+    }
+    MoveGroups.Builder stay = MoveGroups.newBuilder();
+    balanced.stream()
+        .filter(RaftGroupInfo::moves)
+        .forEach(g -> stay.addGroupsBuilder().setGroup(g.group()).addAllTarget(g.peers()));
+    cancels.put(BALANCE, () -> MetadataCommand.newBuilder().setMoveGroups(stay).build());
+  }
+
+  /** It moves, or should, and for no other cause. One that was told to stay does not. */
+  private boolean isBalanced(RaftGroupInfo group) {
+    return (plan.changes(group) || plan.obstacles().containsKey(group.group()))
+        && !Set.copyOf(group.target()).equals(Set.copyOf(group.peers()))
+        && kept(group) == group.peers().size()
+        && resized(group).isEmpty();
+  }
+
+  /** Members that are not drained or lost, and do not leave while they are silent. */
+  private long kept(RaftGroupInfo group) {
+    return group.nodeIds().stream()
+        .filter(node -> !plan.mustLeave(group, node))
+        .filter(node -> plan.state(node).answers() || group.wantedNodes().contains(node))
+        .count();
+  }
+
+  /** Topics that want more replicas than the group has; all, if it has more than any wants. */
+  private List<TopicInfo> resized(RaftGroupInfo group) {
+    boolean shrinks = kept(group) > plan.replicas(group);
+    return group.partitions().stream()
+        .map(partition -> partition.topicId())
+        .distinct()
+        .map(image::topic)
+        .filter(Objects::nonNull)
+        .filter(topic -> shrinks || topic.replicationFactor() > group.peers().size())
+        .toList();
+  }
+
+  private List<RaftGroupInfo> groups(Predicate<RaftGroupInfo> wanted) {
+    return image.groups().values().stream().filter(wanted).toList();
+  }
+
+  /**
+   * @param idle why it waits if nothing moves, and the plan names no obstacle
+   */
+  private void add(String id, String goal, List<RaftGroupInfo> left, String idle) {
+    Map<Long, String> obstacles = plan.obstacles();
+    boolean waiting =
+        !left.isEmpty()
+            && left.stream().noneMatch(g -> plan.changes(g) && !obstacles.containsKey(g.group()));
+    String obstacle =
+        left.stream()
+            .filter(group -> obstacles.containsKey(group.group()))
+            .findFirst()
+            .map(group -> image.nameOfGroup(group) + ": " + obstacles.get(group.group()))
+            .orElse(waiting ? idle : "");
+    long bytes =
+        left.stream()
+            .mapToLong(g -> uses.getOrDefault(g.group(), RaftGroupTraffic.Use.NONE).stored())
+            .sum();
+    all.add(new Operation(id, goal, left.size(), bytes, waiting, obstacle));
+  }
+
+  private void refuse(String id, String instead) {
+    cancels.put(
+        id,
+        () -> {
+          throw FlotillaException.invalid(instead);
+        });
+  }
+}

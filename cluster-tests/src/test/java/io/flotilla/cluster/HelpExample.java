@@ -67,6 +67,9 @@ record HelpExample(String text) {
     if (example.matches(".*drain[ -]4")) {
       return 0;
     }
+    if (example.contains("replace")) {
+      return 3;
+    }
     return example.matches(".*remove (4 5|--above).*") ? 2 : 1;
   }
 

@@ -173,8 +173,11 @@ class HelpExamplesTest {
 
     Typed fifth = join(taken(left, "flotilla node --join 10.0.0.1:9095 --data /var/lib/flotilla"));
     List<String> changes = new ArrayList<>(left);
-    changes.sort(Comparator.comparing(HelpExample::turn));
+    changes.sort(Comparator.comparingInt(HelpExample::turn));
     for (String change : changes) {
+      if (change.endsWith("replace 2 --dry-run")) {
+        endNode(2);
+      }
       Typed typed = type(taken(left, change) + " -s " + address(1));
       assertThat(typed.awaitEnd(WITHIN)).as(typed.said()).isIn(0, WOULD_CHANGE);
     }
@@ -182,7 +185,6 @@ class HelpExamplesTest {
     assertThat(fifth.awaitEnd(SOON)).as("the process of the node that was removed").isZero();
     assertThat(left).as("examples that nobody runs").isEmpty();
     endNode(1);
-    endNode(2);
     assertThat(up.awaitEnd(SOON)).as("up, whose own nodes have all ended").isEqualTo(NO);
   }
 

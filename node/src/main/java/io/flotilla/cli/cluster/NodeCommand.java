@@ -32,6 +32,10 @@ public final class NodeCommand {
             "remove",
             "Moves all replicas away from nodes, also from lost ones, and removes them.",
             () -> new NodeRemoveCommand())
+        .with(
+            "replace",
+            "Rebuilds the replicas of a lost node on other nodes now, and removes it.",
+            () -> new NodeReplaceCommand())
         .unsaid("run");
   }
 }

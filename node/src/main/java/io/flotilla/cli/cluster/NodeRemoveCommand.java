@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
       "flotilla node remove 4 5",
       "flotilla node remove --above 3"
     },
-    seeAlso = {"flotilla node drain", "flotilla node run"})
+    seeAlso = {"flotilla node drain", "flotilla node replace", "flotilla node run"})
 final class NodeRemoveCommand extends ClusterAction {
 
   /** The answer. */
@@ -78,6 +78,17 @@ final class NodeRemoveCommand extends ClusterAction {
       throw CliException.usage(
           "cannot remove the nodes above " + above, "none would be left", "name a node that stays");
     }
+    return remove(client, printer, nodes, above, dryRun);
+  }
+
+  /** Drains the nodes, waits until they hold nothing, removes them, and answers. */
+  static ExitCode remove(
+      FlotillaClient client,
+      Printer printer,
+      List<Integer> nodes,
+      @Nullable Integer above,
+      boolean dryRun)
+      throws InterruptedException {
     NodeDrain left =
         above == null
             ? client.admin().drainNodes(nodes, dryRun)

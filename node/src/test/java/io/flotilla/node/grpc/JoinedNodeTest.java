@@ -103,13 +103,22 @@ class JoinedNodeTest {
         FlotillaClient client = FlotillaClient.connect(String.join(",", cluster.servers()))) {
       client.admin().createTopic(NewTopic.of(TOPIC, 3));
       client.producer().publish(TOPIC, Event.of("kept")).join();
-      cluster.kill(3);
+      assertThat(cluster.flotilla(2, "node", "replace", "2"))
+          .contains("it answers", "flotilla node remove 2");
+      cluster.kill(2);
+      assertThat(cluster.flotilla(1, "node", "replace", "2"))
+          .contains("add a node first: flotilla node --join");
+      await().atMost(SOON).until(() -> !client.admin().listOperations().isEmpty());
+      assertThat(cluster.flotilla(0, "operation", "list")).contains("replace-2 waits: node 2");
+      assertThat(cluster.flotilla(2, "operation", "cancel", "replace-2"))
+          .contains("start that node");
       CompletableFuture<Integer> joined =
           CompletableFuture.supplyAsync(() -> cluster.joined(folder.resolve("a")));
       await().atMost(SOON).until(() -> nodes(client).size() == 4);
-      cluster.flotilla(0, "node", "remove", "3");
+      assertThat(cluster.flotilla(0, "node", "replace", "2")).contains("node 2 is removed");
       assertThat(joined.get(SOON.toSeconds(), TimeUnit.SECONDS)).isEqualTo(4);
-      await().atMost(SOON).until(() -> nodes(client).equals(List.of(1, 2, 4)));
+      await().atMost(SOON).until(() -> nodes(client).equals(List.of(1, 3, 4)));
+      cluster.flotilla(0, "cluster", "health", "--wait", "--timeout", "2m");
       assertThat(LocalCluster.read(client, TOPIC)).containsExactly("kept");
     }
   }

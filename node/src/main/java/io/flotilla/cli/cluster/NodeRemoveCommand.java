@@ -7,8 +7,11 @@ import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
+import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.FlotillaClientException;
+import io.flotilla.client.FlotillaClientException.Kind;
 import io.flotilla.client.NodeDrain;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +37,8 @@ import picocli.CommandLine.Parameters;
     },
     seeAlso = {"flotilla node drain", "flotilla node replace", "flotilla node run"})
 final class NodeRemoveCommand extends ClusterAction {
+
+  private static final int CALLS_MAX = 12;
 
   /** The answer. */
   @Doc("What became of the nodes.")
@@ -96,11 +101,34 @@ final class NodeRemoveCommand extends ClusterAction {
     List<Integer> leaving = above == null ? nodes.stream().distinct().toList() : left.nodes();
     if (!dryRun && !leaving.isEmpty()) {
       left = DrainWait.await(client, leaving, printer.terminal());
-      leaving.forEach(client.admin()::removeNode);
+      for (int node : leaving) {
+        removeEmpty(client, node, printer.terminal());
+      }
     }
     printer.one(
         new Answer(leaving, left.replicas(), left.obstacles(), !dryRun), NodeRemoveCommand::text);
     return dryRun && !leaving.isEmpty() ? ExitCode.WOULD_CHANGE : ExitCode.DONE;
+  }
+
+  /**
+   * Its vote on the metadata goes last. That can take longer than a call: others catch up first.
+   */
+  private static void removeEmpty(FlotillaClient client, int node, Terminal terminal)
+      throws InterruptedException {
+    try (Progress progress = new Progress(terminal)) {
+      for (int calls = 1; ; calls++) {
+        try {
+          client.admin().removeNode(node);
+          return;
+        } catch (FlotillaClientException e) {
+          if (calls == CALLS_MAX || (e.kind() != Kind.RETRY && e.kind() != Kind.UNKNOWN)) {
+            throw e;
+          }
+          progress.showAndPause(
+              "node " + node + " holds nothing", "it still votes on the metadata");
+        }
+      }
+    }
   }
 
   private static List<String> text(Answer answer) {

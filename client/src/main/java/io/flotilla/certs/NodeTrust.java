@@ -8,9 +8,12 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
@@ -32,6 +35,9 @@ public final class NodeTrust extends X509ExtendedTrustManager {
   public static final int DNS_NAME = 2;
 
   public static final int URI_NAME = 6;
+
+  static final String OTHER_CLUSTER =
+      "the login is for another cluster now: start this program again to use it";
 
   private final Supplier<Authorities> authorities;
   private final String name;
@@ -63,6 +69,24 @@ public final class NodeTrust extends X509ExtendedTrustManager {
   /** For clients: trusts the CAs in a PEM file, which is read again when it changes. */
   public static NodeTrust of(Path file) {
     return new NodeTrust(Authorities.in(file), NODE, true, null);
+  }
+
+  /**
+   * As {@link #of}, but stays with the cluster that the file names now. It takes a changed file
+   * only if that has one of the CAs that are trusted, as in each step to a new CA.
+   */
+  public static NodeTrust pinned(Path file) {
+    AtomicReference<List<X509Certificate>> known = new AtomicReference<>();
+    WatchedFiles.Parser<Authorities> sameCluster =
+        texts -> {
+          List<X509Certificate> now = Pem.someCertificates(texts.get(0));
+          if (Collections.disjoint(now, Objects.requireNonNullElse(known.get(), now))) {
+            throw new IllegalArgumentException(OTHER_CLUSTER);
+          }
+          known.set(now);
+          return Authorities.of(now);
+        };
+    return new NodeTrust(new WatchedFiles<>(sameCluster, file), NODE, true, null);
   }
 
   /** For a node's client port: also lets in clients with a certificate of these CAs. */

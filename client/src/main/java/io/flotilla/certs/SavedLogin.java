@@ -1,14 +1,13 @@
 package io.flotilla.certs;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -85,31 +84,32 @@ public record SavedLogin(Path folder) {
     return Files.isSymbolicLink(key());
   }
 
+  /** Trusts the cluster of this login, and never one that is saved here later. */
+  public NodeTrust trust() {
+    return NodeTrust.pinned(ca());
+  }
+
   /**
    * Reads the token each time it is asked. While the file is gone the last token stays, so that a
    * program outlives a restart of {@code flotilla up}. Fails with an IllegalStateException while
    * the folder has the login of another cluster: one whose CAs are all different.
+   *
+   * @param trust from {@link #trust}: that of the connections which carry these tokens
    */
-  public Supplier<String> tokens() {
+  public Supplier<String> tokens(NodeTrust trust) {
     AtomicReference<String> last = new AtomicReference<>();
-    AtomicReference<List<String>> known = new AtomicReference<>();
     return () -> {
       try {
         String now = Files.readString(token());
-        List<String> authorities =
-            List.of(Files.readString(ca()).strip().split("(?<=END CERTIFICATE-----)\\s+", -1));
-        if (Collections.disjoint(
-            authorities, Objects.requireNonNullElse(known.get(), authorities))) {
-          throw new IllegalStateException(
-              "the saved login is for another cluster now: start this program again to use it");
+        if (Collections.disjoint(Pem.certificates(Files.readString(ca())), trust.authorities())) {
+          throw new IllegalStateException(NodeTrust.OTHER_CLUSTER);
         }
-        known.set(authorities);
         last.set(now);
         return now;
-      } catch (IOException e) {
+      } catch (IOException | GeneralSecurityException e) {
         String before = last.get();
         if (before == null) {
-          throw new UncheckedIOException("cannot read " + token(), e);
+          throw new IllegalStateException("cannot read the saved login: " + e, e);
         }
         return before;
       }

@@ -117,7 +117,8 @@ class FirstEventTest {
       assertThat(servers).hasSize(3);
       String server = servers[0].replace("127.0.0.1", "localhost");
       environment.put("FLOTILLA_SERVER", server);
-      Supplier<String> tokens = SavedLogin.of(environment, server).tokens();
+      SavedLogin saved = SavedLogin.of(environment, server);
+      Supplier<String> tokens = saved.tokens(saved.trust());
       String first = tokens.get();
 
       String publish = quickStart().get(1);

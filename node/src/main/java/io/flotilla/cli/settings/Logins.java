@@ -38,29 +38,29 @@ public final class Logins {
   /**
    * What belongs to a server.
    *
-   * @param ca file with the certificate of its cluster's CA
+   * @param trust recognises its cluster, and never another one
    * @param token asked for at each call; null: the certificate says who calls
    * @param certificate makes a client show one, if there is one
    */
   public record Login(
-      Path ca,
+      NodeTrust trust,
       @Nullable Supplier<String> token,
       UnaryOperator<FlotillaClient.Builder> certificate) {
 
     /** By a token alone. */
-    public Login(Path ca, Supplier<String> token) {
-      this(ca, token, UnaryOperator.identity());
+    public Login(NodeTrust trust, Supplier<String> token) {
+      this(trust, token, UnaryOperator.identity());
     }
 
     /** A client builder that is logged in. */
     public FlotillaClient.Builder client(String servers) {
-      FlotillaClient.Builder client = FlotillaClient.builder(servers).trust(ca);
+      FlotillaClient.Builder client = FlotillaClient.builder(servers).trust(trust);
       return certificate.apply(token == null ? client : client.token(token));
     }
 
     /** By which others recognise the cluster. */
     public String fingerprint() {
-      return NodeTrust.fingerprint(NodeTrust.of(ca).authorities().get(0));
+      return NodeTrust.fingerprint(trust.authorities().get(0));
     }
   }
 
@@ -100,7 +100,7 @@ public final class Logins {
             .toList();
     if (own.size() == NODE_FILES.size()) {
       return new Login(
-          own.get(2),
+          NodeTrust.of(own.get(2)),
           null,
           client ->
               client.administrator(NodeTls.of(own.get(0), own.get(1), own.get(2)), userName()));
@@ -110,13 +110,13 @@ public final class Logins {
   }
 
   private static Login login(SavedLogin saved) {
-    if (saved.byCertificate()) {
-      return new Login(
-          saved.ca(), null, client -> client.certificate(saved.certificate(), saved.key()));
+    if (isAdministrator(saved)) {
+      return administrator(clusterFile(saved));
     }
-    return isAdministrator(saved)
-        ? administrator(clusterFile(saved))
-        : new Login(saved.ca(), saved.tokens());
+    NodeTrust trust = saved.trust();
+    return saved.byCertificate()
+        ? new Login(trust, null, client -> client.certificate(saved.certificate(), saved.key()))
+        : new Login(trust, saved.tokens(trust));
   }
 
   private static String userName() {
@@ -127,8 +127,7 @@ public final class Logins {
   public static Login administrator(Path file) {
     try {
       ClusterFile cluster = ClusterFile.read(file);
-
-      return new Login(file, () -> cluster.adminToken(userName(), Instant.now()));
+      return new Login(NodeTrust.pinned(file), () -> cluster.adminToken(userName(), Instant.now()));
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read " + file, e);
     }

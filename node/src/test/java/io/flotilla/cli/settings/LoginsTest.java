@@ -2,9 +2,12 @@ package io.flotilla.cli.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.flotilla.certs.ClusterFile;
+import io.flotilla.certs.NodeTrust;
 import io.flotilla.certs.SavedLogin;
+import io.flotilla.client.internal.connection.Credentials;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +30,7 @@ class LoginsTest {
   private Path file;
   private String ca;
   private Logins logins;
+  private SavedLogin saved;
 
   @BeforeEach
   void make() throws IOException {
@@ -35,6 +39,7 @@ class LoginsTest {
     cluster.write(file);
     ca = cluster.caPem();
     logins = new Logins(Map.of("XDG_CONFIG_HOME", folder.toString()));
+    saved = SavedLogin.of(Map.of("XDG_CONFIG_HOME", folder.toString()), LOCAL);
   }
 
   private String token(String server) {
@@ -60,9 +65,8 @@ class LoginsTest {
 
   @Test
   void programsFindARenewedTokenUntilTheServerEnds() throws IOException {
-    SavedLogin saved = SavedLogin.of(Map.of("XDG_CONFIG_HOME", folder.toString()), LOCAL);
-    var tokens = saved.tokens();
     logins.began(LOCAL, file);
+    var tokens = saved.tokens(saved.trust());
     String first = tokens.get();
     assertThat(logins.forget(LOCAL)).isFalse();
     assertThat(token(LOCAL)).as("commands sign their own").isNotEqualTo(first);
@@ -127,20 +131,44 @@ class LoginsTest {
     String other = ClusterFile.create(Instant.now()).caPem();
     logins.keep(LOCAL, other, "flt_production");
     logins.began(LOCAL, file);
-    var tokens = SavedLogin.of(Map.of("XDG_CONFIG_HOME", folder.toString()), LOCAL).tokens();
-    assertThat(tokens.get()).startsWith(ClusterFile.ADMIN_TOKEN);
-    logins.ended(LOCAL);
+    var tokens = saved.tokens(saved.trust());
+    logins.ended(LOCAL); // Before the program's first call.
     assertThatThrownBy(tokens::get).hasMessageContaining("another cluster");
 
     logins.keep(LOCAL, other + ca, "flt_anna");
     assertThat(tokens.get()).as("while the cluster gets a new CA").startsWith("flt_anna");
   }
 
+  /** It still has the first cluster's token, and would send that to whomever it trusts. */
+  @Test
+  void aRunningProgramTrustsANewCaOfItsClusterButNoOtherCluster() throws IOException {
+    ClusterFile other = ClusterFile.create(Instant.now());
+    logins.began(LOCAL, file);
+    NodeTrust ofAdministrator = Objects.requireNonNull(logins.find(LOCAL)).trust();
+    logins.keep(LOCAL, ca, "flt_anna");
+    List<NodeTrust> programs =
+        List.of(
+            ofAdministrator,
+            Objects.requireNonNull(logins.find(LOCAL)).trust(),
+            Objects.requireNonNull(Credentials.of(saved).trust()));
+    NodeTrust following = NodeTrust.of(saved.ca()); // The last to read the file again.
+    var first = following.authorities();
+
+    logins.keepCertificate(LOCAL, other.caPem(), file, file);
+    Files.writeString(saved.folder().resolve(ClusterFile.NAME), other.caPem());
+    await().until(() -> !following.authorities().equals(first));
+    assertThat(programs).allMatch(trust -> trust.authorities().equals(first));
+
+    logins.keep(LOCAL, ca + other.caPem(), "flt_anna");
+    await().until(() -> programs.get(2).authorities().size() == 2);
+    logins.keep(LOCAL, other.caPem(), "flt_anna");
+    await().until(() -> programs.get(2).authorities().equals(other.trust().authorities()));
+  }
+
   @Test
   void loggingOutRemovesWhatAKilledUpHasLeft() throws IOException {
     logins.began(LOCAL, file);
-    Path token = SavedLogin.of(Map.of("XDG_CONFIG_HOME", folder.toString()), LOCAL).token();
-    Files.setLastModifiedTime(token, FileTime.from(Instant.now().minusSeconds(60)));
+    Files.setLastModifiedTime(saved.token(), FileTime.from(Instant.now().minusSeconds(60)));
     assertThat(logins.forget(LOCAL)).isTrue();
     assertThat(logins.find(LOCAL)).isNull();
   }

@@ -37,10 +37,10 @@ public record Credentials(
 
   /** Those of a saved login. */
   public static Credentials of(SavedLogin saved) {
-    NodeTrust trust = NodeTrust.of(saved.ca());
+    NodeTrust trust = saved.trust();
     return saved.byCertificate()
         ? new Credentials(trust, TlsKeys.of(saved.certificate(), saved.key()), null, saved)
-        : new Credentials(trust, null, saved.tokens(), saved);
+        : new Credentials(trust, null, saved.tokens(trust), saved);
   }
 
   /** Names a saved login where it may be at fault: the program's code does not show it. */

@@ -7,7 +7,7 @@ export function credentials(server) {
   if (process.env.FLOTILLA_TOKEN) return secured(null, () => process.env.FLOTILLA_TOKEN);
   const config = process.env.XDG_CONFIG_HOME || `${process.env.HOME}/.config`;
   const login = `${config}/flotilla/logins/${server.replace(/^localhost:/, '127.0.0.1:').replace(':', '_')}`;
-  if (!fs.existsSync(`${login}/ca.pem`)) return grpc.credentials.createInsecure();
+  if (!fs.lstatSync(`${login}/ca.pem`, { throwIfNoEntry: false })) return grpc.credentials.createInsecure();
   const ca = fs.readFileSync(`${login}/ca.pem`);
   return secured(ca, () => {
     const token = fs.readFileSync(`${login}/token`, 'utf8').trim();

@@ -11,7 +11,8 @@ const { ProducerService } = grpc.loadPackageDefinition(definition).flotilla.v1;
 // The saved login, if `flotilla up --secure` or `flotilla login` has made one: a CA and a token.
 const config = process.env.XDG_CONFIG_HOME || `${process.env.HOME}/.config`;
 const login = `${config}/flotilla/logins/${server.replace(/^localhost:/, '127.0.0.1:').replace(':', '_')}`;
-const tls = fs.existsSync(`${login}/ca.pem`) && grpc.credentials.createSsl(fs.readFileSync(`${login}/ca.pem`));
+const saved = fs.lstatSync(`${login}/ca.pem`, { throwIfNoEntry: false }); // A broken link must fail.
+const tls = saved && grpc.credentials.createSsl(fs.readFileSync(`${login}/ca.pem`));
 const headers = new grpc.Metadata();
 if (tls) headers.set('authorization', `Bearer ${fs.readFileSync(`${login}/token`, 'utf8').trim()}`);
 

@@ -3,6 +3,7 @@ package io.flotilla.certs;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.Collections;
@@ -41,7 +42,7 @@ public record SavedLogin(Path folder) {
     try {
       return servers.stream()
           .map(server -> of(environment, server))
-          .filter(login -> Files.exists(login.ca()) || login.isOpen())
+          .filter(login -> login.hasCa() || login.isOpen())
           .findFirst()
           .orElse(null);
     } catch (InvalidPathException e) {
@@ -52,6 +53,11 @@ public record SavedLogin(Path folder) {
   /** The certificates of the cluster's CA. */
   public Path ca() {
     return folder.resolve("ca.pem");
+  }
+
+  /** A link whose file is gone counts: that login must fail, and not give way to plain text. */
+  private boolean hasCa() {
+    return Files.exists(ca(), LinkOption.NOFOLLOW_LINKS);
   }
 
   /** The user's token, unless the login is {@link #byCertificate}. */
@@ -76,7 +82,7 @@ public record SavedLogin(Path folder) {
 
   /** Nobody logs in there. */
   public boolean isOpen() {
-    return Files.exists(openMark()) && !Files.exists(ca());
+    return Files.exists(openMark()) && !hasCa();
   }
 
   /** A certificate says who calls, and there is no token. */
@@ -84,8 +90,16 @@ public record SavedLogin(Path folder) {
     return Files.isSymbolicLink(key());
   }
 
-  /** Trusts the cluster of this login, and never one that is saved here later. */
+  /**
+   * Trusts the cluster of this login, and never one that is saved here later.
+   *
+   * @throws IllegalArgumentException when the CA cannot be read
+   */
   public NodeTrust trust() {
+    if (hasCa() && !Files.exists(ca())) {
+      throw new IllegalArgumentException(
+          ca() + " links to the file of flotilla login --ca-file, which is gone");
+    }
     return NodeTrust.pinned(ca());
   }
 

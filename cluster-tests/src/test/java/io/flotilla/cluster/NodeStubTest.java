@@ -2,6 +2,7 @@ package io.flotilla.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.certs.SavedLogin;
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
@@ -9,11 +10,16 @@ import io.flotilla.cluster.harness.Tools;
 import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.proto.v1.Partition;
 import io.flotilla.proto.v1.Topic;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The Node.js example, a stock stub in another language, publishes and subscribes through a node
@@ -72,6 +78,22 @@ class NodeStubTest {
 
     assertThat(refused.exitCode()).isNotZero();
     assertThat(refused.output()).contains("NOT_FOUND", "nowhere");
+  }
+
+  @Test
+  void aSavedLoginWhoseCaFileIsGoneDoesNotGiveWayToPlainText(@TempDir Path home)
+      throws IOException {
+    String server = cluster.server(1);
+    SavedLogin saved = SavedLogin.of(Map.of("XDG_CONFIG_HOME", home.toString()), server);
+    Files.createDirectories(saved.folder());
+    Files.createSymbolicLink(saved.ca(), home.resolve("moved.pem"));
+
+    for (String script : List.of("publish.mjs", "subscribe.mjs")) {
+      Script.Result failed =
+          EXAMPLE.run(
+              SCRIPT_MAX, "env", "XDG_CONFIG_HOME=" + home, "node", script, server, "nowhere", "1");
+      assertThat(failed.output()).contains("ENOENT", saved.ca().toString());
+    }
   }
 
   private static Topic createUnreplicatedTopic() {

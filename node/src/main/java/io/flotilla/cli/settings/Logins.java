@@ -4,6 +4,7 @@ import io.flotilla.certs.ClusterFile;
 import io.flotilla.certs.NodeTls;
 import io.flotilla.certs.NodeTrust;
 import io.flotilla.certs.SavedLogin;
+import io.flotilla.cli.error.CliException;
 import io.flotilla.client.FlotillaClient;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -113,10 +114,21 @@ public final class Logins {
     if (isAdministrator(saved)) {
       return administrator(clusterFile(saved));
     }
-    NodeTrust trust = saved.trust();
+    NodeTrust trust = trust(saved);
     return saved.byCertificate()
         ? new Login(trust, null, client -> client.certificate(saved.certificate(), saved.key()))
         : new Login(trust, saved.tokens(trust));
+  }
+
+  private static NodeTrust trust(SavedLogin saved) {
+    try {
+      return saved.trust();
+    } catch (IllegalArgumentException e) {
+      throw CliException.local(
+          "cannot use the saved login",
+          String.valueOf(e.getMessage()),
+          "run flotilla login again, or flotilla logout");
+    }
   }
 
   private static String userName() {
@@ -231,7 +243,8 @@ public final class Logins {
    */
   public void began(String server, @Nullable Path clusterFile) throws IOException {
     ended(server); // One that was killed.
-    if (clusterFile == null && find(server) == null) {
+    boolean saved = SavedLogin.find(environment, List.of(server)) != null; // It may be broken.
+    if (clusterFile == null && !saved && find(server) == null) {
       return;
     }
     SavedLogin kept = of(server);

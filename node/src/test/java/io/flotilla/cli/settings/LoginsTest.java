@@ -166,6 +166,22 @@ class LoginsTest {
   }
 
   @Test
+  void aLoginWhoseCaFileIsGoneFailsUntilTheUserLogsOut() throws IOException {
+    Map<String, String> environment =
+        Map.of("XDG_CONFIG_HOME", folder.toString(), Logins.CLUSTER_FILE, file.toString());
+    logins = new Logins(environment);
+    logins.keep(LOCAL, ca, "flt_anna");
+    logins.keepCaFile(LOCAL, folder.resolve("moved.pem"));
+    logins.began(LOCAL, null); // It does not keep a local cluster from starting.
+    logins.ended(LOCAL);
+
+    assertThat(SavedLogin.find(environment, List.of(LOCAL))).isEqualTo(saved);
+    assertThatThrownBy(() -> Credentials.of(saved)).hasMessageContaining("which is gone");
+    assertThatThrownBy(() -> logins.find(LOCAL)).hasMessageContaining("cannot use the saved login");
+    assertThat(logins.forget(LOCAL)).isTrue();
+  }
+
+  @Test
   void loggingOutRemovesWhatAKilledUpHasLeft() throws IOException {
     logins.began(LOCAL, file);
     Files.setLastModifiedTime(saved.token(), FileTime.from(Instant.now().minusSeconds(60)));

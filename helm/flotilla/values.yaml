@@ -105,8 +105,10 @@ service:
 networkPolicy:
   # Raft for the nodes alone; the rest for those below.
   enabled: true
-  # Who reaches gRPC and HTTP, Prometheus included, as peers of a NetworkPolicy. Empty: everybody.
+  # Who reaches gRPC and the console at 9098, as peers of a NetworkPolicy. Empty: everybody.
   allowFrom: []
+  # Who reaches port 9096: Prometheus, and an ingress to an open cluster's console. Empty: the kubelet alone.
+  httpFrom: []
 
 monitoring:
   serviceMonitor:

@@ -11,7 +11,6 @@ spec:
   ingress:
     - ports:
         - {protocol: TCP, port: grpc}
-        - {protocol: TCP, port: http}
         - {protocol: TCP, port: console}
       {{- with .Values.networkPolicy.allowFrom }}
       from:
@@ -22,6 +21,14 @@ spec:
             matchLabels: {{- include "flotilla.toolSelector" $ | nindent 14 }}
         {{- toYaml . | nindent 8 }}
       {{- end }}
+    {{- /* Whoever reaches this port can fill it, and make the pods unready. No policy holds for the kubelet. */}}
+    {{- if .Values.networkPolicy.httpFrom }}
+    - ports:
+        - {protocol: TCP, port: http}
+      from: {{- toYaml .Values.networkPolicy.httpFrom | nindent 8 }}
+    {{- else if .Values.monitoring.serviceMonitor.enabled }}
+    {{- fail "Prometheus cannot reach the nodes: name it in networkPolicy.httpFrom, for example [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]" }}
+    {{- end }}
     - ports:
         - {protocol: TCP, port: raft}
       from:

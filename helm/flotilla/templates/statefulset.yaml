@@ -96,12 +96,14 @@ spec:
             - {name: raft, containerPort: 9097}
             - {name: console, containerPort: 9098}
           # The process alone, never other nodes: whoever reads its logs, or waits for a majority, must not be killed.
+          # Not by httpGet, which fails while strangers hold all connections of the port.
           startupProbe:
-            httpGet: {path: /live, port: http}
+            exec: {command: [env, FLOTILLA_HTTP_PORT=9096, /opt/flotilla/health, live]}
             periodSeconds: 5
+            timeoutSeconds: 5
             failureThreshold: {{ mul .Values.probes.startupMinutes 12 }}
           livenessProbe:
-            httpGet: {path: /live, port: http}
+            exec: {command: [env, FLOTILLA_HTTP_PORT=9096, /opt/flotilla/health, live]}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6

@@ -9,9 +9,12 @@ import io.flotilla.certs.ClusterFile;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
 import io.flotilla.cluster.harness.Await;
+import io.flotilla.cluster.harness.NodeProcess;
+import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.SecuredNode;
 import io.flotilla.cluster.harness.Wire;
 import io.flotilla.cluster.workload.Seeds;
+import io.flotilla.node.config.FreePorts;
 import io.flotilla.proto.v1.AccessServiceGrpc;
 import io.flotilla.proto.v1.WhoAmIRequest;
 import io.grpc.ConnectivityState;
@@ -234,6 +237,30 @@ class BadTlsTest {
 
     assertThat(get("http://localhost:" + http + "/live").statusCode()).isEqualTo(200);
     assertThat(get("https://localhost:" + https + "/").statusCode()).isEqualTo(401);
+  }
+
+  @Test
+  void aNodeWhoseHttpPortIsFullPassesItsLivenessProbe() throws IOException {
+    int http = ports.findValue("http_port").asInt();
+    for (int i = 0; i < CONNECTIONS_MAX; i++) {
+      plain(http);
+    }
+
+    Await.until("the port is full", SOON, () -> !passes("ready", http));
+    assertThat(passes("live", http)).isTrue();
+    assertThat(passes("live", FreePorts.take())).as("where nobody listens").isFalse();
+
+    for (Socket socket : sockets) {
+      socket.close();
+    }
+    Await.until("the port has room", SOON, () -> passes("ready", http));
+  }
+
+  private static boolean passes(String probe, int http) {
+    return Script.in(NodeProcess.home())
+            .run(SOON, "env", "FLOTILLA_HTTP_PORT=" + http, "docker/health", probe)
+            .exitCode()
+        == 0;
   }
 
   @Test

@@ -16,6 +16,8 @@ import io.fabric8.kubernetes.api.model.PodSpec;
 import io.fabric8.kubernetes.api.model.SecretVolumeSource;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
+import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicy;
+import io.fabric8.kubernetes.api.model.networking.v1.NetworkPolicyIngressRule;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -24,16 +26,28 @@ import org.junit.jupiter.api.Test;
 /** Nobody gets an open cluster without having said so, and no container more than it needs. */
 class ChartSecurityTest {
 
+  static final String PROMETHEUS = "networkPolicy.httpFrom[0].namespaceSelector.matchLabels.team";
+
   static final Map<String, String> OTHERS_VOUCH =
       Map.of(
-          "security.certManager.issuer", "ours",
-          "security.names[0]", "10.0.0.7",
-          "security.metricsSecret", "scrape",
-          "security.serviceAccounts", "true",
-          "security.oidc.issuer", "https://id.example",
-          "security.oidc.rolesClaim", "groups",
-          "security.userCa", "-----BEGIN CERTIFICATE-----",
-          "monitoring.serviceMonitor.enabled", "true");
+          "security.certManager.issuer",
+          "ours",
+          "security.names[0]",
+          "10.0.0.7",
+          "security.metricsSecret",
+          "scrape",
+          PROMETHEUS,
+          "metrics",
+          "security.serviceAccounts",
+          "true",
+          "security.oidc.issuer",
+          "https://id.example",
+          "security.oidc.rolesClaim",
+          "groups",
+          "security.userCa",
+          "-----BEGIN CERTIFICATE-----",
+          "monitoring.serviceMonitor.enabled",
+          "true");
 
   private static PodSpec pod(List<HasMetadata> all) {
     return only(StatefulSet.class, all).getSpec().getTemplate().getSpec();
@@ -152,12 +166,31 @@ class ChartSecurityTest {
     assertThat(whoMounts("metrics-token", pod(all))).containsExactly("check", "flotilla");
   }
 
+  private static List<NetworkPolicyIngressRule> httpRules(Map<String, String> values) {
+    return only(NetworkPolicy.class, render(values)).getSpec().getIngress().stream()
+        .filter(
+            rule -> rule.getPorts().stream().anyMatch(p -> p.getPort().getStrVal().equals("http")))
+        .toList();
+  }
+
+  @Test
+  void thePortOfProbesIsClosedToAllButThoseWhoAreNamed() {
+    assertThat(httpRules(Map.of())).isEmpty();
+    assertThat(httpRules(OTHERS_VOUCH))
+        .flatMap(NetworkPolicyIngressRule::getFrom)
+        .map(peer -> peer.getNamespaceSelector().getMatchLabels())
+        .containsExactly(Map.of("team", "metrics"));
+    refused(Map.of("monitoring.serviceMonitor.enabled", "true"), "networkPolicy.httpFrom");
+  }
+
   @Test
   void valuesThatContradictOrDoHarmAreRefused() {
     String issuer = "security.certManager.issuer";
     refused(Map.of("security.mode", "none", "security.secret", "a"), "exclude each other");
     refused(Map.of(issuer, "ours", "security.secret", "a"), "exclude each other");
-    refused(Map.of(issuer, "ours", "monitoring.serviceMonitor.enabled", "true"), "metricsSecret");
+    refused(
+        Map.of(issuer, "ours", PROMETHEUS, "metrics", "monitoring.serviceMonitor.enabled", "true"),
+        "metricsSecret");
     refused(Map.of("serviceAccount.create", "false"), "set serviceAccount.name");
   }
 }

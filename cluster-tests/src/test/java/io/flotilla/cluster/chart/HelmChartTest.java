@@ -175,7 +175,13 @@ class HelmChartTest {
   /** Prometheus asks nodes that are not ready, too, or an alert would call them down. */
   @Test
   void everyNodeIsWatchedAsOneJobOfTheCluster() {
-    List<HasMetadata> resources = render(Map.of("monitoring.serviceMonitor.enabled", "true"));
+    List<HasMetadata> resources =
+        render(
+            Map.of(
+                ChartSecurityTest.PROMETHEUS,
+                "metrics",
+                "monitoring.serviceMonitor.enabled",
+                "true"));
     JsonNode monitor =
         new ObjectMapper()
             .valueToTree(
@@ -359,8 +365,9 @@ class HelmChartTest {
     StatefulSet set = only(StatefulSet.class, render(Map.of()));
     var pod = set.getSpec().getTemplate().getSpec();
     Container container = pod.getContainers().get(0);
-    assertThat(container.getLivenessProbe().getHttpGet().getPath()).isEqualTo("/live");
-    assertThat(container.getStartupProbe().getHttpGet().getPath()).isEqualTo("/live");
+    assertThat(container.getLivenessProbe().getExec().getCommand())
+        .endsWith("/opt/flotilla/health", "live")
+        .isEqualTo(container.getStartupProbe().getExec().getCommand());
     assertThat(container.getReadinessProbe().getHttpGet().getPath()).isEqualTo("/ready");
     int startSeconds =
         container.getStartupProbe().getFailureThreshold()

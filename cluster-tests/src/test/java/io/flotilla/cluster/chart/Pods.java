@@ -233,8 +233,11 @@ final class Pods implements AutoCloseable {
         .longValueExact();
   }
 
-  /** What the kubelet would find: whether the probe's address answers as one that is well. */
-  boolean passes(int node, Probe probe) throws IOException {
+  /** What the kubelet would find: whether the probe's command or address says that all is well. */
+  boolean passes(int node, Probe probe) throws IOException, InterruptedException {
+    if (probe.getExec() != null) {
+      return exec(node, probe.getExec().getCommand()) == 0;
+    }
     String port = probe.getHttpGet().getPort().getStrVal();
     int number =
         container().getPorts().stream()
@@ -252,7 +255,10 @@ final class Pods implements AutoCloseable {
 
   /** What is run before SIGTERM, until it has ended; answers its exit code. */
   long preStop(int node) throws InterruptedException {
-    List<String> command = container().getLifecycle().getPreStop().getExec().getCommand();
+    return exec(node, container().getLifecycle().getPreStop().getExec().getCommand());
+  }
+
+  private long exec(int node, List<String> command) throws InterruptedException {
     String exec =
         docker
             .execCreateCmd(containers.get(node))

@@ -275,6 +275,25 @@ class BadTlsTest {
   }
 
   @Test
+  void theConsoleRefusesToRepeatAHandshake() throws IOException {
+    int https = ports.findValue("console_port").asInt();
+    byte[] request = "GET / HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+    try (SSLSocket socket =
+        (SSLSocket) tls.getSocketFactory().createSocket(plain(https), "localhost", https, true)) {
+      socket.setEnabledProtocols(new String[] {"TLSv1.2"}); // 1.3 has no renegotiation.
+      socket.startHandshake();
+
+      assertThatThrownBy(
+              () -> {
+                socket.startHandshake();
+                socket.getOutputStream().write(request);
+                socket.getInputStream().readNBytes(1);
+              })
+          .isInstanceOfAny(SSLException.class, SocketException.class);
+    }
+  }
+
+  @Test
   void aHeaderOfThousandsOfValuesIsRefused() throws IOException {
     Metadata headers = new Metadata();
     for (int i = 0; i < 1_001; i++) {

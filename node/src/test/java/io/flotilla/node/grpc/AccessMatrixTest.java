@@ -6,8 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.flotilla.certs.ClusterFile;
 import io.flotilla.client.AccessRule;
 import io.flotilla.client.FlotillaClient;
-import io.flotilla.client.NewTopic;
-import io.flotilla.client.StartPosition;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc;
@@ -50,7 +48,10 @@ import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -60,6 +61,7 @@ import org.junit.jupiter.api.io.TempDir;
  *
  * <p>Partitions have two replicas. So of the three nodes one leads, one follows, and one has none.
  */
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class AccessMatrixTest {
 
   private static final String TABLE = "/access-matrix.txt";
@@ -101,6 +103,7 @@ class AccessMatrixTest {
   @TempDir static Path folder;
   private static SecuredNodes nodes;
   private static FlotillaClient admin;
+  private static MatrixTargets targets;
   private static List<MatrixRow> rows;
   private static int users;
 
@@ -108,8 +111,8 @@ class AccessMatrixTest {
   static void start() throws Exception {
     nodes = SecuredNodes.of(3, folder);
     admin = nodes.admin();
-    admin.admin().createTopic(NewTopic.of("t", 3).withReplicationFactor(2));
-    admin.access().createUser("kept", List.of(), List.of());
+    targets = new MatrixTargets(admin);
+    targets.create();
     try (InputStream table = AccessMatrixTest.class.getResourceAsStream(TABLE)) {
       byte[] text = Objects.requireNonNull(table, TABLE).readAllBytes();
       rows =
@@ -175,18 +178,6 @@ class AccessMatrixTest {
         .map(method -> MatrixRow.of(method, "", ""));
   }
 
-  private static String ends() {
-    return admin.admin().listOffsets("t", StartPosition.latest()).toString();
-  }
-
-  /** What any call could have changed. */
-  private static String state() {
-    return admin.admin().listTopics()
-        + ends()
-        + admin.admin().listGroups("")
-        + admin.access().listUsers();
-  }
-
   @Test
   void theTableHasEveryMethodThatTheNodeServes() throws Exception {
     Set<String> served = new TreeSet<>();
@@ -241,7 +232,6 @@ class AccessMatrixTest {
 
   @Test
   void whoIsNotKnownGetsNothing() throws Exception {
-    String before = state();
     String foreign = ClusterFile.create(Instant.now()).adminToken("x", Instant.now());
     String expired = nodes.cluster.adminToken("x", Instant.now().minusSeconds(3600));
     String deleted = admin.access().createUser("gone", List.of("admin"), List.of());
@@ -256,6 +246,7 @@ class AccessMatrixTest {
             "Bearer " + expired,
             "Bearer " + deleted);
     awaitAtAllNodes("Bearer " + deleted, Status.Code.UNAUTHENTICATED);
+    String before = targets.state();
     String join = "Bearer " + admin.access().createJoinToken();
     for (MatrixRow row : Stream.concat(rows.stream(), rowsOfNodes()).toList()) {
       headers.forEach(header -> assertRefused(row, header, Status.Code.UNAUTHENTICATED, header));
@@ -265,7 +256,7 @@ class AccessMatrixTest {
         assertRefused(row, join, Status.Code.UNAUTHENTICATED, "a join token");
       }
     }
-    assertThat(state()).isEqualTo(before);
+    assertThat(targets.state()).isEqualTo(before);
   }
 
   @Test
@@ -275,6 +266,7 @@ class AccessMatrixTest {
   }
 
   @Test
+  @Order(Integer.MAX_VALUE) // Last: it uses up the targets.
   void eachMethodNeedsWhatTheTableSaysAndNoMore() {
     Map<List<AccessRule>, String> callers = new HashMap<>();
     for (MatrixRow row : rows) {
@@ -282,20 +274,25 @@ class AccessMatrixTest {
       row.notEnough().forEach(rules -> callers.computeIfAbsent(rules, AccessMatrixTest::bearer));
     }
     awaitAtAllNodes(bearer(List.of()), Status.Code.OK);
-    String before = state();
+    String before = targets.state();
     for (MatrixRow row : rows) {
       for (List<AccessRule> rules : row.notEnough()) {
         assertRefused(
             row, Objects.requireNonNull(callers.get(rules)), Status.Code.PERMISSION_DENIED, rules);
       }
     }
-    assertThat(state()).as("after all that was refused").isEqualTo(before);
+    assertThat(targets.state()).as("after all that was refused").isEqualTo(before);
     for (int node : NODES) {
       for (MatrixRow row : rows) {
+        boolean changes = node == 1 && MatrixTargets.areChangedBy(row);
+        String earlier = changes ? targets.state() : "";
         if (!row.apart()) {
           assertThat(call(node, row, Objects.requireNonNull(callers.get(row.needs()))))
               .as("%s at node %d with %s", row.name(), node, row.needs())
               .isNotIn(REFUSED);
+        }
+        if (changes) { // Or the comparisons after refusals would prove nothing.
+          soon().alias(row.name()).until(() -> !targets.state().equals(earlier));
         }
       }
     }
@@ -344,7 +341,7 @@ class AccessMatrixTest {
         }
       }
     }
-    String before = ends();
+    String before = targets.ends();
     assertThat(all).flatMap(Revocation::streams).isNotEmpty().noneMatch(call -> call.end.isDone());
 
     all.forEach(Revocation::carryOut);
@@ -357,7 +354,7 @@ class AccessMatrixTest {
             .isEqualTo(ErrorReason.ERROR_REASON_STREAM_ENDED);
       }
     }
-    assertThat(ends()).as("after batches that came too late").isEqualTo(before);
+    assertThat(targets.ends()).as("after batches that came too late").isEqualTo(before);
     soon().until(() -> admin.admin().describeGroup("g").members().isEmpty());
   }
 

@@ -312,6 +312,10 @@ class AccessMatrixTest {
         .filter(row -> row.needs().contains(MatrixRow.rule("write producer:p")))
         .forEach(row -> assertRefused(row, other, Status.Code.PERMISSION_DENIED, "no name"));
 
+    MatrixRow nameless = MatrixRow.of(ProducerServiceGrpc.getOpenProducerMethod(), "", "");
+    String nobody = bearer(List.of());
+    soon().alias("no name, no right").until(() -> call(1, nameless, nobody) == Status.Code.OK);
+
     assertThat(owner.openProducer(named).getProducer().getEpoch()).isEqualTo(epoch + 1);
   }
 

@@ -173,7 +173,7 @@ final class Permissions {
     return CHANGES.contains(method.getFullMethodName());
   }
 
-  /** An empty name stands for a producer without one, which fences nobody. */
+  /** An empty name stands for a producer without one, which fences nobody: anybody may. */
   static void demandProducer(Caller caller, String name) {
     if (!name.isEmpty()) {
       caller.demand(OPERATION_WRITE, RESOURCE_PRODUCER, name);

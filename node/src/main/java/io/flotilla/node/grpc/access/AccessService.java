@@ -13,7 +13,6 @@ import io.flotilla.node.router.Router;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.AlterAccess;
 import io.flotilla.proto.state.v1.MetadataCommand;
-import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.AccessServiceGrpc;
 import io.flotilla.proto.v1.AlterUserRequest;
@@ -121,22 +120,14 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
   private <T> void run(AlterAccess.Builder change, StreamObserver<T> observer, T answer) {
     demandEnforced();
     CallScope scope = CallScope.current();
-    MetadataCommand command =
-        MetadataCommand.newBuilder().setTimeUnixMs(time.unixMs()).setAlterAccess(change).build();
+    MetadataCommand command = MetadataCommand.newBuilder().setAlterAccess(change).build();
     FeatureLevel.demand(command, router.image().featureLevel());
     CompletableFuture<T> done =
         router
             .propose(command, scope.left())
-            .thenAccept(AccessService::demandDone)
             .thenCompose(proposed -> router.catchUp())
             .thenApply(seen -> answer);
     UnaryAnswer.answer(observer, done, scope, executor);
-  }
-
-  static void demandDone(MetadataOutcome outcome) {
-    if (outcome.getError() != ErrorReason.ERROR_REASON_UNSPECIFIED) {
-      throw new FlotillaException(outcome.getError(), outcome.getMessage());
-    }
   }
 
   private void demandEnforced() {

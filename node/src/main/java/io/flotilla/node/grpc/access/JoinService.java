@@ -17,6 +17,7 @@ import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.ClaimJoinToken;
 import io.flotilla.proto.state.v1.JoinTokenState;
 import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.CreateJoinTokenRequest;
 import io.flotilla.proto.v1.CreateJoinTokenResponse;
@@ -163,15 +164,14 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
   }
 
   /** The audit log gets the token's name in place of the request, which may have a secret. */
-  private CompletableFuture<Void> propose(
+  private CompletableFuture<MetadataOutcome> propose(
       MetadataCommand.Builder change, String method, String name) {
     CallScope scope = CallScope.current();
     String host = CallScope.host();
-    MetadataCommand command = change.setTimeUnixMs(System.currentTimeMillis()).build();
+    MetadataCommand command = change.build();
     FeatureLevel.demand(command, router.image().featureLevel());
     return router
         .propose(command, scope.left())
-        .thenAccept(AccessService::demandDone)
         .whenCompleteAsync(
             (done, thrown) -> {
               String result =

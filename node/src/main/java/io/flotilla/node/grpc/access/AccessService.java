@@ -5,6 +5,7 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.Caller;
 import io.flotilla.node.grpc.call.PageToken;
+import io.flotilla.node.grpc.call.Retrying;
 import io.flotilla.node.grpc.call.UnaryAnswer;
 import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
@@ -36,11 +37,12 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 
 /**
  * gRPC service that manages users and their rules. Makes the tokens: what is replicated is a hash.
- * Answers when this node's copy of the metadata shows the change. Runs on flotilla-call;
- * thread-safe.
+ * Answers when this node's copy of the metadata shows the change, or cannot catch up. Runs on
+ * flotilla-call; thread-safe.
  */
 public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase {
 
@@ -125,9 +127,14 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
     CompletableFuture<T> done =
         router
             .propose(command, scope.left())
-            .thenCompose(proposed -> router.catchUp())
-            .thenApply(seen -> answer);
+            .thenCompose(proposed -> whenSeen(answer, router::catchUp, scope, executor));
     UnaryAnswer.answer(observer, done, scope, executor);
+  }
+
+  /** The change is committed, so it is answered in any case: a new token is shown only once. */
+  static <T> CompletableFuture<T> whenSeen(
+      T answer, Supplier<CompletableFuture<Void>> catchUp, CallScope scope, Executor executor) {
+    return new Retrying(scope, true, executor).catchUp(catchUp).handle((seen, fault) -> answer);
   }
 
   private void demandEnforced() {

@@ -4,7 +4,6 @@ import com.google.common.util.concurrent.ListenableFuture;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.PeerCalls;
 import io.flotilla.node.grpc.call.Retrying;
-import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.Route;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.v1.AdminServiceGrpc;
@@ -60,15 +59,6 @@ final class MetadataLeaderCalls {
 
   /** Completes when this node's picture has all that was committed to the metadata by now. */
   CompletableFuture<Void> seen(CallScope scope) {
-    return new Retrying(scope, true, executor)
-        .run(
-            () ->
-                router
-                    .catchUp()
-                    .exceptionally(
-                        fault -> {
-                          throw FlotillaException.notLeader(
-                              "the metadata's leader does not say what there is", null);
-                        }));
+    return new Retrying(scope, true, executor).catchUp(router::catchUp);
   }
 }

@@ -38,6 +38,18 @@ public final class Retrying {
     return result;
   }
 
+  /** Runs {@code Router.catchUp} until it succeeds: whatever fails it may pass with an election. */
+  public CompletableFuture<Void> catchUp(Supplier<CompletableFuture<Void>> once) {
+    return run(
+        () ->
+            once.get()
+                .exceptionally(
+                    fault -> {
+                      throw FlotillaException.notLeader(
+                          "the metadata's leader does not say what there is", null);
+                    }));
+  }
+
   private <T> void attempt(
       Supplier<CompletableFuture<T>> attempt, int number, CompletableFuture<T> result) {
     CompletableFuture<T> future;

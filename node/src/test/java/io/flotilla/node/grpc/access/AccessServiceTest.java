@@ -1,0 +1,43 @@
+package io.flotilla.node.grpc.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.node.grpc.call.CallScope;
+import io.grpc.Deadline;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+
+/** The metadata loses its leader just after a change of users was committed. */
+class AccessServiceTest {
+
+  private static final Duration SOON = Duration.ofSeconds(30);
+
+  private final AtomicInteger asked = new AtomicInteger();
+
+  private CompletableFuture<String> answer(int failures, Duration deadline) {
+    return AccessService.whenSeen(
+        "token",
+        () ->
+            asked.incrementAndGet() > failures
+                ? CompletableFuture.completedFuture(null)
+                : CompletableFuture.failedFuture(new IllegalStateException("no leader")),
+        CallScope.of(Deadline.after(deadline.toMillis(), TimeUnit.MILLISECONDS)),
+        Runnable::run);
+  }
+
+  @Test
+  void theAnswerWaitsForTheNextLeader() {
+    assertThat(answer(2, SOON)).succeedsWithin(SOON).isEqualTo("token");
+    assertThat(asked).hasValue(3);
+  }
+
+  @Test
+  void theChangeIsAnsweredAsDoneEvenIfNoLeaderComes() {
+    assertThat(answer(Integer.MAX_VALUE, Duration.ofMillis(100)))
+        .succeedsWithin(SOON)
+        .isEqualTo("token");
+  }
+}

@@ -135,7 +135,7 @@ public final class GrpcServer {
     this.contact = new Contact(() -> !(router.metadataLeader() instanceof Route.Nowhere));
     Audit audit = new Audit();
     Authentication callers = new Authentication(security, router, audit, Time.SYSTEM);
-    JoinService joins = new JoinService(security, router, audit, threads);
+    JoinService joins = new JoinService(security, router, audit, threads, Time.SYSTEM);
     CallGate gate =
         new CallGate(
             UNARY_DEADLINE,
@@ -147,7 +147,7 @@ public final class GrpcServer {
     if (callers.secured()) {
       var unused = router.onImage(() -> threads.execute(streams::checkCallers));
     }
-    Quotas quotas = new Quotas(() -> router.image().access(), requests);
+    Quotas quotas = new Quotas(() -> router.image().access(), requests, Time.SYSTEM);
     CallMeter meter = new CallMeter(requests);
     GroupCalls groupCalls = new GroupCalls(router, groups.routes(), threads);
     LocalOffsets local = new LocalOffsets(router, threads, Time.SYSTEM);

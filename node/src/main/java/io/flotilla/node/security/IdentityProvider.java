@@ -17,6 +17,7 @@ import com.nimbusds.jwt.SignedJWT;
 import com.nimbusds.jwt.proc.DefaultJWTClaimsVerifier;
 import com.nimbusds.jwt.proc.DefaultJWTProcessor;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Time;
 import io.flotilla.node.work.TaskThread;
 import java.time.Duration;
 import java.time.Instant;
@@ -70,12 +71,13 @@ final class IdentityProvider implements AutoCloseable {
   private final String audience;
   private final BiFunction<Map<String, Object>, Instant, Proof> user;
   private final TaskThread thread = new TaskThread("flotilla-keys", "keys were not read");
-  private final AtomicLong askedNanos = new AtomicLong(System.nanoTime() - ASK_EVERY.toNanos());
+  private final AtomicLong askedNanos;
+  private final Time time;
   private volatile @Nullable Known known;
   private volatile String fault = "";
 
   /** When the last read began that succeeded. */
-  private volatile long readNanos = System.nanoTime();
+  private volatile long readNanos;
 
   /** When tokens were first seen whose key is not known, by hash. */
   private final Cache<HashCode, Long> firstSeenNanos =
@@ -91,11 +93,15 @@ final class IdentityProvider implements AutoCloseable {
       String url,
       Callable<ProviderKeys> source,
       String audience,
-      BiFunction<Map<String, Object>, Instant, Proof> user) {
+      BiFunction<Map<String, Object>, Instant, Proof> user,
+      Time time) {
     this.url = url;
     this.source = source;
     this.audience = audience;
     this.user = user;
+    this.time = time;
+    this.readNanos = time.nanos();
+    this.askedNanos = new AtomicLong(time.nanos() - ASK_EVERY.toNanos());
   }
 
   void start() {
@@ -104,7 +110,7 @@ final class IdentityProvider implements AutoCloseable {
 
   private void read() {
     try {
-      long began = System.nanoTime();
+      long began = time.nanos();
       ProviderKeys keys = source.call();
       Known before = known;
       if (before == null || !before.keys.equals(keys)) {
@@ -134,11 +140,10 @@ final class IdentityProvider implements AutoCloseable {
 
   /** Whose token it is; refuses one that is not valid. */
   Proof verify(SignedJWT token) {
-
     HashCode hash = Hashing.sha256().hashUnencodedChars(token.getParsedString());
     Known now = keysFor(token.getHeader().getKeyID(), hash);
     Proof proof = now.verified.getIfPresent(hash);
-    if (proof == null || !Instant.now().isBefore(proof.until())) {
+    if (proof == null || !Instant.ofEpochMilli(time.unixMs()).isBefore(proof.until())) {
       JWTClaimsSet claims = claims(token, now.keys);
       proof =
           user.apply(
@@ -155,7 +160,7 @@ final class IdentityProvider implements AutoCloseable {
     if (now != null && (keyId == null || now.keys.keys().getKeyByKeyId(keyId) != null)) {
       return now;
     }
-    long seen = firstSeenNanos.asMap().computeIfAbsent(token, hash -> System.nanoTime());
+    long seen = firstSeenNanos.asMap().computeIfAbsent(token, hash -> time.nanos());
     if (readNanos - seen < 0) {
       ask();
     }
@@ -173,7 +178,7 @@ final class IdentityProvider implements AutoCloseable {
   /** Only the caller who makes the node ask waits for the answer. */
   private void ask() {
     long last = askedNanos.get();
-    long now = System.nanoTime();
+    long now = time.nanos();
     if (now - last > ASK_EVERY.toNanos() && askedNanos.compareAndSet(last, now)) {
       // A read that has not begun by then is dropped, so none pile up behind a slow one.
       CompletableFuture.runAsync(this::read, thread)

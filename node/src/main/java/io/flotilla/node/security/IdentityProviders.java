@@ -3,6 +3,7 @@ package io.flotilla.node.security;
 import com.nimbusds.jwt.SignedJWT;
 import io.flotilla.node.config.OidcConfig;
 import io.flotilla.node.config.SecurityConfig;
+import io.flotilla.node.model.Time;
 import java.text.ParseException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -25,7 +26,7 @@ public final class IdentityProviders implements AutoCloseable {
 
   private final List<IdentityProvider> providers = new ArrayList<>();
 
-  IdentityProviders(SecurityConfig config) {
+  IdentityProviders(SecurityConfig config, Time time) {
     OidcConfig oidc = config.oidc();
     if (!oidc.issuer().isEmpty()) {
       providers.add(
@@ -33,7 +34,8 @@ public final class IdentityProviders implements AutoCloseable {
               oidc.issuer(),
               () -> ProviderKeys.ofOidc(oidc),
               oidc.audience(),
-              (claims, until) -> user(oidc, claims, until)));
+              (claims, until) -> user(oidc, claims, until),
+              time));
     }
     if (!config.kubernetesAccounts().isEmpty()) {
       providers.add(
@@ -41,7 +43,8 @@ public final class IdentityProviders implements AutoCloseable {
               config.kubernetesUrl(),
               () -> ProviderKeys.ofKubernetes(config),
               "flotilla",
-              IdentityProviders::account));
+              IdentityProviders::account,
+              time));
     }
   }
 

@@ -8,6 +8,7 @@ import io.flotilla.node.config.ConfigException;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.config.SecurityConfig;
 import io.flotilla.node.config.SecurityConfig.Mode;
+import io.flotilla.node.model.Time;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.MessageDigest;
@@ -45,8 +46,9 @@ public final class NodeSecurity implements AutoCloseable {
   private final @Nullable WatchedFiles<Authorities> userCa;
   private final @Nullable WatchedFiles<String> metricsToken;
   private final IdentityProviders providers;
-  private final Observations observations = new Observations();
-  private final PeerModes peerModes = new PeerModes();
+  private final Time time = Time.SYSTEM;
+  private final Observations observations = new Observations(time);
+  private final PeerModes peerModes = new PeerModes(time);
 
   /**
    * @throws ConfigException when a file cannot be used
@@ -70,7 +72,7 @@ public final class NodeSecurity implements AutoCloseable {
           config.metricsTokenFile().isEmpty()
               ? null
               : new WatchedFiles<>(NodeSecurity::token, Path.of(config.metricsTokenFile()));
-      providers = new IdentityProviders(config);
+      providers = new IdentityProviders(config, time);
     } catch (IllegalArgumentException e) {
       throw new ConfigException(
           "the files that security.* names", List.of(String.valueOf(e.getMessage())));
@@ -180,10 +182,10 @@ public final class NodeSecurity implements AutoCloseable {
     return Stream.concat(Stream.ofNullable(observes() ? OPEN : null), faults().stream()).toList();
   }
 
-  private static String ending(X509Certificate certificate, String remedy) {
+  private String ending(X509Certificate certificate, String remedy) {
     Instant until = certificate.getNotAfter().toInstant();
     Duration life = Duration.between(certificate.getNotBefore().toInstant(), until);
-    return Instant.now().plus(life.dividedBy(LAST_PART)).isBefore(until)
+    return Instant.ofEpochMilli(time.unixMs()).plus(life.dividedBy(LAST_PART)).isBefore(until)
         ? ""
         : "the certificate of "
             + certificate.getSubjectX500Principal()

@@ -1,5 +1,6 @@
 package io.flotilla.node.security;
 
+import io.flotilla.node.model.Time;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -19,9 +20,14 @@ public final class Observations {
   public record Observation(String user, String address, String message) {}
 
   private final Map<Observation, Instant> last = new LinkedHashMap<>(16, 0.75f, true);
+  private final Time time;
+
+  Observations(Time time) {
+    this.time = time;
+  }
 
   public synchronized void add(String user, String address, String message) { // guards last
-    last.put(new Observation(user, address, message), Instant.now());
+    last.put(new Observation(user, address, message), Instant.ofEpochMilli(time.unixMs()));
     if (last.size() > KEPT_MAX) {
       last.remove(last.keySet().iterator().next());
     }

@@ -19,7 +19,6 @@ import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -27,7 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -48,15 +46,13 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
   /** Nodes that are still open call these services. They are no programs to be moved. */
   private static final String BETWEEN_NODES = "flotilla.internal.";
 
-  /** A token may be newer than what this node has heard; it asks no more often than this. */
-  private static final Duration REFRESH_EVERY = Duration.ofSeconds(1);
-
   private static final int UNKNOWN_MAX = 10_000;
 
   private final NodeSecurity security;
   private final Router router;
   private final Audit audit;
   private final Time time;
+  private final RefreshGate refreshes;
 
   /** Ids of tokens that no user had when this node asked for them: no user will ever have them. */
   private final Set<String> unknown =
@@ -69,13 +65,12 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
                 }
               }));
 
-  private final AtomicLong refreshed = new AtomicLong(System.nanoTime() - REFRESH_EVERY.toNanos());
-
   public Authentication(NodeSecurity security, Router router, Audit audit, Time time) {
     this.security = security;
     this.router = router;
     this.audit = audit;
     this.time = time;
+    this.refreshes = new RefreshGate(time);
   }
 
   /** There are users: {@code security.mode} is not none. */
@@ -97,7 +92,7 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
       return caller(tls, call, header);
     } catch (FlotillaException refusal) { // Or this node could not find out.
       if (!isEnforced(call)) {
-        return Caller.anonymous(refusal, record(call, Observations.ANONYMOUS));
+        return Caller.anonymous(refusal, record(call, Observations.ANONYMOUS), time);
       }
       record(call, "").accept(refusal);
       throw refusal;
@@ -153,7 +148,7 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
 
   private Caller user(ServerCall<?, ?> call, Proof proof) {
     return Caller.user(
-        proof, isEnforced(call), () -> router.image().access(), record(call, proof.name()));
+        proof, isEnforced(call), () -> router.image().access(), record(call, proof.name()), time);
   }
 
   private Caller administrator(@Nullable Supplier<ClusterFile> cluster, String token) {
@@ -197,13 +192,7 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
     if (known != null || unknown.contains(tokenId)) {
       return known;
     }
-    long now = System.nanoTime();
-    long last = refreshed.get();
-    long waits = REFRESH_EVERY.toNanos() - (now - last);
-    if (waits > 0 || !refreshed.compareAndSet(last, now)) {
-      throw FlotillaException.throttled(
-          "this node has not heard of the token yet", Duration.ofNanos(Math.max(waits, 0)));
-    }
+    refreshes.pass();
     router.refresh();
     AccessImage newest = router.image().access();
     if (!newest.owners().containsKey(tokenId)) {

@@ -10,6 +10,7 @@ import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.grpc.call.UnaryAnswer;
 import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Time;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.security.Proof;
@@ -38,7 +39,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
@@ -51,20 +51,21 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
   private static final Duration VALID = Duration.ofMinutes(30);
   private static final String REDEEM = "RedeemJoinToken";
 
-  /** A token may be newer than what this node has heard; it asks no more often than this. */
-  private static final Duration REFRESH_EVERY = Duration.ofSeconds(1);
-
   private final NodeSecurity security;
   private final Router router;
   private final Audit audit;
   private final Executor executor;
-  private final AtomicLong refreshed = new AtomicLong(System.nanoTime() - REFRESH_EVERY.toNanos());
+  private final Time time;
+  private final RefreshGate refreshes;
 
-  public JoinService(NodeSecurity security, Router router, Audit audit, Executor executor) {
+  public JoinService(
+      NodeSecurity security, Router router, Audit audit, Executor executor, Time time) {
     this.security = security;
     this.router = router;
     this.audit = audit;
     this.executor = executor;
+    this.time = time;
+    this.refreshes = new RefreshGate(time);
   }
 
   /** Finds out who calls: by a join token where one is redeemed, and else as the others say. */
@@ -89,7 +90,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
       JoinTokenState stored =
           find(token)
               .or(() -> findAnew(token))
-              .filter(found -> found.getExpiresUnixMs() > System.currentTimeMillis())
+              .filter(found -> found.getExpiresUnixMs() > time.unixMs())
               .orElseThrow(
                   () -> Proof.refusal("the join token has expired, or is not of this cluster"));
       if (!stored.getCreator().isEmpty() && !isAdministrator(stored.getCreator())) {
@@ -115,11 +116,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
   }
 
   private Optional<JoinTokenState> findAnew(String token) {
-    long now = System.nanoTime();
-    long last = refreshed.get();
-    if (now - last < REFRESH_EVERY.toNanos() || !refreshed.compareAndSet(last, now)) {
-      throw FlotillaException.throttled("this node has not heard of the token yet", REFRESH_EVERY);
-    }
+    refreshes.pass();
     router.refresh();
     return find(token);
   }
@@ -135,7 +132,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
             .setName(JoinTokens.name(token))
             .setCreator(scope.caller().rights().isEmpty() ? "" : scope.caller().name())
             .setHash(cluster.joinTokenHash(token))
-            .setExpiresUnixMs(System.currentTimeMillis() + VALID.toMillis());
+            .setExpiresUnixMs(time.unixMs() + VALID.toMillis());
     var answer =
         propose(
                 MetadataCommand.newBuilder().setAddJoinToken(stored),

@@ -2,6 +2,7 @@ package io.flotilla.node.grpc.call;
 
 import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Time;
 import io.flotilla.node.model.TopicName;
 import io.flotilla.node.security.Observations;
 import io.flotilla.node.security.Proof;
@@ -71,6 +72,7 @@ public final class Caller {
   private final boolean enforced;
   private final Supplier<AccessImage> access;
   private final Consumer<FlotillaException> refused;
+  private final Time time;
 
   /** Would have been refused, where the node only observes. */
   private final Map<Need, FlotillaException> tolerated = new ConcurrentHashMap<>();
@@ -78,7 +80,13 @@ public final class Caller {
   private volatile Known known;
 
   private Caller(String name, Kind kind) {
-    this(new Proof(name, List.of(), "", null), kind, true, () -> AccessImage.EMPTY, refusal -> {});
+    this(
+        new Proof(name, List.of(), "", null),
+        kind,
+        true,
+        () -> AccessImage.EMPTY,
+        refusal -> {},
+        Time.SYSTEM);
   }
 
   private Caller(
@@ -86,13 +94,15 @@ public final class Caller {
       Kind kind,
       boolean enforced,
       Supplier<AccessImage> access,
-      Consumer<FlotillaException> refused) {
+      Consumer<FlotillaException> refused,
+      Time time) {
     this.name = proof.name();
     this.kind = kind;
     this.proof = proof;
     this.enforced = enforced;
     this.access = access;
     this.refused = refused;
+    this.time = time;
     this.known = new Known(NOTHING, true, ConcurrentHashMap.newKeySet(), false);
   }
 
@@ -111,24 +121,27 @@ public final class Caller {
       Proof proof,
       boolean enforced,
       Supplier<AccessImage> access,
-      Consumer<FlotillaException> refused) {
-    return new Caller(proof, Kind.USER, enforced, access, refused);
+      Consumer<FlotillaException> refused,
+      Time time) {
+    return new Caller(proof, Kind.USER, enforced, access, refused, time);
   }
 
   /** Who is not known, and is served only because the node observes. */
-  public static Caller anonymous(FlotillaException why, Consumer<FlotillaException> refused) {
+  public static Caller anonymous(
+      FlotillaException why, Consumer<FlotillaException> refused, Time time) {
     // Where the node could not find out yet, a stream is opened anew soon.
     Instant until =
         why.reason() == ErrorReason.ERROR_REASON_UNAUTHENTICATED
             ? null
-            : Instant.now().plus(ENDED_GRACE);
+            : Instant.ofEpochMilli(time.unixMs()).plus(ENDED_GRACE);
     Caller caller =
         new Caller(
             new Proof(Observations.ANONYMOUS, List.of(), "", until),
             Kind.ANONYMOUS,
             false,
             () -> AccessImage.EMPTY,
-            refused);
+            refused,
+            time);
     caller.tolerated.put(
         new Need(Operation.OPERATION_ALL, Resource.RESOURCE_CLUSTER, ""), caller.told(why));
     return caller;
@@ -138,9 +151,10 @@ public final class Caller {
     return kind == Kind.ANONYMOUS;
   }
 
-  /** When its token ends; null: not by itself. */
-  @Nullable Instant until() {
-    return proof.until();
+  /** Until its token ends; below zero if it has. The largest long: it does not end by itself. */
+  long validMs() {
+    Instant until = proof.until();
+    return until == null ? Long.MAX_VALUE : until.toEpochMilli() - time.unixMs();
   }
 
   /** Tells again what would be refused, for a stream that is still open. */
@@ -186,8 +200,7 @@ public final class Caller {
 
   /** Refuses a user whose token has ended or was deleted since the call began, or who is locked. */
   public void demandValid() {
-    Instant until = proof.until();
-    boolean ended = until != null && Instant.now().minus(ENDED_GRACE).isAfter(until);
+    boolean ended = validMs() < -ENDED_GRACE.toMillis();
     if (enforced && kind == Kind.USER && (ended || !now().valid)) {
       throw told(invalid());
     }

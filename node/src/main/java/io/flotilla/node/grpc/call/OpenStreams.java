@@ -5,7 +5,6 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.GoAway;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -65,9 +64,7 @@ public final class OpenStreams {
     double spread = 1 + AGE_SPREAD * (1 + ThreadLocalRandom.current().nextDouble());
     long leftMs = (long) (ageMax.toMillis() * spread) - CallScope.connectedFor().toMillis();
     Caller caller = CallScope.current().caller();
-    Instant until = caller.until();
-    long tokenMs =
-        until == null ? Long.MAX_VALUE : until.toEpochMilli() - System.currentTimeMillis();
+    long tokenMs = caller.validMs();
     GoAway old =
         tokenMs < leftMs + grace.toMillis()
             ? TOKEN_ENDS

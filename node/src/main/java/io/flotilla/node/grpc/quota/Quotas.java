@@ -4,6 +4,7 @@ import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.Caller;
 import io.flotilla.node.metrics.RequestMeters;
+import io.flotilla.node.model.Time;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
@@ -50,14 +51,17 @@ public final class Quotas implements ServerInterceptor {
   private static final Duration FORGET_EVERY = Duration.ofSeconds(10);
 
   private final Supplier<AccessImage> access;
+  private final Time time;
   private final Map<Limit, LongAdder> exceeded = new EnumMap<>(Limit.class);
 
   /** Users that have open calls or debts, or had them a moment ago. */
   private final Map<String, Usage> users = new ConcurrentHashMap<>();
 
-  private volatile long forgottenNanos = System.nanoTime();
+  private volatile long forgottenNanos;
 
-  public Quotas(Supplier<AccessImage> access, RequestMeters meters) {
+  public Quotas(Supplier<AccessImage> access, RequestMeters meters, Time time) {
+    this.time = time;
+    this.forgottenNanos = time.nanos();
     this.access = access;
     for (Limit limit : Limit.values()) {
       exceeded.put(limit, meters.quotaExceeded(limit.word));
@@ -119,7 +123,7 @@ public final class Quotas implements ServerInterceptor {
 
   /** The user's usage, which is kept at least until this call ends. */
   private Usage enter(String user) {
-    long now = System.nanoTime();
+    long now = time.nanos();
     if (now - forgottenNanos > FORGET_EVERY.toNanos()) {
       forgottenNanos = now;
       for (String each : users.keySet()) {
@@ -129,7 +133,7 @@ public final class Quotas implements ServerInterceptor {
     return users.compute(
         user,
         (name, known) -> {
-          Usage usage = known != null ? known : new Usage(name, exceeded);
+          Usage usage = known != null ? known : new Usage(name, exceeded, time);
           usage.calls.incrementAndGet();
           decrementAtEnd(usage.calls);
           return usage;

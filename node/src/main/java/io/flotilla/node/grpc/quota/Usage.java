@@ -15,9 +15,9 @@ final class Usage {
 
   private static final Logger LOG = LoggerFactory.getLogger(Usage.class);
 
-  final TokenBucket published = new TokenBucket(Time.SYSTEM);
-  final TokenBucket read = new TokenBucket(Time.SYSTEM);
-  final TokenBucket requests = new TokenBucket(Time.SYSTEM);
+  final TokenBucket published;
+  final TokenBucket read;
+  final TokenBucket requests;
   final AtomicInteger streams = new AtomicInteger();
 
   /** Open calls, streams among them. */
@@ -27,9 +27,12 @@ final class Usage {
   private final Map<Limit, LongAdder> exceeded;
   private final Set<Limit> logged = ConcurrentHashMap.newKeySet();
 
-  Usage(String user, Map<Limit, LongAdder> exceeded) {
+  Usage(String user, Map<Limit, LongAdder> exceeded, Time time) {
     this.user = user;
     this.exceeded = exceeded;
+    this.published = new TokenBucket(time);
+    this.read = new TokenBucket(time);
+    this.requests = new TokenBucket(time);
   }
 
   /** Counts it. The log says it once, until the user has been idle. */

@@ -53,7 +53,7 @@ public final class Console implements HttpHandler, AutoCloseable {
   private final ClusterMonitor monitor = new ClusterMonitor(() -> client().admin());
   private final Pages pages = new Pages(monitor);
 
-  private final Sessions sessions = new Sessions(this::connect, monitor);
+  private final Sessions sessions;
 
   /** Of all browsers, where nobody has to log in. */
   private final Sessions.@Nullable Session everybody;
@@ -64,7 +64,7 @@ public final class Console implements HttpHandler, AutoCloseable {
 
   public Console(ConsoleOptions options) {
     this.options = options;
-
+    this.sessions = new Sessions(options.logins(), this::connect, monitor);
     this.everybody = options.tls() == null ? new Sessions.Session(this::client, monitor) : null;
     guard =
         new Guard(

@@ -3,16 +3,19 @@ package io.flotilla.node;
 import io.flotilla.certs.NodeTls;
 import io.flotilla.console.Console;
 import io.flotilla.console.ConsoleOptions;
+import io.flotilla.console.web.Refusal;
 import io.flotilla.node.config.HttpConfig;
 import io.flotilla.node.config.NodeConfig;
+import io.flotilla.node.grpc.GrpcServer;
+import io.flotilla.node.grpc.access.ConsoleLogins;
 import io.flotilla.node.grpc.admin.NodeFacts;
+import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.observe.LeaderChanges;
 import io.flotilla.node.raft.ratis.RatisMetrics;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Makes a node's console as its configuration wants it. Stateless. */
@@ -23,7 +26,7 @@ final class Consoles {
   private Consoles() {}
 
   /** The console; null where none is served. */
-  static @Nullable Console of(NodeConfig config, @Nullable NodeTls tls, IntSupplier grpcPort) {
+  static @Nullable Console of(NodeConfig config, @Nullable NodeTls tls, GrpcServer grpc) {
     HttpConfig http = config.http();
     if (http.port() == 0
         || !http.console().enabled()
@@ -38,12 +41,30 @@ final class Consoles {
         new ConsoleOptions(
             config.id(),
             Version.get(),
-            () -> self + ":" + grpcPort.getAsInt(),
+            () -> self + ":" + grpc.port(),
             names,
             config.security().secured() // Rights decide then.
                 || http.console().actions()
                 || thisMachineAlone(http.host()),
-            tls));
+            tls,
+            logins(grpc.consoleLogins())));
+  }
+
+  /** Turns the node's refusals into those of HTTP. */
+  private static ConsoleOptions.LoginCheck logins(ConsoleLogins logins) {
+    return (name, token, address) -> {
+      try {
+        logins.check(name, token, address);
+      } catch (FlotillaException e) {
+        int status =
+            switch (e.reason()) {
+              case ERROR_REASON_UNAUTHENTICATED -> Refusal.UNAUTHORIZED;
+              case ERROR_REASON_PERMISSION_DENIED -> Refusal.FORBIDDEN;
+              default -> Refusal.BUSY;
+            };
+        throw new Refusal(status, String.valueOf(e.getMessage()));
+      }
+    };
   }
 
   /** What the other nodes are told, for their consoles. */

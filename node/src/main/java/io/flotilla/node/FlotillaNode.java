@@ -241,7 +241,7 @@ public final class FlotillaNode implements AutoCloseable {
         new Web(
             config,
             security,
-            grpc::port,
+            grpc,
             () -> stage.obstacle(raft, router),
             meters::scrape,
             observatory::partitions);

@@ -3,10 +3,10 @@ package io.flotilla.node;
 import io.flotilla.certs.NodeTls;
 import io.flotilla.console.Console;
 import io.flotilla.node.config.NodeConfig;
+import io.flotilla.node.grpc.GrpcServer;
 import io.flotilla.node.http.ConsoleEndpoint;
 import io.flotilla.node.http.HttpEndpoint;
 import io.flotilla.node.security.NodeSecurity;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -28,12 +28,12 @@ final class Web implements AutoCloseable {
   Web(
       NodeConfig config,
       NodeSecurity security,
-      IntSupplier grpcPort,
+      GrpcServer grpc,
       Supplier<String> notReady,
       Supplier<String> metrics,
       UnaryOperator<String> partitions) {
     NodeTls tls = security.tls();
-    console = Consoles.of(config, tls, grpcPort);
+    console = Consoles.of(config, tls, grpc);
     http =
         new HttpEndpoint(
             config.http(),

@@ -55,7 +55,13 @@ class ConsoleTest {
     Console console =
         new Console(
             new ConsoleOptions(
-                7, "1.2.3", () -> "127.0.0.1:" + nobody, List.of("Node-7.Example"), actions, null));
+                7,
+                "1.2.3",
+                () -> "127.0.0.1:" + nobody,
+                List.of("Node-7.Example"),
+                actions,
+                null,
+                (name, token, address) -> {}));
     server.createContext("/", console);
     server.setExecutor(threads);
     server.start();

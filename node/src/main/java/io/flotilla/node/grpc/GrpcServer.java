@@ -10,6 +10,7 @@ import io.flotilla.node.grpc.access.Audit;
 import io.flotilla.node.grpc.access.Authentication;
 import io.flotilla.node.grpc.access.Authorization;
 import io.flotilla.node.grpc.access.ClientPortTls;
+import io.flotilla.node.grpc.access.ConsoleLogins;
 import io.flotilla.node.grpc.access.JoinService;
 import io.flotilla.node.grpc.access.SecurityReport;
 import io.flotilla.node.grpc.admin.AdminService;
@@ -104,6 +105,7 @@ public final class GrpcServer {
   private final Server server;
   private final OffsetCleaner cleaner;
   private final Contact contact;
+  private final ConsoleLogins consoleLogins;
   private volatile boolean leaving;
 
   public GrpcServer(
@@ -135,6 +137,7 @@ public final class GrpcServer {
     this.contact = new Contact(() -> !(router.metadataLeader() instanceof Route.Nowhere));
     Audit audit = new Audit();
     Authentication callers = new Authentication(security, router, audit, Time.SYSTEM);
+    this.consoleLogins = new ConsoleLogins(callers, audit);
     JoinService joins = new JoinService(security, router, audit, threads, Time.SYSTEM);
     CallGate gate =
         new CallGate(
@@ -273,6 +276,11 @@ public final class GrpcServer {
   /** The port it listens on. */
   public int port() {
     return server.getPort();
+  }
+
+  /** Knows the users of the console as this port knows its callers. */
+  public ConsoleLogins consoleLogins() {
+    return consoleLogins;
   }
 
   /** Tells by health checks whether this node takes part in the cluster. */

@@ -62,9 +62,8 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
   @Override
   public void whoAmI(WhoAmIRequest request, StreamObserver<WhoAmIResponse> observer) {
     Caller caller = CallScope.current().caller();
-    WhoAmIResponse.Builder answer = WhoAmIResponse.newBuilder().setName(caller.name());
-    caller.rights().stream().limit(1).forEach(own -> answer.addAllRoles(own.getRolesList()));
-    observer.onNext(answer.build());
+    observer.onNext(
+        WhoAmIResponse.newBuilder().setName(caller.name()).addAllRoles(caller.roles()).build());
     observer.onCompleted();
   }
 

@@ -15,10 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes who was refused, and who changed what, to the logger {@code flotilla.audit}: one JSON
- * object a line. Equal lines within ten seconds become two, the second with their number. Of
- * refusals beyond {@value #LINES_MAX} different ones only the number is written; changes always
- * are. Thread-safe.
+ * Writes who was refused, who changed what, and who logged in to the console, to the logger {@code
+ * flotilla.audit}: one JSON object a line. Equal lines within ten seconds become two, the second
+ * with their number. Of refusals beyond {@value #LINES_MAX} different ones only the number is
+ * written; changes always are. Thread-safe.
  */
 public final class Audit {
 
@@ -59,6 +59,11 @@ public final class Audit {
     } else {
       log(line); // Nobody can hide a change behind refusals.
     }
+  }
+
+  /** Somebody logged in. */
+  void loggedIn(String user, String address, String method) {
+    log(line("login", user, address, method));
   }
 
   private static Map<String, Object> line(

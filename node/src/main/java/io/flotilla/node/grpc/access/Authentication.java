@@ -28,6 +28,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -136,11 +137,22 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
     if (token.startsWith(NodeTls.KEY_HOLDER) && ClientCertificates.isNode(call)) {
       return Caller.administrator("file:" + token.substring(NodeTls.KEY_HOLDER.length()));
     }
+    return ofToken(tls, token, proof -> user(call, proof));
+  }
+
+  /** Whose token it is, outside of a call. Refuses as a call would, but records nothing. */
+  Caller ofToken(String token) {
+    return ofToken(
+        Objects.requireNonNull(security.tls(), "an open cluster has no users"),
+        token,
+        proof -> Caller.user(proof, true, () -> router.image().access(), refusal -> {}, time));
+  }
+
+  private Caller ofToken(NodeTls tls, String token, Function<Proof, Caller> user) {
     if (token.startsWith(ClusterFile.ADMIN_TOKEN)) {
       return administrator(tls.cluster(), token);
     }
-    return user(
-        call,
+    return user.apply(
         IdentityProviders.isJwt(token)
             ? external(security.providers().verify(token))
             : local(token));

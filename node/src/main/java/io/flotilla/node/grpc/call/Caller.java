@@ -171,6 +171,11 @@ public final class Caller {
     return name;
   }
 
+  /** Those that the cluster has given to the user. */
+  public List<String> roles() {
+    return rights().stream().limit(1).flatMap(own -> own.getRolesList().stream()).toList();
+  }
+
   public boolean isNode() {
     return kind == Kind.NODE;
   }

@@ -1,0 +1,76 @@
+package io.flotilla.node.grpc.access;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import io.flotilla.node.grpc.call.Caller;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.security.Proof;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Checks the name and token that a browser sends with each request, and writes logins and refusals
+ * to the audit log. Makes no connection and never retries, so invented tokens hold up nobody. Runs
+ * on flotilla-https; thread-safe.
+ */
+public final class ConsoleLogins {
+
+  private static final String METHOD = "Console";
+
+  /** These may see all topics and groups, as every page shows them. */
+  private static final Set<String> SEEING = Set.of("admin", "viewer");
+
+  /** A user's first request from an address after so long a silence is a login. */
+  private static final Duration SILENCE = Duration.ofMinutes(10);
+
+  private static final int PRESENT_MAX = 1_000;
+
+  private final Authentication callers;
+  private final Audit audit;
+
+  /** By user and address. */
+  private final Cache<List<String>, Boolean> present =
+      CacheBuilder.newBuilder().maximumSize(PRESENT_MAX).expireAfterWrite(SILENCE).build();
+
+  public ConsoleLogins(Authentication callers, Audit audit) {
+    this.callers = callers;
+    this.audit = audit;
+  }
+
+  /**
+   * Refuses a token that is not valid or is another user's, and who may not see everything.
+   *
+   * @param name as it was typed; never logged, for it may be a token
+   * @param address of the browser
+   */
+  public void check(String name, String token, String address) {
+    String user = "";
+    try {
+      Caller caller = callers.ofToken(token.strip());
+      user = caller.name();
+      if (!user.equals(name)) {
+        throw Proof.refusal("this token belongs to another user");
+      }
+      demandRole(caller);
+    } catch (FlotillaException refusal) {
+      audit.refused(user, address, METHOD, refusal);
+      throw refusal;
+    }
+    if (present.asMap().put(List.of(user, address), true) == null) {
+      audit.loggedIn(user, address, METHOD);
+    }
+  }
+
+  private static void demandRole(Caller caller) {
+    if (caller.roles().stream().noneMatch(SEEING::contains)) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_PERMISSION_DENIED,
+          "the console is for users with the role viewer or admin; "
+              + caller.name()
+              + " has neither. An administrator creates one: flotilla user create NAME --role"
+              + " viewer");
+    }
+  }
+}

@@ -128,6 +128,8 @@ class FirstEventTest {
       assertThat(run(".", publish)).contains("published 1 event to notifications");
       type(quickStart().get(2)).awaitLine("Bruno followed you.", STEP_MAX);
       run(".", quoted("./flotilla verify"));
+      String login = up.awaitLine("login: ", STEP_MAX).split(": |   ", -1)[1];
+      assertThat(run(".", "./" + login)).as("a token for the console").contains("flt_");
       runPrograms(server);
       Await.until("the token is renewed", STEP_MAX, () -> !tokens.get().equals(first));
 

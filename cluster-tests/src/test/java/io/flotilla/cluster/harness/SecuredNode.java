@@ -39,6 +39,7 @@ public record SecuredNode(String server, Path clusterFile, Path ca, Typed proces
     Typed process =
         Typed.in(settings, environment, "flotilla up --dev --secure " + String.join(" ", options));
     String server = process.awaitLine("ready: ", SOON).split(" +", 3)[1];
+    process.awaitLine("login: flotilla user create ", SOON); // The way into its console.
     String login = "flotilla/logins/" + server.replace("localhost:", "127.0.0.1_");
     Path file = settings.resolve(login).resolve(ClusterFile.NAME);
     Path ca = Files.writeString(settings.resolve("ca.pem"), ClusterFile.read(file).caPem());

@@ -82,7 +82,7 @@ final class DevNode {
       NodeProcess node = local.start(place);
       opened.login(List.of(place), new Logins(terminal.environment()));
       awaitReady(local, place.httpPort());
-      say(Started.of(node, folder), place, folder.path(), data == null);
+      say(Started.of(node, folder), place, folder, data == null);
       LocalCluster.Ended ended = local.awaitEnded();
       if (local.closed()) {
         return ExitCode.INTERRUPTED;
@@ -150,7 +150,8 @@ final class DevNode {
     }
   }
 
-  private void say(Started node, NodePlace place, Path dir, boolean gone) {
+  private void say(Started node, NodePlace place, ClusterFolder folder, boolean gone) {
+    Path dir = folder.path();
     String address = "localhost:" + place.grpcPort();
     String console = node.console().replace("127.0.0.1", "localhost").replaceFirst("/$", "");
     String server = place.grpcPort() == DEFAULT_PORT ? "" : " -s " + address;
@@ -163,6 +164,9 @@ final class DevNode {
     String page = console.isEmpty() ? "" : "   console: " + console;
     terminal.line("ready: " + address + page + "   Ctrl-C stops");
     terminal.line("next:  flotilla publish notifications" + server + " --key 1 --value hello");
+    if (folder.isSecured() && !console.isEmpty()) {
+      terminal.line(node.login());
+    }
     terminal.flush();
     terminal.note(
         "for development: one node, publishing creates topics"

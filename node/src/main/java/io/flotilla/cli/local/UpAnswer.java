@@ -30,6 +30,13 @@ record UpAnswer(
           node.folder().toString());
     }
 
+    /** How to get into the console of a secured cluster: up creates no user. */
+    String login() {
+      return "login: flotilla user create anna --role admin -s "
+          + address
+          + "   prints her token for the console";
+    }
+
     String text() {
       return "node " + node + ": pid " + pid + ", " + address + ", folder " + folder;
     }

@@ -124,6 +124,9 @@ public final class UpCommand extends Action {
       say("ready: " + ClusterFolder.open(dir()).servers(), printer);
       if (!started.get(0).console().isEmpty()) {
         say("console: " + started.get(0).console(), printer);
+        if (folder.isSecured()) {
+          say(started.get(0).login(), printer);
+        }
       }
       if (printer.format().structured()) {
         printer.one(new UpAnswer(started, folder.servers(), null), answer -> List.of());

@@ -35,7 +35,7 @@ import java.util.concurrent.TimeUnit;
  *       neighbour} (a quiet topic beside a busy one), {@code topics-kill} and {@code topics-delete}
  *       (a node is killed, a topic is deleted, among thousands).
  *   <li>By itself: {@code watch}, what metrics, console and traces cost; {@code drain} of a node
- *       that holds gigabytes.
+ *       that holds gigabytes; {@code secure}, what TLS, tokens and rules cost.
  * </ul>
  */
 public final class ClusterFigures {
@@ -58,6 +58,10 @@ public final class ClusterFigures {
     int nodes = args.length == 0 ? 3 : Integer.parseInt(args[0]);
     if (List.of(args).contains("watch")) {
       WatchFigures.run(nodes);
+      return;
+    }
+    if (List.of(args).contains("secure")) {
+      SecureFigures.run(nodes);
       return;
     }
     String settings = List.of(args).contains("drain") ? DiskFigures.NO_BALANCING : "";

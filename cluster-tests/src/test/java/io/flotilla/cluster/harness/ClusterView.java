@@ -120,7 +120,8 @@ final class ClusterView {
 
   /** Whether a node is a member of every Raft group that it should have, coordinators included. */
   private boolean isSettled(int node) {
-    return cluster.wire(node).peers().hello(HelloRequest.getDefaultInstance()).getSettled();
+    return cluster.node(node).clusterFile() != null // Then only nodes may ask.
+        || cluster.wire(node).peers().hello(HelloRequest.getDefaultInstance()).getSettled();
   }
 
   int awaitMetadataLeader() {

@@ -64,11 +64,17 @@ public final class NodeProcess {
         node: {id: %d, dir: "%s"}
         cluster:
           nodes: [%s]
-        security.mode: none
+        security.mode: %s
         %s\
         """
-            .formatted(id, data(), nodes, extraYaml);
+            .formatted(id, data(), nodes, clusterFile() == null ? "none" : "enforce", extraYaml);
     write(yaml);
+  }
+
+  /** The one that its settings name; null: it is open. */
+  @Nullable Path clusterFile() {
+    String[] parts = extraYaml.split("security.cluster-file: ", 2);
+    return parts.length < 2 ? null : Path.of(parts[1].split("\n", 2)[0]);
   }
 
   private void write(String yaml) {

@@ -277,9 +277,7 @@ public final class TestCluster
 
   /** Stock stubs connected to one node. */
   public Wire wire(int node) {
-    return wires
-        .computeIfAbsent(node, n -> Wire.to(node(n).host(), node(n).clientPort()))
-        .refreshed();
+    return wires.computeIfAbsent(node, n -> Wire.to(node(n))).refreshed();
   }
 
   /** Stock stubs connected to some responsive node. */

@@ -8,15 +8,21 @@ import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.GroupAdminServiceGrpc;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -55,19 +61,40 @@ public final class Wire implements AutoCloseable {
             .build());
   }
 
-  /** The same to a node that encrypts, as an administrator: for ten minutes. */
+  /** The same to a node that encrypts, as an administrator. */
   public static Wire to(String host, int port, Path clusterFile) throws IOException {
     ClusterFile cluster = ClusterFile.read(clusterFile);
-    Metadata token = new Metadata();
-    token.put(
-        Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
-        "Bearer " + cluster.adminToken("test", Instant.now()));
+    ClientInterceptor newToken =
+        new ClientInterceptor() {
+          @Override
+          public <Q, A> ClientCall<Q, A> interceptCall(
+              MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+            Metadata token = new Metadata();
+            token.put(
+                Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
+                "Bearer " + cluster.adminToken("test", Instant.now()));
+            return MetadataUtils.newAttachHeadersInterceptor(token)
+                .interceptCall(method, options, next);
+          }
+        };
     return new Wire(
         Grpc.newChannelBuilder(
                 host + ":" + port,
                 TlsChannelCredentials.newBuilder().trustManager(cluster.trust()).build())
-            .intercept(MetadataUtils.newAttachHeadersInterceptor(token))
+            .intercept(newToken)
             .build());
+  }
+
+  /** To a node, whether it is open or secured. */
+  static Wire to(NodeProcess node) {
+    Path clusterFile = node.clusterFile();
+    try {
+      return clusterFile == null
+          ? to(node.host(), node.clientPort())
+          : to(node.host(), node.clientPort(), clusterFile);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   public ProducerServiceGrpc.ProducerServiceBlockingStub producer() {

@@ -17,8 +17,8 @@ import picocli.CommandLine.Parameters;
       "",
       "After a drain the node takes replicas again. After balance, replicas stay where they are",
       "for partitions.balance-after, or until flotilla cluster balance: end that first if it runs.",
-      "To end replace-2, start node 2. To end replicas-orders, set the number back with",
-      "flotilla topic alter."
+      "To end replace-2, start node 2. To end replicas-orders, set the number back:",
+      "flotilla topic alter orders --replicas 3"
     })
 @Examples(
     value = {"flotilla operation cancel drain-4", "flotilla operation cancel balance"},

@@ -38,6 +38,9 @@ final class SecureFigures {
   /** Throughput is measured for so long; a turn takes a little more than twice as long. */
   private static final Duration WINDOW = Duration.ofSeconds(Long.getLong("figures.seconds", 10));
 
+  /** Leaves out throughput, so that all time warms the code of a lone publish. */
+  private static final boolean LONE_ONLY = Boolean.getBoolean("figures.lone-only");
+
   private static final int EVENT_BYTES = 1_000;
 
   /** What one turn of a cluster measured. */
@@ -87,18 +90,22 @@ final class SecureFigures {
   private static Turn turn(TestCluster cluster, FlotillaClient.Builder caller, int number) {
     cluster.ids().forEach(cluster::resume);
     cluster.awaitReady();
+    double mbPerSecond = LONE_ONLY ? Double.NaN : throughput(cluster, caller, number);
+    cluster.createTopic("figure-lone", 1);
+    Plan one = new Plan("figure-lone", 1, 1, 0);
+    Measurement.Result lone = measure(caller, one, ProducerOptions.defaults(), WINDOW.dividedBy(2));
+    pause(cluster);
+    return new Turn(mbPerSecond, Percentiles.of(lone.times()).p50Ms());
+  }
+
+  private static double throughput(TestCluster cluster, FlotillaClient.Builder caller, int number) {
     String topic = "figure-" + (number + WARM_UP_PAIRS);
     cluster.createTopic(topic, 6);
-    cluster.createTopic("figure-lone", 1);
     ProducerOptions batching = ProducerOptions.builder().linger(Duration.ofMillis(2)).build();
     Measurement.Result many = measure(caller, new Plan(topic, 1, 20_000, 0), batching, WINDOW);
     // Or the disk would fill up, and later turns would meet more data than earlier ones.
     cluster.anyWire().admin().deleteTopic(DeleteTopicRequest.newBuilder().setTopic(topic).build());
-    Plan one = new Plan("figure-lone", 1, 1, 0);
-    Measurement.Result lone = measure(caller, one, ProducerOptions.defaults(), WINDOW.dividedBy(2));
-    pause(cluster);
-    return new Turn(
-        Throughput.of(many.windows()).mbPerSecond(), Percentiles.of(lone.times()).p50Ms());
+    return Throughput.of(many.windows()).mbPerSecond();
   }
 
   private static Measurement.Result measure(

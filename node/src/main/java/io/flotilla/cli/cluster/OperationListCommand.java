@@ -18,10 +18,10 @@ import picocli.CommandLine.Command;
 @Command(
     footer = {
       "",
-      "drain-4          node 4 is drained; done when it holds nothing",
-      "replace-2        node 2 does not answer; its replicas are rebuilt on others once it is lost",
-      "replicas-orders  the topic orders gets more replicas, or fewer",
-      "balance          all other moves: for load, disks and racks, a few at a time",
+      "drain-4          Node 4 is drained. This is done when it holds nothing.",
+      "replace-2        Node 2 does not answer. Once it is lost, its replicas are rebuilt.",
+      "replicas-orders  The topic orders gets more replicas, or fewer.",
+      "balance          Replicas move for load, disks or racks, a few at a time.",
       "",
       "Operations that have ended are not kept. A drain is listed until its node is removed."
     })

@@ -12,8 +12,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of the metadata on this node. Its first image lets calls in, so images are held
- * back until every Raft group of an earlier run is open. Thread-safe.
+ * Opens the metadata on this node: its state machine on a voter, its copy on an observer. The first
+ * image lets calls in, so images are held back until every Raft group of an earlier run is open.
+ * Thread-safe.
  */
 final class LocalMetadata {
   private final MetadataImages images;

@@ -39,7 +39,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Moves replicas to other nodes, on the leader of the metadata: away from nodes that are drained or
  * lost, and to nodes with less load; see {@link MovePlan}. It only says where they are to be;
- * {@link MemberRepair} does it. Thread-safe; looks on a thread of its own.
+ * {@link MemberRepair} does it. Also proposes changes of voters ({@link VoterPlan}), and lists and
+ * cancels {@link Operations}. Thread-safe; looks on a thread of its own.
  */
 public final class ReplicaBalancer implements AutoCloseable {
 

@@ -76,6 +76,49 @@ class ServersTest {
     }
   }
 
+  @Test
+  void anElectionInOnePartitionLeavesOtherPartitionsWithTheirLeader() {
+    cluster.create("two", 2);
+    try (FlotillaClient client = FlotillaClient.connect(cluster.servers());
+        Producer producer = client.producer()) {
+      publishUntilDirect(producer, "two", 1);
+      cluster.leaderless = 0;
+      var waiting = producer.publish("two", 0, Event.of("waits for the election"));
+      while (cluster.refusedBatches.get() < 5) { // Each node has said that it knows no leader.
+        assertThat(isForwarded(producer, "two", 1)).isFalse();
+      }
+      cluster.leaderless = -1;
+
+      assertThat(waiting.join().offset()).isZero();
+    }
+  }
+
+  @Test
+  void aProducerThatIsClosedLeavesOtherProducersWithTheLeader() {
+    try (FlotillaClient client = FlotillaClient.connect(cluster.servers());
+        Producer staying = client.producer()) {
+      publishUntilDirect(staying, "t", 0);
+      for (int i = 0; i < 10; i++) {
+        try (Producer leaving = client.producer()) {
+          leaving.publish("t", 0, Event.of("once")).join();
+        }
+        assertThat(isForwarded(staying, "t", 0)).isFalse();
+      }
+    }
+  }
+
+  private void publishUntilDirect(Producer producer, String topic, int partition) {
+    while (isForwarded(producer, topic, partition)) {
+      Thread.onSpinWait();
+    }
+  }
+
+  private boolean isForwarded(Producer producer, String topic, int partition) {
+    int before = cluster.forwardedBatches.get();
+    producer.publish(topic, partition, Event.of("tick")).join();
+    return cluster.forwardedBatches.get() > before;
+  }
+
   /** The offset of the last event that comes. */
   private static long read(Subscriber subscriber) {
     long last = 0;

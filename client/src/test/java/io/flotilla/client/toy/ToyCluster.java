@@ -69,6 +69,8 @@ public final class ToyCluster implements AutoCloseable {
   private final AtomicInteger term = new AtomicInteger(1);
   public final AtomicInteger proxied = new AtomicInteger();
   public final AtomicInteger direct = new AtomicInteger();
+  public final AtomicInteger forwardedBatches = new AtomicInteger();
+  public final AtomicInteger refusedBatches = new AtomicInteger();
   public final AtomicInteger watches = new AtomicInteger();
   public final AtomicInteger commits = new AtomicInteger();
   public final AtomicInteger fetchRequests = new AtomicInteger();

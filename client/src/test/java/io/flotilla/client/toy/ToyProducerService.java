@@ -127,6 +127,7 @@ final class ToyProducerService extends ProducerServiceGrpc.ProducerServiceImplBa
       } else if (fault instanceof ToyCluster.Fault.Cut) {
         cut();
       } else {
+        cluster.forwardedBatches.addAndGet(direct ? 0 : 1);
         append(batch, log, fault);
       }
     }
@@ -155,6 +156,7 @@ final class ToyProducerService extends ProducerServiceGrpc.ProducerServiceImplBa
     }
 
     private void reject(PublishBatch batch, ErrorReason reason) {
+      cluster.refusedBatches.incrementAndGet();
       answer(
           PublishStreamResponse.newBuilder()
               .setReject(

@@ -2,6 +2,8 @@ package io.flotilla.client.internal.connection;
 
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -41,20 +43,35 @@ final class Servers {
     avoidedUntil.keySet().retainAll(known);
   }
 
-  /** The same one while it is not avoided; then the next that is not. */
+  /**
+   * The same one while it is not avoided; then the next that is not. When all are avoided, the one
+   * that failed longest ago.
+   */
   Address any() {
+    Address next = firstUsable(0);
+    current = next;
+    return next;
+  }
+
+  /** The node answers, but cannot help: {@link #any} names the next one. It is not avoided. */
+  void passOver(Address address) {
+    if (address.equals(current)) {
+      current = firstUsable(1);
+    }
+  }
+
+  private Address firstUsable(int skipped) {
     List<Address> candidates = all;
-    int first = candidates.indexOf(current);
+    int first = Math.max(0, candidates.indexOf(current)) + skipped;
     for (int i = 0; i < candidates.size(); i++) {
-      Address candidate = candidates.get((Math.max(0, first) + i) % candidates.size());
+      Address candidate = candidates.get((first + i) % candidates.size());
       if (!avoided(candidate)) {
-        current = candidate;
         return candidate;
       }
     }
-    Address next = candidates.get((first + 1) % candidates.size());
-    current = next;
-    return next;
+    long now = System.nanoTime();
+    return Collections.min(
+        candidates, Comparator.comparingLong(one -> avoidedUntil.getOrDefault(one, now) - now));
   }
 
   void avoid(Address address) {

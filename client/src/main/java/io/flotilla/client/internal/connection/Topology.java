@@ -144,7 +144,8 @@ public final class Topology implements AutoCloseable {
           .computeIfPresent(
               partition, (p, leader) -> address(leader).equals(asked.address()) ? null : leader);
     } else if (hint == null) {
-      avoid(asked); // It may be cut off from those who know.
+      // It may be cut off from those who know. But in an election all nodes answer so.
+      servers.passOver(asked.address());
     }
   }
 

@@ -231,7 +231,8 @@ final class PublishConnection
   @Override
   public void onError(Throwable thrown) {
     CallError error = CallErrors.read(thrown);
-    if (error.retryable() && !error.is(ErrorReason.ERROR_REASON_QUOTA)) {
+    // A stream that this client has cancelled says nothing about its node.
+    if (!gone() && error.retryable() && !error.is(ErrorReason.ERROR_REASON_QUOTA)) {
       sender.avoid(route);
     }
     lost(error);

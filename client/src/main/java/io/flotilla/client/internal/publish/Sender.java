@@ -334,10 +334,8 @@ final class Sender implements AutoCloseable {
         oldest.nanos() > DEPOSED_NANOS
             && queue != null
             && topology.ledElsewhere(queue.topic, queue.partition, connection.route());
-    if (oldest.nanos() > STALLED_NANOS) {
-      avoid(connection.route());
-    }
     if (deposed || oldest.nanos() > STALLED_NANOS) {
+      avoid(connection.route());
       connection.cancel("no answer within " + oldest.nanos() / 1_000_000 + " ms");
     }
   }

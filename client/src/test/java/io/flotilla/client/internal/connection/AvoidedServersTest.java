@@ -1,0 +1,36 @@
+package io.flotilla.client.internal.connection;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Which node takes the next call, after some have failed. */
+class AvoidedServersTest {
+  private static final Address A = new Address("a", 9095);
+  private static final Address B = new Address("b", 9095);
+  private static final Address C = new Address("c", 9095);
+
+  private final Servers servers = new Servers(List.of(A, B, C));
+
+  @Test
+  void nodesThatKnowNoLeaderTakeTurnsAndOneThatIsDownIsLeftOut() {
+    servers.avoid(B);
+
+    servers.passOver(servers.any());
+    assertThat(servers.any()).isEqualTo(C);
+    servers.passOver(A); // A late answer.
+    assertThat(servers.any()).isEqualTo(C);
+    servers.passOver(C);
+    assertThat(servers.any()).isEqualTo(A);
+  }
+
+  @Test
+  void whenAllHaveFailedAllCallersTryTheOneThatFailedFirstUntilItFailsAgain() {
+    List.of(B, C, A).forEach(servers::avoid);
+    assertThat(List.of(servers.any(), servers.any(), servers.any())).containsOnly(B);
+
+    servers.avoid(B);
+    assertThat(servers.any()).isEqualTo(C);
+  }
+}

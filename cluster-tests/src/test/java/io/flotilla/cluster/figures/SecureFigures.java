@@ -12,6 +12,7 @@ import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.settings.Logins;
 import io.flotilla.client.AccessRule;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerOptions;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.proto.types.v1.Operation;
@@ -25,49 +26,53 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToDoubleFunction;
+import org.HdrHistogram.Histogram;
 
 /**
  * What security costs. An open and a secured cluster take turns under the same load, so that a
- * drift of the machine hits both. The one that waits is paused by SIGSTOP. The secured one is
- * called by a user with a token and a rule. Confined to the caller's thread.
+ * drift of the machine hits both. The secured one is called by a user with a token and a rule.
+ * Confined to the caller's thread.
  */
 final class SecureFigures {
   private static final int PAIRS = Integer.getInteger("figures.rounds", 6);
   private static final int WARM_UP_PAIRS = (PAIRS + 2) / 3;
 
-  /** Throughput is measured for so long; a turn takes a little more than twice as long. */
+  /** A turn of throughput is measured for so long. */
   private static final Duration WINDOW = Duration.ofSeconds(Long.getLong("figures.seconds", 10));
 
-  /** Leaves out throughput, so that all time warms the code of a lone publish. */
-  private static final boolean LONE_ONLY = Boolean.getBoolean("figures.lone-only");
+  /** Short, since the time of a sync of the disk drifts within seconds by more than TLS costs. */
+  private static final Duration LONE_TURN = WINDOW.dividedBy(10);
 
+  private static final int LONE_PAIRS = 10 * PAIRS;
   private static final int EVENT_BYTES = 1_000;
 
-  /** What one turn of a cluster measured. */
-  private record Turn(double mbPerSecond, double loneMs) {}
+  private final Payloads payloads = Payloads.random(EVENT_BYTES, 0);
+  private final Side open;
+  private final Side secured;
 
-  private record Pair(Turn open, Turn secured) {}
+  /** A cluster, and how it is called. */
+  private record Side(TestCluster cluster, FlotillaClient.Builder caller) {}
 
-  private SecureFigures() {}
+  /** What two turns measured, one after the other. */
+  private record Pair(double open, double secured) {}
+
+  private SecureFigures(Side open, Side secured) {
+    this.open = open;
+    this.secured = secured;
+  }
 
   static void run(int nodes) throws IOException {
     Path file = Files.createTempDirectory("flotilla-figures-").resolve(ClusterFile.NAME);
     ClusterFile.create(Instant.now()).write(file);
     try (TestCluster open = TestCluster.of(nodes);
         TestCluster secured = TestCluster.of(nodes).with("security.cluster-file: " + file)) {
-      pause(open.start());
-      FlotillaClient.Builder anybody = FlotillaClient.builder(open.servers()).useSavedLogin(false);
-      FlotillaClient.Builder user = user(secured.start(), file);
-      pause(secured);
-      List<Pair> pairs = new ArrayList<>();
-      for (int n = 1 - WARM_UP_PAIRS; n <= PAIRS; n++) {
-        Pair pair = new Pair(turn(open, anybody, n), turn(secured, user, n));
-        say(nodes, n < 1 ? "warm-up" : "pair " + n, List.of(pair));
-        if (n >= 1) {
-          pairs.add(pair);
-        }
-      }
-      say(nodes, "medians", pairs);
+      FlotillaClient.Builder anybody =
+          FlotillaClient.builder(open.start().servers()).useSavedLogin(false);
+      SecureFigures figures =
+          new SecureFigures(
+              new Side(open, anybody), new Side(secured, user(secured.start(), file)));
+      figures.compareLonePublishes();
+      figures.compareThroughput();
     } finally {
       Files.delete(file);
       Files.delete(file.getParent());
@@ -83,61 +88,84 @@ final class SecureFigures {
     }
   }
 
-  private static void pause(TestCluster cluster) {
-    cluster.ids().forEach(cluster::pause);
-  }
-
-  private static Turn turn(TestCluster cluster, FlotillaClient.Builder caller, int number) {
-    cluster.ids().forEach(cluster::resume);
-    cluster.awaitReady();
-    double mbPerSecond = LONE_ONLY ? Double.NaN : throughput(cluster, caller, number);
-    cluster.createTopic("figure-lone", 1);
-    Plan one = new Plan("figure-lone", 1, 1, 0);
-    Measurement.Result lone = measure(caller, one, ProducerOptions.defaults(), WINDOW.dividedBy(2));
-    pause(cluster);
-    return new Turn(mbPerSecond, Percentiles.of(lone.times()).p50Ms());
-  }
-
-  private static double throughput(TestCluster cluster, FlotillaClient.Builder caller, int number) {
-    String topic = "figure-" + (number + WARM_UP_PAIRS);
-    cluster.createTopic(topic, 6);
-    ProducerOptions batching = ProducerOptions.builder().linger(Duration.ofMillis(2)).build();
-    Measurement.Result many = measure(caller, new Plan(topic, 1, 20_000, 0), batching, WINDOW);
-    // Or the disk would fill up, and later turns would meet more data than earlier ones.
-    cluster.anyWire().admin().deleteTopic(DeleteTopicRequest.newBuilder().setTopic(topic).build());
-    return Throughput.of(many.windows()).mbPerSecond();
-  }
-
-  private static Measurement.Result measure(
-      FlotillaClient.Builder caller, Plan plan, ProducerOptions options, Duration time) {
-    Payloads payloads = Payloads.random(EVENT_BYTES, 0);
-    try (FlotillaClient client = caller.build();
-        LoadGenerator load =
-            new LoadGenerator(
-                () -> client.producer(options), plan, (n, due) -> payloads.event(n))) {
-      Measurement measurement = new Measurement(load.start(), Terminal.system(), null);
-      measurement.warmUp(WINDOW.dividedBy(4));
-      Measurement.Result result = measurement.measure(time);
-      if (load.failed() > 0) {
-        System.out.printf("%d events failed, first with %s%n", load.failed(), load.firstFailure());
+  /** Three periods of the same length. The last is the result; in the others the JIT compiles. */
+  private void compareLonePublishes() {
+    open.cluster.createTopic("figure-lone", 1);
+    secured.cluster.createTopic("figure-lone", 1);
+    try (FlotillaClient openClient = open.caller.build();
+        FlotillaClient securedClient = secured.caller.build();
+        Producer toOpen = openClient.producer();
+        Producer toSecured = securedClient.producer()) {
+      for (String period : List.of("young", "warm-up", "result")) {
+        List<Pair> pairs = new ArrayList<>();
+        while (pairs.size() < LONE_PAIRS) {
+          pairs.add(new Pair(loneMs(toOpen), loneMs(toSecured)));
+        }
+        say("lone publish, p50, " + period, "ms", pairs, pair -> pair.secured - pair.open);
       }
-      return result;
     }
   }
 
-  /** Ratio and difference are the medians of those within each pair. */
-  private static void say(int nodes, String what, List<Pair> pairs) {
+  private double loneMs(Producer producer) {
+    Histogram micros = new Histogram(3);
+    long until = System.nanoTime() + LONE_TURN.toNanos();
+    for (long begun = System.nanoTime(); begun < until; begun = System.nanoTime()) {
+      producer.publish("figure-lone", payloads.event(micros.getTotalCount())).join();
+      micros.recordValue((System.nanoTime() - begun) / 1_000);
+    }
+    return Percentiles.of(micros).p50Ms();
+  }
+
+  /** The cluster that waits is paused by SIGSTOP, or its store would flush in the other's turn. */
+  private void compareThroughput() {
+    secured.cluster.ids().forEach(secured.cluster::pause);
+    List<Pair> pairs = new ArrayList<>();
+    for (int n = 0; n < WARM_UP_PAIRS + PAIRS; n++) {
+      pairs.add(new Pair(mbPerSecond(open, n), mbPerSecond(secured, n)));
+    }
+    List<Pair> warm = pairs.subList(WARM_UP_PAIRS, pairs.size());
+    say("1,000-byte events", "MB/s", warm, pair -> pair.secured / pair.open);
+  }
+
+  private double mbPerSecond(Side side, int number) {
+    TestCluster cluster = side.cluster;
+    cluster.ids().forEach(cluster::resume);
+    cluster.awaitReady();
+    String topic = "figure-" + number;
+    cluster.createTopic(topic, 6);
+    ProducerOptions batching = ProducerOptions.builder().linger(Duration.ofMillis(2)).build();
+    Plan plan = new Plan(topic, 1, 20_000, 0);
+    Measurement.Result result;
+    try (FlotillaClient client = side.caller.build();
+        LoadGenerator load =
+            new LoadGenerator(
+                () -> client.producer(batching), plan, (n, due) -> payloads.event(n))) {
+      Measurement measurement = new Measurement(load.start(), Terminal.system(), null);
+      measurement.warmUp(WINDOW.dividedBy(4));
+      result = measurement.measure(WINDOW);
+      if (load.failed() > 0) {
+        System.out.printf("%d events failed, first with %s%n", load.failed(), load.firstFailure());
+      }
+    }
+    // Or the disk would fill up, and later turns would meet more data than earlier ones.
+    cluster.anyWire().admin().deleteTopic(DeleteTopicRequest.newBuilder().setTopic(topic).build());
+    cluster.ids().forEach(cluster::pause);
+    return Throughput.of(result.windows()).mbPerSecond();
+  }
+
+  /** The cost is a difference or a ratio within each pair. */
+  private static void say(String what, String unit, List<Pair> pairs, ToDoubleFunction<Pair> cost) {
+    double[] costs = pairs.stream().mapToDouble(cost).sorted().toArray();
     System.out.printf(
-        "%d nodes  %-8s  1,000-byte events: open %.1f, secured %.1f MB/s, ratio %.2f;"
-            + "  lone publish p50: open %.2f, secured %.2f ms, difference %+.2f ms%n",
-        nodes,
+        "%-27s  open %.2f, secured %.2f %s; cost %.2f, half of %d pairs within %.2f to %.2f%n",
         what,
-        median(pairs, pair -> pair.open.mbPerSecond),
-        median(pairs, pair -> pair.secured.mbPerSecond),
-        median(pairs, pair -> pair.secured.mbPerSecond / pair.open.mbPerSecond),
-        median(pairs, pair -> pair.open.loneMs),
-        median(pairs, pair -> pair.secured.loneMs),
-        median(pairs, pair -> pair.secured.loneMs - pair.open.loneMs));
+        median(pairs, Pair::open),
+        median(pairs, Pair::secured),
+        unit,
+        median(pairs, cost),
+        costs.length,
+        costs[costs.length / 4],
+        costs[costs.length - 1 - costs.length / 4]);
   }
 
   private static double median(List<Pair> pairs, ToDoubleFunction<Pair> of) {

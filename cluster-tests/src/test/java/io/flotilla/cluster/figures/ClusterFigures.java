@@ -33,7 +33,8 @@ import java.util.concurrent.TimeUnit;
  *       members), {@code takeover} (a consumer is killed), {@code churn} (topics come and go),
  *       {@code idle} (clients that do nothing), {@code topics} (thousands of them), {@code
  *       neighbour} (a quiet topic beside a busy one), {@code topics-kill} and {@code topics-delete}
- *       (a node is killed, a topic is deleted, among thousands).
+ *       (a node is killed, a topic is deleted, among thousands), {@code restart} of all nodes in
+ *       turn under load.
  *   <li>By itself: {@code watch}, what metrics, console and traces cost; {@code drain} of a node
  *       that holds gigabytes; {@code secure}, what TLS, tokens and rules cost.
  * </ul>
@@ -85,6 +86,7 @@ public final class ClusterFigures {
         case "lone" -> loneSynchronousPublish();
         case "kill" -> pausesOnLeaderKill();
         case "start" -> restart();
+        case "restart" -> new RestartFigures(cluster).run();
         case "groups" -> new GroupFigures(cluster).run();
         case "takeover" -> TakeoverFigures.run(cluster);
         case "churn" -> new ChurnFigures(cluster).run();

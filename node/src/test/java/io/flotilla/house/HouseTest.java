@@ -243,8 +243,6 @@ class HouseTest {
           .that(resideInAPackage(NODE + ".."))
           .and()
           .resideOutsideOfPackage(GRPC)
-          .and()
-          .doNotHaveSimpleName("ArchiveRun") // A client, for once in the node's process.
           .should()
           .dependOnClassesThat(resideInAPackage("io.flotilla.proto.v1.."));
 

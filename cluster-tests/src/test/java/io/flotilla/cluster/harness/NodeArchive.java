@@ -41,8 +41,9 @@ final class NodeArchive {
     command.add("-XX:ArchiveClassesAtExit=" + archive);
     command.add("-XX:TieredStopAtLevel=1");
     // As nodes are started, or Java says in each node's log that the two differ.
-    command.add("--enable-native-access=ALL-UNNAMED");
-    command.addAll(List.of("-cp", NodeProcess.classPath(), "io.flotilla.node.ArchiveRun"));
+    command.addAll(NodeProcess.LINKING_FLAGS);
+    command.addAll(List.of("-cp", NodeProcess.classPath()));
+    command.add("io.flotilla.archive.ArchiveRun");
     Script.Result made = Script.in(NodeProcess.lib()).run(MAKE_MAX, command.toArray(String[]::new));
     if (made.exitCode() != 0 || !Files.exists(archive)) {
       throw new AssertionError("no class-data archive of a node: " + made.output());

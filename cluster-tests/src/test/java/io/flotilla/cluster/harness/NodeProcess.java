@@ -26,6 +26,10 @@ public final class NodeProcess {
   /** How long a node may take to stop after SIGTERM. */
   public static final Duration TERMINATE_MAX = Duration.ofSeconds(10);
 
+  /** Those of {@code node.jvm} that a class-data archive depends on. */
+  static final List<String> LINKING_FLAGS =
+      List.of("--enable-native-access=ALL-UNNAMED", "-Djdk.util.jar.version=21");
+
   private static final int NODES_MAX = 5;
   private static final Duration SIGNAL_MAX = Duration.ofSeconds(5);
   private static final Duration HISTOGRAM_MAX = Duration.ofSeconds(30);
@@ -142,9 +146,7 @@ public final class NodeProcess {
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-Xmx384m", "-XX:ActiveProcessorCount=2"));
     command.addAll(List.of("-XX:+ExitOnOutOfMemoryError", "-XX:-HeapDumpOnOutOfMemoryError"));
-    if (Runtime.version().feature() >= 21) {
-      command.add("--enable-native-access=ALL-UNNAMED");
-    }
+    command.addAll(LINKING_FLAGS);
     command.addAll(NodeArchive.flags());
     command.addAll(JAVA_OPTS);
     command.addAll(List.of("-cp", classPath()));

@@ -1,28 +1,24 @@
-package io.flotilla.node;
+package io.flotilla.archive;
 
-import com.google.protobuf.ByteString;
 import io.flotilla.certs.ClusterFile;
+import io.flotilla.client.Event;
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.Producer;
+import io.flotilla.client.StartPosition;
+import io.flotilla.client.SubscribeOptions;
+import io.flotilla.client.Subscriber;
+import io.flotilla.node.FlotillaNode;
 import io.flotilla.node.config.ConfigLoader;
 import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.NodeConfig;
-import io.flotilla.proto.types.v1.Event;
-import io.flotilla.proto.v1.AdminServiceGrpc;
-import io.flotilla.proto.v1.ConsumerServiceGrpc;
-import io.flotilla.proto.v1.CreateTopicRequest;
-import io.flotilla.proto.v1.FetchRequest;
-import io.flotilla.proto.v1.ProducerServiceGrpc;
-import io.flotilla.proto.v1.PublishRequest;
-import io.grpc.Grpc;
-import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
-import io.grpc.TlsChannelCredentials;
-import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -123,29 +119,21 @@ public final class ArchiveRun {
     throw new IllegalStateException(what, why);
   }
 
+  /** By streams and with compression: a node that was restarted meets those at full load. */
   private static void useOnce(String server, ClusterFile cluster) {
-    Metadata headers = new Metadata();
-    headers.put(
-        Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
-        "Bearer " + cluster.adminToken("archive", Instant.now()));
-    ManagedChannel channel =
-        Grpc.newChannelBuilder(
-                server, TlsChannelCredentials.newBuilder().trustManager(cluster.trust()).build())
-            .intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
-            .build();
-    try {
-      AdminServiceGrpc.newBlockingStub(channel)
-          .createTopic(CreateTopicRequest.newBuilder().setTopic(TOPIC).build());
-      ProducerServiceGrpc.newBlockingStub(channel)
-          .publish(
-              PublishRequest.newBuilder()
-                  .setTopic(TOPIC)
-                  .addEvents(Event.newBuilder().setValue(ByteString.copyFromUtf8("first")))
-                  .build());
-      ConsumerServiceGrpc.newBlockingStub(channel)
-          .fetch(FetchRequest.newBuilder().setTopic(TOPIC).build());
-    } finally {
-      channel.shutdownNow();
+    FlotillaClient.Builder administrator =
+        FlotillaClient.builder(server)
+            .trust(cluster.trust())
+            .token(() -> cluster.adminToken("archive", Instant.now()));
+    SubscribeOptions earliest =
+        SubscribeOptions.builder().topic(TOPIC).from(StartPosition.earliest()).build();
+    try (FlotillaClient client = administrator.build();
+        Producer producer = client.producer()) {
+      client.admin().createTopic(NewTopic.of(TOPIC, 1));
+      producer.publish(TOPIC, Event.of("first ".repeat(200))).join();
+      try (Subscriber subscriber = client.subscribe(earliest)) {
+        var unused = subscriber.poll(Duration.ofSeconds(SECONDS_MAX));
+      }
     }
   }
 

@@ -188,9 +188,14 @@ public final class Channels implements AutoCloseable {
     public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
       Connection connection = pick();
       ManagedChannel channel = connection.channel();
-      if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+      ConnectivityState state = channel.getState(false);
+      if (state == ConnectivityState.TRANSIENT_FAILURE) {
         // The pause between attempts is ours; gRPC's own would grow to two minutes.
         channel.resetConnectBackoff();
+      } else if (state == ConnectivityState.IDLE) {
+        // Looks the name up again. gRPC would first wait for the address that the node had when
+        // the connection ended; a pod that was restarted has another one.
+        channel.enterIdle();
       }
       return new SimpleForwardingClientCall<>(channel.newCall(method, credentials.with(options))) {
         @Override

@@ -7,7 +7,7 @@
 flotilla node remove --above {{ int .Values.replicas }} && exit
 # The cluster does not answer. That holds nothing up if there is no pod to delete.
 [[ $? = 4 ]] && getent hosts {{ include "flotilla.fullname" . }}-0.{{ $pods }} || exit 1
-for pod in $(seq {{ int .Values.replicas }} 8); do
+for pod in $(seq {{ int .Values.replicas }} 99); do
   ! getent hosts {{ include "flotilla.fullname" . }}-$pod.{{ $pods }} || exit 1
 done
 {{- end -}}

@@ -75,14 +75,20 @@ class RemoveNodesHookTest {
     cluster.killAll(); // That holds an upgrade up only if a pod would be deleted.
     hook(1, 4);
     hook(0, 3);
+    hook(1, 11, 10);
+    hook(0, 10, 10);
   }
 
-  /** Runs it while so many pods have a name; answers what it said. */
   private String hook(int exitCode, int pods) throws IOException {
-    program(
-        "getent",
-        "[[ $2 = prod-flotilla-[0-%d].prod-flotilla-nodes.events.svc ]]".formatted(pods - 1));
-    Job job = Chart.only(Job.class, Chart.renderUpgrade(5, Map.of()));
+    return hook(exitCode, pods, 3);
+  }
+
+  /** Runs it while so many pods have a name, and so many are to stay; answers what it said. */
+  private String hook(int exitCode, int pods, int staying) throws IOException {
+    String name = "^prod-flotilla-([0-9]+).prod-flotilla-nodes.events.svc$";
+    program("getent", "[[ $2 =~ %s && ${BASH_REMATCH[1]} -lt %d ]]".formatted(name, pods));
+    Map<String, String> fewer = Map.of("replicas", Integer.toString(staying));
+    Job job = Chart.only(Job.class, Chart.renderUpgrade(staying + 2, fewer));
     return run(exitCode, job.getSpec().getTemplate().getSpec().getContainers().get(0).getCommand());
   }
 

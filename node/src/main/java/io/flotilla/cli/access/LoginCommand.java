@@ -184,7 +184,8 @@ public final class LoginCommand extends Action {
           String.valueOf(e.getMessage()),
           certificate != null
               ? "check the files, and that the nodes' security.user-ca signed the certificate"
-              : "check the token; an administrator makes a new one: flotilla user token NAME");
+              : "check the token; a new one comes from your identity provider, or from an"
+                  + " administrator: flotilla user token NAME");
     } finally {
       Files.delete(ca);
     }

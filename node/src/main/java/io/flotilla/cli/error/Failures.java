@@ -188,6 +188,7 @@ public final class Failures {
   private static String metadata(FlotillaClientException failure) {
     List<String> facts =
         failure.metadata().entrySet().stream()
+            .filter(entry -> !entry.getValue().isEmpty())
             .map(entry -> entry.getKey() + "=" + entry.getValue())
             .sorted()
             .toList();

@@ -68,7 +68,8 @@ final class WaitNote implements AutoCloseable {
           : "these nodes do not answer: " + silent;
     } catch (FlotillaClientException e) {
       return e.reason() == ErrorReason.ERROR_REASON_PERMISSION_DENIED
-          ? "a quota may delay it; an administrator sees quotas by flotilla user list"
+          ? "a node may be down, or a quota may delay it; an administrator sees that by flotilla"
+              + " doctor and flotilla user list"
           : String.valueOf(e.getMessage());
     }
   }

@@ -48,7 +48,22 @@ class RefusalAdviceTest {
                   "read topic:orders"))
           .contains("books");
       programsAreToldOfTheirSavedLogin(nodes);
+      aRuleThatDeniesIsNamed(nodes);
     }
+  }
+
+  private void aRuleThatDeniesIsNamed(SecuredNodes nodes) throws IOException {
+    Map<String, String> login = logIn(nodes, "emil");
+    nodes.flotilla("acl", "allow", "emil", "publish", "orders");
+    nodes.flotilla("acl", "deny", "emil", "write", "topic:ord*");
+    int forbidden = ExitCode.FORBIDDEN.number();
+
+    assertThat(nodes.flotilla(forbidden, login, "publish", "orders", "--value", "books"))
+        .contains("a rule of emil denies write topic:ord*")
+        .doesNotContain("acl allow");
+    assertThat(nodes.flotilla(forbidden, login, "user", "create", "eve"))
+        .contains("emil may not alter the cluster")
+        .doesNotContain("name=");
   }
 
   private void programsAreToldOfTheirSavedLogin(SecuredNodes nodes) throws IOException {

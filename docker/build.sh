@@ -42,7 +42,9 @@ main() {
   docker info >/dev/null 2>&1 ||
     fail "cannot build the image" "there is no Docker daemon to be reached" "start Docker, or allow this user to use it"
   ./flotilla version >/dev/null
+  echo "taking other platforms' libraries out of the jars ..." >&2
   stage "$STAGE"
+  echo "building the image, and preparing fast starts in it (about a minute) ..." >&2
   # BuildKit is a plugin, which not every Docker has; one that is not Docker's own must be told to keep the image.
   if [[ -z "${DOCKER_BUILDKIT:-}" ]]; then
     if docker buildx version >/dev/null 2>&1; then flags+=(--load); else export DOCKER_BUILDKIT=0; fi
@@ -133,7 +135,10 @@ mirror() {
 }
 
 local_base() {
-  if docker image inspect "$LOCAL_BASE" >/dev/null 2>&1; then return; fi
+  if docker image inspect "$LOCAL_BASE" >/dev/null 2>&1; then
+    echo "using the base image $LOCAL_BASE that is there; docker rmi $LOCAL_BASE has it made anew" >&2
+    return
+  fi
   local root=$TARGET/root java=${JAVA_HOME:-$(dirname "$(dirname "$(readlink -f "$(command -v javac)")")")}
   command -v debootstrap >/dev/null ||
     fail "cannot make a base image" "there is no debootstrap" "install it, or build without --local-base"

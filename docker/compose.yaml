@@ -2,6 +2,7 @@
 # then         docker compose -f docker/compose.yaml exec flotilla-1 flotilla topic create orders
 # Connections are encrypted, and callers need a token. Commands inside the containers are an administrator's; for others:
 #              docker compose -f docker/compose.yaml exec flotilla-1 flotilla user create billing --publish 'orders*'
+# Stop: down; down -v also deletes the events and the cluster's CA. Each step: README.md beside this file.
 # With Prometheus (port 9090) and Grafana (port 3000) beside them: --profile monitoring
 x-node: &node
   image: ${FLOTILLA_IMAGE:-flotilla/flotilla:latest}

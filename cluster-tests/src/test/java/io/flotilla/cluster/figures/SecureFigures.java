@@ -157,7 +157,7 @@ final class SecureFigures {
   private static void say(String what, String unit, List<Pair> pairs, ToDoubleFunction<Pair> cost) {
     double[] costs = pairs.stream().mapToDouble(cost).sorted().toArray();
     System.out.printf(
-        "%-27s  open %.2f, secured %.2f %s; cost %.2f, half of %d pairs within %.2f to %.2f%n",
+        "%-27s  open %.2f, secured %.2f %s; cost %.3f, half of %d pairs within %.2f to %.2f%n",
         what,
         median(pairs, Pair::open),
         median(pairs, Pair::secured),

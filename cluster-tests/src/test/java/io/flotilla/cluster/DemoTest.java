@@ -2,6 +2,7 @@ package io.flotilla.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.cluster.harness.Build;
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Script;
 import java.time.Duration;
@@ -22,6 +23,8 @@ class DemoTest {
 
   @Test
   void demoLosesNothingWhenItKillsALeader() {
+    Build.prepare();
+
     Script.Result demo = Script.in(NodeProcess.home()).run(DEMO_MAX, "./flotilla", "demo");
 
     assertThat(demo.exitCode()).as(demo.output()).isZero();

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.certs.ClusterFile;
 import io.flotilla.certs.SavedLogin;
 import io.flotilla.cluster.harness.Await;
+import io.flotilla.cluster.harness.Build;
 import io.flotilla.cluster.harness.NodeProcess;
-import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.Tools;
 import io.flotilla.cluster.harness.Typed;
 import io.flotilla.node.config.FreePorts;
@@ -66,7 +66,7 @@ class FirstEventTest {
   void theFirstEventTakesThreeCommands() throws Exception {
     List<String> commands = quickStart();
     assertThat(commands).hasSize(3).allMatch(each -> each.length() <= COMMAND_CHARS_MAX);
-    prepare();
+    Build.prepare(); // No part of the walk: who has downloaded Flotilla has the build.
 
     long begin = System.nanoTime();
     Typed up = type(commands.get(0));
@@ -109,7 +109,6 @@ class FirstEventTest {
   @Tag("long")
   void theSameCommandsWorkOnThreeSecuredNodes(@TempDir Path folder) throws Exception {
     Tools.assumeNpm();
-    prepare();
     environment.put("XDG_CONFIG_HOME", folder.resolve("settings").toString());
     environment.put("FLOTILLA_BASE_PORT", "0"); // Any that are free.
     try (Typed up = Typed.in(folder, environment, "FLOTILLA_LOG=DEBUG flotilla up --secure")) {
@@ -176,13 +175,6 @@ class FirstEventTest {
     Matcher command = Pattern.compile("`(" + Pattern.quote(start) + "[^`]*)`").matcher(readme);
     assertThat(command.find()).as(start).isTrue();
     return command.group(1);
-  }
-
-  /** A build and its archives are no part of a walk: who has downloaded Flotilla has them. */
-  private static void prepare() {
-    assertThat(Script.in(NodeProcess.home()).run(Duration.ofMinutes(5), "./flotilla", "prepare"))
-        .extracting(Script.Result::exitCode)
-        .isEqualTo(0);
   }
 
   /** The commands of the first block below the heading, without their comments. */

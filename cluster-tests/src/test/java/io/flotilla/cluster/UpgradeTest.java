@@ -8,7 +8,7 @@ import io.flotilla.client.FeatureLevels;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.cluster.check.Write.Outcome;
 import io.flotilla.cluster.harness.Await;
-import io.flotilla.cluster.harness.NodeProcess;
+import io.flotilla.cluster.harness.Build;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.sabotage.Saboteur;
 import io.flotilla.cluster.workload.Seeds;
@@ -62,13 +62,17 @@ class UpgradeTest {
   /** Writes the file of Java's arguments that says which build the next node runs. */
   private Path install(int level) throws IOException {
     boolean other = level == OLDER && !OLDER_LIB.isEmpty();
-    String classPath = other ? NodeProcess.classPath(Path.of(OLDER_LIB)) : NodeProcess.classPath();
-    return Files.writeString(folder.resolve("build"), "-cp \"" + classPath + "\"\n");
+    String classPath = other ? Build.classPath(Path.of(OLDER_LIB)) : Build.classPath();
+    List<String> arguments = new ArrayList<>(List.of("-cp", classPath));
+    if (level == OLDER) {
+      arguments.addAll(Saboteur.options(OLDER));
+    }
+    arguments.replaceAll(each -> '"' + each + '"');
+    return Files.write(folder.resolve("build"), arguments);
   }
 
   private void start(TestCluster cluster, int node, int level) throws IOException {
     install(level);
-    Saboteur.setLevel(cluster.node(node), level);
     cluster.start(node);
   }
 
@@ -80,8 +84,7 @@ class UpgradeTest {
 
   @Test
   void nodesAreUpgradedInTurnAndMayGoBackUntilTheNewFeaturesAreAllowed() throws Exception {
-    List<String> options = new ArrayList<>(Saboteur.options(OLDER));
-    options.add("@" + install(OLDER));
+    List<String> options = List.of("@" + install(OLDER));
     try (TestCluster cluster = TestCluster.of(3).withJava(options).start()) {
       cluster.createTopic("orders", 3);
       long seed = Seeds.next("UpgradeTest");

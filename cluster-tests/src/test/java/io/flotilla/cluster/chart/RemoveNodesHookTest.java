@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.api.model.batch.v1.Job;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.cluster.check.Write.Outcome;
+import io.flotilla.cluster.harness.Build;
 import io.flotilla.cluster.harness.Membership;
-import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.Seeds;
@@ -44,7 +44,7 @@ class RemoveNodesHookTest {
     program(
         "flotilla",
         "exec \"$JAVA_HOME/bin/java\" -XX:TieredStopAtLevel=1 -cp '%s' io.flotilla.cli.Main \"$@\""
-            .formatted(NodeProcess.classPath()));
+            .formatted(Build.classPath()));
     try (FlotillaClient client = FlotillaClient.connect(cluster.servers())) {
       Membership membership = new Membership(cluster, client.admin());
       List<Integer> surplus = List.of(membership.join(), membership.join());

@@ -3,11 +3,9 @@ package io.flotilla.cluster.harness;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.config.FreePorts;
-import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,10 +23,6 @@ import org.jspecify.annotations.Nullable;
 public final class NodeProcess {
   /** How long a node may take to stop after SIGTERM. */
   public static final Duration TERMINATE_MAX = Duration.ofSeconds(10);
-
-  /** Those of {@code node.jvm} that a class-data archive depends on. */
-  static final List<String> LINKING_FLAGS =
-      List.of("--enable-native-access=ALL-UNNAMED", "-Djdk.util.jar.version=21");
 
   private static final int NODES_MAX = 5;
   private static final Duration SIGNAL_MAX = Duration.ofSeconds(5);
@@ -146,10 +140,9 @@ public final class NodeProcess {
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-Xmx384m", "-XX:ActiveProcessorCount=2"));
     command.addAll(List.of("-XX:+ExitOnOutOfMemoryError", "-XX:-HeapDumpOnOutOfMemoryError"));
-    command.addAll(LINKING_FLAGS);
-    command.addAll(NodeArchive.flags());
+    command.addAll(Build.archiveFlags());
     command.addAll(JAVA_OPTS);
-    command.addAll(List.of("-cp", classPath()));
+    command.addAll(List.of("-cp", Build.classPath()));
     command.addAll(launch.javaOptions()); // May name another class path: the last one counts.
     command.addAll(List.of("io.flotilla.node.Main", "--config", config().toString()));
     command.addAll(arguments);
@@ -162,28 +155,6 @@ public final class NodeProcess {
       throw new UncheckedIOException(e);
     }
     paused = false;
-  }
-
-  /** The node's own jar first, as the start script has it: some classes are in Ratis' place. */
-  public static String classPath() {
-    return classPath(lib());
-  }
-
-  /** The same, of the build in this folder. */
-  public static String classPath(Path lib) {
-    return ownJar(lib) + File.pathSeparator + lib.resolve("*");
-  }
-
-  static Path ownJar(Path lib) {
-    try (DirectoryStream<Path> own = Files.newDirectoryStream(lib, "flotilla-node-*.jar")) {
-      return own.iterator().next();
-    } catch (IOException e) {
-      throw new UncheckedIOException("no build in " + lib, e);
-    }
-  }
-
-  static Path lib() {
-    return home().resolve("node/target/dist/lib");
   }
 
   /** SIGKILL to it and to everything it started: returns when the process is gone. */

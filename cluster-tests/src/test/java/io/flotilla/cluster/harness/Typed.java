@@ -34,6 +34,7 @@ public final class Typed implements AutoCloseable {
    * @param environment variables beside those of this process
    */
   public static Typed in(Path folder, Map<String, String> environment, String command) {
+    Build.prepare();
     try {
       Path output = Files.createTempFile("flotilla-typed-", ".out");
       // One simple command, which takes the shell's place: its signals are the command's.

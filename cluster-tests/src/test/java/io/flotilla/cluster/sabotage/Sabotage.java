@@ -19,7 +19,7 @@ public final class Sabotage {
   /** The exit code of a killed process, which is what this one is meant to look like. */
   static final int KILLED = 137;
 
-  /** The same, of all nodes of a cluster from the beginning. */
+  /** The system property with the highest feature level that an older version knows. */
   static final String LEVEL = "flotilla.sabotage.level";
 
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -52,23 +52,6 @@ public final class Sabotage {
       }
       LockSupport.parkNanos(LOOK_NANOS);
     }
-  }
-
-  /** The feature level that this node is to know: that of an older version, if there is a file. */
-  public static int level(int known) {
-    Path file = older(orders);
-    try {
-      return Files.exists(file)
-          ? Integer.parseInt(Files.readString(file).strip())
-          : Integer.getInteger(LEVEL, known);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  /** Where a node is told to act as an older version. */
-  static Path older(Path orders) {
-    return orders.resolveSibling(orders.getFileName() + ".level");
   }
 
   private static void arm(String order) {

@@ -6,6 +6,7 @@ import static net.bytebuddy.matcher.ElementMatchers.nameStartsWith;
 import static net.bytebuddy.matcher.ElementMatchers.named;
 
 import io.flotilla.cluster.sabotage.FailPoint.When;
+import java.lang.instrument.ClassFileTransformer;
 import java.lang.instrument.Instrumentation;
 import java.nio.file.Path;
 import net.bytebuddy.agent.builder.AgentBuilder;
@@ -31,9 +32,9 @@ public final class SabotageAgent {
    *
    * @param options the file with orders for {@link Sabotage}, and behind a comma a mutant, if any
    */
-  public static void premain(String options, Instrumentation instrumentation) {
+  public static void premain(String options, Instrumentation instrumentation)
+      throws ClassNotFoundException {
     String[] words = options.split(",", -1);
-    Sabotage.obey(Path.of(words[0]));
     AgentBuilder agent =
         new AgentBuilder.Default()
             .disableClassFormatChanges()
@@ -42,22 +43,31 @@ public final class SabotageAgent {
             // By name alone: the default parses each class that a node loads.
             .ignore(any(), isBootstrapClassLoader())
             .or(nameStartsWith("net.bytebuddy."));
-    if (System.getProperty(Sabotage.LEVEL) == null) { // Older versions are not made to die.
-      for (FailPoint point : FailPoint.values()) {
-        agent = weave(agent, point.type(), advice(point).on(named(point.method())));
-      }
+    if (System.getProperty(Sabotage.LEVEL) != null) {
+      makeOlder(agent, instrumentation);
+      return;
+    }
+    Sabotage.obey(Path.of(words[0]));
+    for (FailPoint point : FailPoint.values()) {
+      agent = weave(agent, point.type(), advice(point).on(named(point.method())));
     }
     agent =
         weave(agent, FailPoint.Names.STORE, advice(Weaves.AfterWrite.class).on(named("commit")));
-    agent =
-        weave(
-            agent,
-            "io.flotilla.node.model.FeatureLevel",
-            advice(Weaves.OlderVersion.class).on(named("newest")));
     if (words.length > 1) {
       agent = mutate(agent, Mutant.valueOf(words[1]));
     }
     agent.installOn(instrumentation);
+  }
+
+  /** Changes one class and leaves: a node starts much slower while each class passes an agent. */
+  private static void makeOlder(AgentBuilder agent, Instrumentation instrumentation)
+      throws ClassNotFoundException {
+    String type = "io.flotilla.node.model.FeatureLevel";
+    ClassFileTransformer installed =
+        weave(agent, type, advice(Weaves.OlderVersion.class).on(named("newest")))
+            .installOn(instrumentation);
+    Class.forName(type);
+    instrumentation.removeTransformer(installed);
   }
 
   private static AgentBuilder weave(AgentBuilder agent, String type, AsmVisitorWrapper code) {

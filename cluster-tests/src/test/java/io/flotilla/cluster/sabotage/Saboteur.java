@@ -53,15 +53,6 @@ public final class Saboteur {
     }
   }
 
-  /** From its next start on a node is of a version that knows this feature level at most. */
-  public static void setLevel(NodeProcess node, int level) {
-    try {
-      Files.writeString(Sabotage.older(orders(node)), String.valueOf(level));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
   /** Nothing happens to the node any more. */
   public static void disarm(NodeProcess node) {
     try {

@@ -69,7 +69,7 @@ final class Weaves {
 
     @Advice.OnMethodExit
     static void exit(@Advice.Return(readOnly = false) int level) {
-      level = Sabotage.level(level);
+      level = Integer.getInteger(Sabotage.LEVEL, level);
     }
   }
 

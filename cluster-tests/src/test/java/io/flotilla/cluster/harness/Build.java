@@ -1,0 +1,63 @@
+package io.flotilla.cluster.harness;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The jars and class-data archives that nodes and commands run from. The start script makes them,
+ * once for all tests, so that this counts in no test's time limit. Thread-safe.
+ */
+public final class Build {
+  private static final Duration PREPARE_MAX = Duration.ofMinutes(10);
+
+  private static @Nullable Path lib;
+
+  private Build() {}
+
+  /** Runs {@code flotilla prepare} unless that was done; answers the folder of the jars. */
+  public static synchronized Path prepare() {
+    if (lib == null) {
+      Path home = NodeProcess.home();
+      Script.Result prepared = Script.in(home).run(PREPARE_MAX, "./flotilla", "prepare");
+      assertThat(prepared.exitCode()).as(prepared.output()).isZero();
+      try {
+        lib = Path.of(Files.readString(home.resolve("node/target/dist/.built")).strip());
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+    return lib;
+  }
+
+  /** Java's flags for a node's archive, and those of {@code node.jvm} that it depends on. */
+  static List<String> archiveFlags() {
+    Path archive = prepare().resolve("node-" + Runtime.version().feature() + ".jsa");
+    return List.of(
+        "--enable-native-access=ALL-UNNAMED",
+        "-Djdk.util.jar.version=21",
+        "-XX:SharedArchiveFile=" + archive);
+  }
+
+  /** The node's own jar first, as the start script has it: some classes are in Ratis' place. */
+  public static String classPath() {
+    return classPath(prepare());
+  }
+
+  /** The same, of the build in this folder. */
+  public static String classPath(Path folder) {
+    try (DirectoryStream<Path> own = Files.newDirectoryStream(folder, "flotilla-node-*.jar")) {
+      return own.iterator().next() + File.pathSeparator + folder.resolve("*");
+    } catch (IOException e) {
+      throw new UncheckedIOException("no build in " + folder, e);
+    }
+  }
+}

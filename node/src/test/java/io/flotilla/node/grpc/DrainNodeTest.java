@@ -11,10 +11,6 @@ import io.flotilla.client.Producer;
 import io.flotilla.node.config.GrpcConfig;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -55,46 +51,28 @@ class DrainNodeTest {
   void aNodeIsDrainedAndComesBackWhileEventsArePublishedAndNoneIsLost() throws Exception {
     client.admin().createTopic(NewTopic.of("orders", 6));
     client.admin().createTopic(NewTopic.of("single", 1).withReplicationFactor(1));
-    AtomicInteger published = new AtomicInteger();
-    AtomicBoolean over = new AtomicBoolean();
-    Thread publisher =
-        new Thread(
-            () -> {
-              try (Producer producer = client.producer()) {
-                while (!over.get()) {
-                  Event event = Event.of(String.valueOf(published.get()));
-                  producer.publish("orders", event).join();
-                  producer.publish("single", event).join();
-                  published.incrementAndGet();
-                }
-              }
-            });
-    publisher.start();
-    int leader = client.admin().describeCluster(false).metadataLeader();
-    for (int node : new int[] {leader, leader % 4 + 1}) {
-      String id = String.valueOf(node);
-      assertThat(cluster.flotilla(3, "node", "drain", id, "--dry-run"))
-          .contains("Nothing changed.");
-      assertThat(cluster.flotilla(0, "node", "drain", id))
-          .contains("holds nothing, and can be taken away");
-      assertThat(node(node).replicaCount()).isZero();
-      assertThat(cluster.flotilla(0, "cluster", "describe")).contains("up, draining");
-      assertThat(cluster.flotilla(0, "operation", "list"))
-          .containsPattern("drain-" + id + " .* done");
-      assertThat(
-              node == leader
-                  ? cluster.flotilla(0, "node", "drain", id, "--cancel")
-                  : cluster.flotilla(0, "operation", "cancel", "drain-" + id))
-          .contains("takes replicas again");
-      int back = node;
-      await().atMost(SOON).until(() -> node(back).replicaCount() > 0);
+    try (SteadyPublisher orders = new SteadyPublisher(cluster, "orders");
+        SteadyPublisher single = new SteadyPublisher(cluster, "single")) {
+      int leader = client.admin().describeCluster(false).metadataLeader();
+      for (int node : new int[] {leader, leader % 4 + 1}) {
+        String id = String.valueOf(node);
+        assertThat(cluster.flotilla(3, "node", "drain", id, "--dry-run"))
+            .contains("Nothing changed.");
+        assertThat(cluster.flotilla(0, "node", "drain", id))
+            .contains("holds nothing, and can be taken away");
+        assertThat(node(node).replicaCount()).isZero();
+        assertThat(cluster.flotilla(0, "cluster", "describe")).contains("up, draining");
+        assertThat(cluster.flotilla(0, "operation", "list"))
+            .containsPattern("drain-" + id + " .* done");
+        assertThat(
+                node == leader
+                    ? cluster.flotilla(0, "node", "drain", id, "--cancel")
+                    : cluster.flotilla(0, "operation", "cancel", "drain-" + id))
+            .contains("takes replicas again");
+        int back = node;
+        await().atMost(SOON).until(() -> node(back).replicaCount() > 0);
+      }
     }
-    over.set(true);
-    publisher.join();
-
-    List<String> all = IntStream.range(0, published.get()).mapToObj(String::valueOf).toList();
-    assertThat(LocalCluster.read(client, "single")).isEqualTo(all);
-    assertThat(LocalCluster.read(client, "orders")).containsExactlyInAnyOrderElementsOf(all);
   }
 
   @Test

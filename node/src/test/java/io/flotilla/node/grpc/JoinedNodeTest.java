@@ -8,7 +8,6 @@ import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.NodeDescription;
-import io.flotilla.client.Producer;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.config.PartitionConfig;
 import java.nio.file.Path;
@@ -16,9 +15,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,22 +26,6 @@ class JoinedNodeTest {
   private static final String TOPIC = "orders";
 
   @TempDir Path folder;
-  private final AtomicInteger published = new AtomicInteger();
-  private final AtomicBoolean over = new AtomicBoolean();
-
-  /** Each is acknowledged before the next; one that failed would end the thread. */
-  private void publish(FlotillaClient client) {
-    long longest = 0;
-    try (Producer producer = client.producer()) {
-      while (!over.get()) {
-        long asked = System.nanoTime();
-        producer.publish(TOPIC, Event.of(String.valueOf(published.get()))).join();
-        published.incrementAndGet();
-        longest = Math.max(longest, System.nanoTime() - asked);
-      }
-    }
-    System.out.println("longest wait for an acknowledgement: " + longest / 1_000_000 + " ms");
-  }
 
   private static List<Integer> nodes(FlotillaClient client) {
     return client.admin().describeCluster(false).nodes().stream()
@@ -63,35 +43,30 @@ class JoinedNodeTest {
                 GroupMoves.moving(Duration.ofMinutes(5), Duration.ofSeconds(2)));
         FlotillaClient client = FlotillaClient.connect(String.join(",", cluster.servers()))) {
       client.admin().createTopic(NewTopic.of(TOPIC, 9));
-      Thread publisher = new Thread(() -> publish(client), "publisher");
-      publisher.start();
+      try (SteadyPublisher publisher = new SteadyPublisher(cluster, TOPIC)) {
+        publisher.awaitProgress();
 
-      assertThat(cluster.join(folder.resolve("a"))).isEqualTo(4);
-      assertThat(cluster.join(folder.resolve("b"))).isEqualTo(5);
-      await()
-          .atMost(SOON)
-          .until(
-              () ->
-                  client.admin().describeCluster(false).nodes().stream()
-                      .allMatch(node -> node.replicaCount() > 0));
-      cluster.restart(4);
+        assertThat(cluster.join(folder.resolve("a"))).isEqualTo(4);
+        assertThat(cluster.join(folder.resolve("b"))).isEqualTo(5);
+        await()
+            .atMost(SOON)
+            .until(
+                () ->
+                    client.admin().describeCluster(false).nodes().stream()
+                        .allMatch(node -> node.replicaCount() > 0));
+        cluster.restart(4);
 
-      for (int node : List.of(1, 2)) {
-        assertThat(cluster.flotilla(0, "node", "remove", String.valueOf(node)))
-            .contains("node " + node + " is removed from the cluster");
-        await().atMost(SOON).until(() -> !cluster.runs(node));
+        for (int node : List.of(1, 2)) {
+          assertThat(cluster.flotilla(0, "node", "remove", String.valueOf(node)))
+              .contains("node " + node + " is removed from the cluster");
+          await().atMost(SOON).until(() -> !cluster.runs(node));
+        }
+        await().atMost(SOON).until(() -> nodes(client).equals(List.of(3, 4, 5)));
+        assertThatThrownBy(() -> cluster.begin(1).join())
+            .rootCause()
+            .hasMessageContaining("node 1 was removed from its cluster");
+        assertThat(cluster.join(folder.resolve("c"))).as("ids are not used again").isEqualTo(6);
       }
-      await().atMost(SOON).until(() -> nodes(client).equals(List.of(3, 4, 5)));
-      assertThatThrownBy(() -> cluster.begin(1).join())
-          .rootCause()
-          .hasMessageContaining("node 1 was removed from its cluster");
-      assertThat(cluster.join(folder.resolve("c"))).as("ids are not used again").isEqualTo(6);
-
-      over.set(true);
-      publisher.join();
-      assertThat(LocalCluster.read(client, TOPIC))
-          .containsExactlyInAnyOrderElementsOf(
-              IntStream.range(0, published.get()).mapToObj(String::valueOf).toList());
     }
   }
 
@@ -130,17 +105,12 @@ class JoinedNodeTest {
             LocalCluster.of(1, folder, GrpcConfig.defaults(), PartitionConfig.defaults());
         FlotillaClient client = FlotillaClient.connect(String.join(",", cluster.servers()))) {
       client.admin().createTopic(NewTopic.of(TOPIC, 1));
-      Thread publisher = new Thread(() -> publish(client), "publisher");
-      publisher.start();
-      assertThat(cluster.join(folder.resolve("a"))).isEqualTo(2);
-      cluster.flotilla(0, "node", "remove", "1");
-      await().atMost(SOON).until(() -> !cluster.runs(1));
-      int before = published.get();
-      await().atMost(SOON).until(() -> published.get() > before + 10);
-      over.set(true);
-      publisher.join();
-      assertThat(LocalCluster.read(client, TOPIC))
-          .isEqualTo(IntStream.range(0, published.get()).mapToObj(String::valueOf).toList());
+      try (SteadyPublisher publisher = new SteadyPublisher(cluster, TOPIC)) {
+        publisher.awaitProgress();
+        assertThat(cluster.join(folder.resolve("a"))).isEqualTo(2);
+        cluster.flotilla(0, "node", "remove", "1");
+        await().atMost(SOON).until(() -> !cluster.runs(1));
+      }
     }
   }
 

@@ -1,12 +1,9 @@
 package io.flotilla.node.grpc;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
-import io.flotilla.client.Producer;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.config.PartitionConfig;
 import java.nio.file.Path;
@@ -15,8 +12,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,24 +23,6 @@ class MovesUnderFaultsTest {
   private static final Duration SOON = Duration.ofMinutes(2);
   private static final int ROUNDS = Integer.getInteger("flotilla.moves", 3);
   private static final String TOPIC = "moved";
-
-  private final AtomicLong published = new AtomicLong();
-  private final AtomicBoolean over = new AtomicBoolean();
-
-  /** One event after the other: each is acknowledged before the next. */
-  private void publish(FlotillaClient client) {
-    try (Producer producer = client.producer()) {
-      while (!over.get()) {
-        var unused = producer.publish(TOPIC, Event.of(String.valueOf(published.get()))).join();
-        published.incrementAndGet();
-      }
-    }
-  }
-
-  private void goOn(int events) {
-    long until = published.get() + events;
-    await().atMost(SOON).until(() -> published.get() >= until);
-  }
 
   private static List<Integer> some(Random random) {
     List<Integer> nodes = new ArrayList<>(IntStream.rangeClosed(1, 5).boxed().toList());
@@ -67,39 +45,40 @@ class MovesUnderFaultsTest {
       client.admin().createTopic(NewTopic.of(TOPIC, 1));
       GroupMoves moves = new GroupMoves(cluster, TOPIC);
       long group = moves.partition(1).getGroup();
-      Thread publisher = new Thread(() -> publish(client), "publisher");
-      publisher.start();
-      for (int round = 0; round < ROUNDS; round++) {
-        int before = moves.partition(1).getReplicasCount();
-        List<Integer> target = some(random);
-        goOn(random.nextInt(50));
-        await().atMost(SOON).until(() -> moves.propose(group, target));
-        goOn(random.nextInt(40));
-        int victim = 1 + random.nextInt(5);
-        System.out.println("round " + round + " to " + target + ", node " + victim + " is killed");
-        cluster.kill(victim);
-        if (Math.min(target.size(), before) > 2) { // Fewer need all of them.
-          goOn(20 + random.nextInt(100));
+      SteadyPublisher publisher = new SteadyPublisher(cluster, TOPIC);
+      try (publisher) {
+        for (int round = 0; round < ROUNDS; round++) {
+          int before = moves.partition(1).getReplicasCount();
+          List<Integer> target = some(random);
+          publisher.awaitMore(random.nextInt(50));
+          await().atMost(SOON).until(() -> moves.propose(group, target));
+          publisher.awaitMore(random.nextInt(40));
+          int victim = 1 + random.nextInt(5);
+          System.out.println(
+              "round " + round + " to " + target + ", node " + victim + " is killed");
+          cluster.kill(victim);
+          if (Math.min(target.size(), before) > 2) { // Fewer need all of them.
+            publisher.awaitMore(20 + random.nextInt(100));
+          }
+          cluster.begin(victim).get(60, TimeUnit.SECONDS);
+          await()
+              .atMost(SOON)
+              .ignoreExceptions()
+              .until(
+                  () -> {
+                    moves.propose(group, target); // The metadata's leader may have chosen others.
+                    List<Integer> replicas = moves.partition(other(victim)).getReplicasList();
+                    return replicas.size() == target.size() && replicas.containsAll(target);
+                  });
         }
-        cluster.begin(victim).get(60, java.util.concurrent.TimeUnit.SECONDS);
-        await()
-            .atMost(SOON)
-            .ignoreExceptions()
-            .until(
-                () -> {
-                  moves.propose(group, target); // The metadata's leader may have chosen others.
-                  List<Integer> replicas = moves.partition(other(victim)).getReplicasList();
-                  return replicas.size() == target.size() && replicas.containsAll(target);
-                });
       }
-      over.set(true);
-      publisher.join();
       await()
           .atMost(SOON)
           .ignoreExceptions()
-          .until(() -> moves.isWhole(1, moves.partition(1).getReplicasCount(), published.get()));
-      assertThat(LocalCluster.read(client, TOPIC))
-          .isEqualTo(IntStream.range(0, (int) published.get()).mapToObj(String::valueOf).toList());
+          .until(
+              () ->
+                  moves.isWhole(
+                      1, moves.partition(1).getReplicasCount(), publisher.acknowledged()));
     }
   }
 }

@@ -15,10 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -92,61 +89,44 @@ class ObserverNodeTest {
     }
   }
 
-  /** Each event is acknowledged before the next; answers how many there were. */
-  private int publishUntil(AtomicBoolean over) {
-    int published = 0;
-    try (Producer producer = client.producer()) {
-      while (!over.get()) {
-        producer.publish(TOPIC, Event.of(String.valueOf(published++))).join();
-      }
-    }
-    return published;
-  }
-
   @Test
   void anObserverServesAndTakesTheVoteOfALostLeaderWhichComesBackAsAnObserver() throws Exception {
     growBeyondFiveNodes(Duration.ofSeconds(8));
-    AtomicBoolean over = new AtomicBoolean();
-    CompletableFuture<Integer> published =
-        CompletableFuture.supplyAsync(() -> publishUntil(over), task -> new Thread(task).start());
+    try (SteadyPublisher publisher = new SteadyPublisher(cluster, TOPIC)) {
+      assertThat(seenBy(OBSERVER).metadataVoters()).containsExactly(1, 2, 3, 4, 5);
+      assertThat(cluster.flotilla(0, "cluster", "describe")).contains("voters 1, 2, 3, 4, 5");
+      serves(OBSERVER, "through-an-observer");
+      await().atMost(SOON).until(() -> node(OBSERVER).replicaCount() > 0);
 
-    assertThat(seenBy(OBSERVER).metadataVoters()).containsExactly(1, 2, 3, 4, 5);
-    assertThat(cluster.flotilla(0, "cluster", "describe")).contains("voters 1, 2, 3, 4, 5");
-    serves(OBSERVER, "through-an-observer");
-    await().atMost(SOON).until(() -> node(OBSERVER).replicaCount() > 0);
+      cluster.stop(OBSERVER);
+      Files.writeString(copyOf(OBSERVER), "damaged");
+      cluster.begin(OBSERVER).get(SOON.toSeconds(), TimeUnit.SECONDS);
+      cluster.flotilla(0, "cluster", "health", "--wait", "--timeout", "2m");
 
-    cluster.stop(OBSERVER);
-    Files.writeString(copyOf(OBSERVER), "damaged");
-    cluster.begin(OBSERVER).get(SOON.toSeconds(), TimeUnit.SECONDS);
-    cluster.flotilla(0, "cluster", "health", "--wait", "--timeout", "2m");
+      int lost = seenBy(OBSERVER).metadataLeader();
+      cluster.kill(lost);
+      serves(OBSERVER, "without-the-leader");
+      await()
+          .atMost(SOON)
+          .untilAsserted(
+              () ->
+                  assertThat(seenBy(OBSERVER).metadataVoters())
+                      .hasSize(5)
+                      .contains(OBSERVER)
+                      .doesNotContain(lost));
+      await().atMost(SOON).until(() -> !Files.exists(copyOf(OBSERVER)));
 
-    int lost = seenBy(OBSERVER).metadataLeader();
-    cluster.kill(lost);
-    serves(OBSERVER, "without-the-leader");
-    await()
-        .atMost(SOON)
-        .untilAsserted(
-            () ->
-                assertThat(seenBy(OBSERVER).metadataVoters())
-                    .hasSize(5)
-                    .contains(OBSERVER)
-                    .doesNotContain(lost));
-    await().atMost(SOON).until(() -> !Files.exists(copyOf(OBSERVER)));
+      cluster.begin(lost).get(SOON.toSeconds(), TimeUnit.SECONDS);
+      await().atMost(SOON).until(() -> Files.exists(copyOf(lost)));
+      cluster.restart(lost);
+      serves(lost, "through-a-former-voter");
+      assertThat(node(lost).observer()).isTrue();
 
-    cluster.begin(lost).get(SOON.toSeconds(), TimeUnit.SECONDS);
-    await().atMost(SOON).until(() -> Files.exists(copyOf(lost)));
-    cluster.restart(lost);
-    serves(lost, "through-a-former-voter");
-    assertThat(node(lost).observer()).isTrue();
-
-    int leaving = lost == 1 ? 2 : 1;
-    cluster.flotilla(0, "node", "remove", String.valueOf(leaving));
-    await().atMost(SOON).until(() -> !cluster.runs(leaving) && !Files.exists(copyOf(lost)));
-    assertThat(seenBy(lost).metadataVoters()).hasSize(5).contains(lost);
-
-    over.set(true);
-    List<String> all = IntStream.range(0, published.get()).mapToObj(String::valueOf).toList();
-    assertThat(LocalCluster.read(client, TOPIC)).containsExactlyInAnyOrderElementsOf(all);
+      int leaving = lost == 1 ? 2 : 1;
+      cluster.flotilla(0, "node", "remove", String.valueOf(leaving));
+      await().atMost(SOON).until(() -> !cluster.runs(leaving) && !Files.exists(copyOf(lost)));
+      assertThat(seenBy(lost).metadataVoters()).hasSize(5).contains(lost);
+    }
   }
 
   @Test

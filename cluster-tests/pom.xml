@@ -143,6 +143,8 @@
             <flotilla.night>${flotilla.night}</flotilla.night>
             <!-- A test ends before what a second compiler compiles pays. -->
             <flotilla.node.java-opts>-XX:TieredStopAtLevel=1</flotilla.node.java-opts>
+            <!-- An equal share of the processors for each node, as on machines of their own. Not in measurements. -->
+            <flotilla.node.own-session>true</flotilla.node.own-session>
           </systemPropertyVariables>
           <!-- No helper container: it would have to be pulled, and what is started here is removed here. -->
           <environmentVariables>

@@ -13,6 +13,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
+import org.awaitility.pollinterval.PollInterval;
 
 /**
  * Waiting for a condition, always with a deadline, and always saying what was seen last. A call
@@ -20,7 +21,9 @@ import org.awaitility.core.ConditionTimeoutException;
  * the caller's thread.
  */
 public final class Await {
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+  /** Often in the first second, then less: each question takes time from nodes that start. */
+  private static final PollInterval POLL_INTERVAL =
+      (polls, before) -> Duration.ofMillis(polls <= 20 ? 50 : 200);
 
   /** Refusals that say "not now": no node there, no leader, no answer, too much at once. */
   private static final Set<Status.Code> PASSING =

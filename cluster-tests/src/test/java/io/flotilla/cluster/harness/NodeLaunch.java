@@ -1,5 +1,7 @@
 package io.flotilla.cluster.harness;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -13,7 +15,7 @@ import java.util.Map;
  * @param javaOptions more options for Java, such as an agent
  */
 record NodeLaunch(List<String> prefix, Map<String, String> environment, List<String> javaOptions) {
-  static final NodeLaunch PLAIN = new NodeLaunch(List.of(), Map.of(), List.of());
+  static final NodeLaunch PLAIN = new NodeLaunch(ownSession(), Map.of(), List.of());
 
   NodeLaunch {
     prefix = List.copyOf(prefix);
@@ -21,8 +23,21 @@ record NodeLaunch(List<String> prefix, Map<String, String> environment, List<Str
     javaOptions = List.copyOf(javaOptions);
   }
 
-  NodeLaunch inside(List<String> prefix) {
-    return new NodeLaunch(prefix, environment, javaOptions);
+  /**
+   * Linux divides the processors equally among sessions, and only then among threads (autogroup).
+   * Without it, a node that starts has two threads against dozens in the nodes under load.
+   */
+  private static List<String> ownSession() {
+    Path setsid = Path.of("/usr/bin/setsid");
+    return Boolean.getBoolean("flotilla.node.own-session") && Files.isExecutable(setsid)
+        ? List.of(setsid.toString())
+        : List.of();
+  }
+
+  NodeLaunch inside(List<String> more) {
+    List<String> all = new ArrayList<>(prefix);
+    all.addAll(more);
+    return new NodeLaunch(all, environment, javaOptions);
   }
 
   NodeLaunch with(Map<String, String> more) {

@@ -23,23 +23,23 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class IdempotenceTest {
   private static final Duration SOON = Duration.ofSeconds(30);
 
-  @RegisterExtension static final TestCluster cluster = TestCluster.of(3);
+  @RegisterExtension static final TestCluster cluster = TestCluster.shared();
 
   @Test
   void repeatedSequenceIsAnsweredWithTheFirstOffsetByTheNextLeader() {
-    cluster.createTopic("orders", 1);
+    cluster.createTopic("repeated", 1);
     ProducerSession producer = openProducer("");
-    long first = publish("orders", producer, 0, "a").getPositions(0).getOffset();
-    long second = publish("orders", producer, 1, "b").getPositions(0).getOffset();
+    long first = publish("repeated", producer, 0, "a").getPositions(0).getOffset();
+    long second = publish("repeated", producer, 1, "b").getPositions(0).getOffset();
 
-    int killed = cluster.awaitLeader("orders", 0);
+    int killed = cluster.awaitLeader("repeated", 0);
     cluster.kill(killed);
-    cluster.awaitLeader("orders", 0);
+    cluster.awaitLeader("repeated", 0);
 
-    PublishResponse repeated = publish("orders", producer, 1, "b");
+    PublishResponse repeated = publish("repeated", producer, 1, "b");
     assertThat(repeated.getDuplicate()).isTrue();
     assertThat(repeated.getPositions(0).getOffset()).isEqualTo(second);
-    PublishResponse following = publish("orders", producer, 2, "c");
+    PublishResponse following = publish("repeated", producer, 2, "c");
     assertThat(following.getDuplicate()).isFalse();
 
     cluster.start(killed);
@@ -50,7 +50,7 @@ class IdempotenceTest {
         .ids()
         .forEach(
             node ->
-                assertThat(ReplicaDump.read(cluster.wire(node), "orders", 0))
+                assertThat(ReplicaDump.read(cluster.wire(node), "repeated", 0))
                     .extracting(event -> event.getEvent().getValue().toStringUtf8())
                     .containsExactly("a", "b", "c"));
     assertThat(first).isZero();

@@ -28,7 +28,7 @@ class LeavingMembersTest {
   /** By its timeout alone nobody leaves while a test looks. */
   private static final Duration SESSION = Duration.ofMinutes(30);
 
-  @RegisterExtension static final TestCluster cluster = TestCluster.of(3);
+  @RegisterExtension static final TestCluster cluster = TestCluster.shared();
 
   @Test
   void aMemberIsOutOfTheGroupWhenCloseAnswers() {

@@ -72,7 +72,7 @@ public final class TestCluster
     return new TestCluster(size);
   }
 
-  /** One cluster of three for all classes that break nothing; it lives until the last test. */
+  /** One cluster of three for all classes that leave it whole; it lives until the last test. */
   public static TestCluster shared() {
     return SHARED;
   }

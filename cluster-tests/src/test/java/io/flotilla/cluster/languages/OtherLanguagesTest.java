@@ -64,8 +64,7 @@ class OtherLanguagesTest {
   private static final Set<Language> TELL_REASONS =
       EnumSet.of(Language.JAVA, Language.GO, Language.RUBY);
 
-  /** Not the shared one, which would run on beside all later long tests. */
-  @RegisterExtension static final TestCluster cluster = TestCluster.of(3);
+  @RegisterExtension static final TestCluster cluster = TestCluster.shared();
 
   private static SecuredNode secured;
 

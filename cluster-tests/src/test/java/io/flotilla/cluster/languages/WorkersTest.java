@@ -25,7 +25,7 @@ class WorkersTest {
   private static final int EVENTS_A_NODE = 200;
   private static final Duration SOON = Duration.ofSeconds(60);
 
-  @RegisterExtension static final TestCluster cluster = TestCluster.of(3);
+  @RegisterExtension static final TestCluster cluster = TestCluster.shared();
 
   @TempDir Path out;
 

@@ -10,6 +10,7 @@ import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
@@ -39,8 +40,18 @@ import io.flotilla.node.model.Time;
  * have it checked by io.flotilla.doctor, and use the words of io.flotilla.words; these packages
  * know neither of the two.
  */
-@AnalyzeClasses(packages = "io.flotilla", importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(
+    packages = "io.flotilla",
+    importOptions = {ImportOption.DoNotIncludeTests.class, HouseTest.NotGenerated.class})
 class HouseTest {
+
+  /** Rules name the classes of protobuf, but none looks into them. They are most of all code. */
+  static final class NotGenerated implements ImportOption {
+    @Override
+    public boolean includes(Location location) {
+      return !location.contains("/io/flotilla/proto/");
+    }
+  }
 
   private static final String NODE = "io.flotilla.node";
   private static final String GRPC = NODE + ".grpc..";

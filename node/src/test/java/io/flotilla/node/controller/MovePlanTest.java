@@ -189,7 +189,7 @@ class MovePlanTest {
     }
     nodes("");
     long best = Long.MAX_VALUE;
-    for (int i = 0; i < 20; i++) {
+    for (int i = 0; i < 5; i++) {
       long begun = System.nanoTime();
       assertThat(plan().moves()).isNotEmpty();
       best = Math.min(best, System.nanoTime() - begun);

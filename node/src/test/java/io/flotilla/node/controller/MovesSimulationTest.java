@@ -11,11 +11,12 @@ import org.junit.jupiter.api.Test;
 /**
  * Clusters of made-up nodes grow, shrink, and lose nodes, for hours of virtual time. Metadata,
  * placement and plans are the product's. Raft is as MemberRepair has it: one member changes at a
- * time, after its rows were copied. {@code -Dflotilla.rounds} says how many clusters there are.
+ * time, after its rows were copied. {@code -Dflotilla.rounds} says how many clusters there are: one
+ * by default, 50 in {@code .ci/run night}.
  */
 class MovesSimulationTest {
 
-  private static final int ROUNDS = Integer.getInteger("flotilla.rounds", 5);
+  private static final int ROUNDS = Integer.getInteger("flotilla.rounds", 1);
 
   @Test
   void clustersComeToRestWholeWhateverHappenedAndThenNothingMovesForAnHour() {
@@ -51,7 +52,7 @@ class MovesSimulationTest {
     Random random = new Random(1);
     long moved = 0;
     long got = 0;
-    for (int round = 0; round < 10; round++) {
+    for (int round = 0; round < Math.max(3, ROUNDS / 5); round++) {
       MovesWorld world = fourNodesAtRest(random);
       moved -= world.bytesMoved;
 

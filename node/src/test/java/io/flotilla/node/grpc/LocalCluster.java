@@ -12,7 +12,6 @@ import io.flotilla.client.Subscriber;
 import io.flotilla.node.FlotillaNode;
 import io.flotilla.node.Joining;
 import io.flotilla.node.config.ClusterNode;
-import io.flotilla.node.config.DiskConfig;
 import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.GroupsConfig;
 import io.flotilla.node.config.GrpcConfig;
@@ -21,7 +20,6 @@ import io.flotilla.node.config.MemoryConfig;
 import io.flotilla.node.config.MetricsConfig;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.config.PartitionConfig;
-import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.config.SecurityConfig;
 import io.flotilla.node.config.TopicConfig;
 import io.flotilla.node.config.TracingConfig;
@@ -33,7 +31,6 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -134,36 +131,16 @@ final class LocalCluster implements AutoCloseable {
         "",
         NodeConfig.BATCH_BYTES_MAX_DEFAULT,
         grpc.at("127.0.0.1", self.grpcPort()),
-        hasty().at("127.0.0.1", self.raftPort()),
+        LocalSettings.hasty().at("127.0.0.1", self.raftPort()),
         partitions,
         topics,
         MemoryConfig.defaults(),
-        DiskConfig.defaults(),
+        LocalSettings.smallReserve(),
         http,
         GroupsConfig.defaults(),
         MetricsConfig.defaults(),
         SecurityConfig.defaults(),
         tracing);
-  }
-
-  /** Nodes stop whoever else is missing: tests take away a majority on purpose. */
-  private static RaftConfig hasty() {
-    RaftConfig d = RaftConfig.defaults();
-    return new RaftConfig(
-        d.host(),
-        d.port(),
-        d.electionTimeoutMin(),
-        d.electionTimeoutMax(),
-        d.entryBytesMax(),
-        d.segmentBytes(),
-        d.checkpointBytes(),
-        d.checkpointInterval(),
-        d.balanceHold(),
-        d.logKeepBytes(),
-        d.rebuildsMax(),
-        d.rebuildBytesPerSecond(),
-        Duration.ZERO,
-        d.cacheBytes());
   }
 
   static List<ClusterNode> addresses(int size) {

@@ -89,6 +89,7 @@ final class SecuredNodes implements AutoCloseable {
                 "FLOTILLA_NODE_DIR", file.resolveSibling("node-" + id).toString(),
                 "FLOTILLA_CLUSTER_NODES",
                     addresses.stream().map(ClusterNode::toString).collect(Collectors.joining(",")),
+                "FLOTILLA_DISK_RESERVE_BYTES", "1MiB",
                 "FLOTILLA_RAFT_STOP_WAIT_MAX", "0s",
                 "FLOTILLA_SECURITY_CLUSTER_FILE", file.toString()));
     settings.forEach(

@@ -76,6 +76,7 @@
     <!-- Tests are tagged "long" when they take minutes, "container" when they need Docker and the image; the
          profiles of those names run them. -->
     <skipTests>false</skipTests>
+    <tests.forks>3</tests.forks>
     <tests.groups/>
     <tests.groups.excluded>long | container | campaign</tests.groups.excluded>
     <!-- Tests at full size: see TESTING.md. -->
@@ -280,7 +281,7 @@
           <version>3.6.1</version>
           <configuration>
             <!-- They mostly wait: for disks, elections and timeouts. -->
-            <forkCount>3</forkCount>
+            <forkCount>${tests.forks}</forkCount>
             <!-- A test ends before what a second compiler compiles pays. -->
             <argLine>-Xmx1g -XX:+ExitOnOutOfMemoryError -XX:TieredStopAtLevel=1</argLine>
             <!-- The same on every machine, and the longest classes, in node.grpc, do not come last. -->
@@ -356,6 +357,8 @@
     <profile>
       <id>long</id>
       <properties>
+        <!-- Each runs several nodes. With three at once on two cores, nodes stood still for seconds. -->
+        <tests.forks>2</tests.forks>
         <tests.groups>long</tests.groups>
         <tests.groups.excluded>campaign</tests.groups.excluded>
       </properties>

@@ -33,11 +33,13 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** get, search, top and --watch on a real node; what they find is compared with a plain list. */
+@Tag("long")
 class CommandsTest {
   private static final Duration SOON = Duration.ofSeconds(30);
   private static final int EVENTS = 900;

@@ -20,10 +20,12 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The Java client's examples, which the README quotes, do what they say. */
+@Tag("long")
 class ExamplesTest {
   private static final String JAVA_EXAMPLES = "client/src/test/java/io/flotilla/client/examples";
 

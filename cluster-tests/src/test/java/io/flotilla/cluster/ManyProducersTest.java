@@ -13,10 +13,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** More producers in one process than a node lets calls run on one connection. */
+@Tag("long")
 class ManyProducersTest {
   private static final int PRODUCERS = 1_100;
   private static final int PARTITIONS = 3;

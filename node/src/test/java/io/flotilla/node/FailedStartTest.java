@@ -14,12 +14,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What is told of a node that does not start, or not yet: a process of its own. */
+@Tag("long")
 class FailedStartTest {
 
   private static final int SECONDS_MAX = 60;
@@ -113,6 +115,7 @@ class FailedStartTest {
             .formatted(folder.resolve("data"), self, settings));
     ProcessBuilder node =
         new ProcessBuilder(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    node.command().add("-XX:TieredStopAtLevel=1");
     node.command().addAll(List.of(options));
     node.command()
         .addAll(

@@ -10,10 +10,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests of somebody who logs by something else than Logback: a JVM of their own for each. */
+@Tag("long")
 class ProviderTest {
 
   private static final long MINUTES_MAX = 3;

@@ -13,10 +13,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /** A machine was copied, disk and all: two processes must never vote as one member. */
+@Tag("long")
 class CopiedNodeTest extends ClusterFixture {
 
   private static final Duration SOON = Duration.ofSeconds(30);

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes are taken away for a while, or for good, while events are published. */
+@Tag("long")
 class DrainNodeTest {
 
   private static final Duration SOON = Duration.ofMinutes(3);
@@ -76,7 +77,6 @@ class DrainNodeTest {
   }
 
   @Test
-  @Tag("long")
   void replicasOfADeadNodeAreRebuiltOnOthersAndItComesBackEmpty() throws Exception {
     client.admin().createTopic(NewTopic.of("orders", 1));
     int dead = client.admin().describeTopic("orders").partitions().get(0).replicas().get(0);
@@ -101,7 +101,6 @@ class DrainNodeTest {
   }
 
   @Test
-  @Tag("long")
   void aTopicGetsFewerReplicasAndMore() throws Exception {
     client.admin().createTopic(NewTopic.of("orders", 3));
     try (Producer producer = client.producer()) {

@@ -53,6 +53,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node takes the tokens of a provider of OpenID Connect, and those of Kubernetes. */
+@Tag("long")
 class IdentityProviderTest {
 
   private static final Duration SOON = Duration.ofMinutes(1);
@@ -241,7 +242,6 @@ class IdentityProviderTest {
   }
 
   @Test
-  @Tag("long")
   void keysComeAndGoAndOutliveAnOutageOfTheProvider() throws Exception {
     RSAKey second = newKey("second");
     RSAKey third = newKey("third");
@@ -265,7 +265,6 @@ class IdentityProviderTest {
 
   /** Nodes tolerate 60 s, so these tokens have twelve seconds. */
   @Test
-  @Tag("long")
   void streamsGoOnWithNewTokensAndEndWithTheLastOne() throws Exception {
     AtomicReference<@Nullable String> last = new AtomicReference<>();
     Supplier<String> fresh = () -> signed(claims("dora", "ops").expirationTime(in(-48)), key);

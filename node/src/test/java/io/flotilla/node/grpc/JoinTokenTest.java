@@ -44,6 +44,7 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,6 +54,7 @@ import org.slf4j.LoggerFactory;
  * A new machine has nothing but an address and a token, and becomes a node of a secured cluster.
  */
 @Timeout(180)
+@Tag("long")
 class JoinTokenTest {
 
   private static final String TOKEN = "FLOTILLA_JOIN_TOKEN";

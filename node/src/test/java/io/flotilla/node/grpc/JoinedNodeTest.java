@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster of three nodes gets two more, and gives up three, while events are published. */
+@Tag("long")
 class JoinedNodeTest {
 
   private static final Duration SOON = Duration.ofMinutes(3);
@@ -71,7 +72,6 @@ class JoinedNodeTest {
   }
 
   @Test
-  @Tag("long")
   void aLostNodeOfThreeIsReplacedByANewOne() throws Exception {
     try (LocalCluster cluster =
             LocalCluster.of(3, folder, GrpcConfig.defaults(), PartitionConfig.defaults());
@@ -99,7 +99,6 @@ class JoinedNodeTest {
   }
 
   @Test
-  @Tag("long")
   void theOnlyNodeIsReplacedByAnother() throws Exception {
     try (LocalCluster cluster =
             LocalCluster.of(1, folder, GrpcConfig.defaults(), PartitionConfig.defaults());

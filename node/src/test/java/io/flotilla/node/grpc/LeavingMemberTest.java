@@ -13,9 +13,11 @@ import io.flotilla.proto.v1.Topic;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node stops that serves a member, and no coordinator can say that the member has left. */
+@Tag("long")
 class LeavingMemberTest extends ClusterFixture {
 
   private static final Duration SOON = Duration.ofSeconds(20);

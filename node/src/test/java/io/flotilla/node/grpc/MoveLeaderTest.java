@@ -12,9 +12,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Leaders go where they are told to, through any node, and stay there; writing goes on. */
+@Tag("long")
 class MoveLeaderTest extends ClusterFixture {
 
   private static MoveLeaderRequest.Builder move(Topic topic, int node) {

@@ -10,9 +10,11 @@ import io.flotilla.proto.state.v1.RegisterNode;
 import io.flotilla.proto.v1.Topic;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Nodes that are elsewhere after a restart are found, and go on with what they have. */
+@Tag("long")
 class MovedNodesTest extends ClusterFixture {
 
   private static final Duration SOON = Duration.ofSeconds(20);

@@ -14,10 +14,12 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Replicas move among five nodes, which are killed meanwhile, and nothing published is lost. */
+@Tag("long")
 class MovesUnderFaultsTest {
 
   private static final Duration SOON = Duration.ofMinutes(2);

@@ -123,7 +123,7 @@ class ObserverNodeTest {
       assertThat(node(lost).observer()).isTrue();
 
       int leaving = lost == 1 ? 2 : 1;
-      cluster.flotilla(0, "node", "remove", String.valueOf(leaving));
+      cluster.flotilla(0, "node", "remove", String.valueOf(leaving), "--timeout", "1m");
       await().atMost(SOON).until(() -> !cluster.runs(leaving) && !Files.exists(copyOf(lost)));
       assertThat(seenBy(lost).metadataVoters()).hasSize(5).contains(lost);
     }

@@ -10,10 +10,12 @@ import io.flotilla.client.NewTopic;
 import io.flotilla.node.config.GrpcConfig;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An operator looks at what moves, stops it, and waits for it. */
+@Tag("long")
 class OperationCommandsTest {
 
   private static final Duration SOON = Duration.ofMinutes(3);

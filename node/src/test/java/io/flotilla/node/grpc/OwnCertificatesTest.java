@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes with a certificate of a company's CA, and users with those of another one. */
+@Tag("long")
 class OwnCertificatesTest {
 
   private static final Duration SOON = Duration.ofMinutes(1);
@@ -227,7 +228,6 @@ class OwnCertificatesTest {
   }
 
   @Test
-  @Tag("long")
   void twentyNewCertificatesAndKeysFailNoCall() throws Exception {
     onNode("topic", "create", "orders", "--partitions", "3");
     Issued peer = company.issue("node", NODE);

@@ -18,9 +18,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Two of three nodes are lost for good; what the third one has goes on. */
+@Tag("long")
 class RecoverClusterTest extends ClusterFixture {
 
   private static final Duration SOON = Duration.ofSeconds(60);

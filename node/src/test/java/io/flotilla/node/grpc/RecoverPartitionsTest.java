@@ -28,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Of five nodes two are lost, so that the metadata goes on; or three, so that nothing does. */
+@Tag("long")
 class RecoverPartitionsTest {
 
   private static final Duration SOON = Duration.ofSeconds(60);

@@ -44,10 +44,12 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How streams live and end, as a plain stub sees it: connections become old in seconds here. */
+@Tag("long")
 class StreamEndsTest {
 
   private static final Duration AGE = Duration.ofSeconds(2);

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A group's founders can be stopped before it has had a leader. Ratis 3.3.0 has its members in its
  * log only, which has no entry then, and would never elect anyone.
  */
+@Tag("long")
 class StillbornGroupTest {
   @TempDir Path folder;
   private RaftNodes nodes;

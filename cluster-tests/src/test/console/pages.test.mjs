@@ -33,8 +33,9 @@ const READY = {
   doctor: 'text=GroupLagging',
   nowhere: 'text=no such page',
 };
-/** By day each page is seen in each theme once; only the overview is seen in all six ways. */
-const BY_DAY = { light: 1280, dark: 360 };
+/** By day each page is seen light on a desk. These are seen dark on a phone, too. */
+const ALSO_DARK = ['overview', 'drawer', 'partitions', 'group', 'nodes', 'doctor'];
+const byDay = (name, scheme, width) => (scheme === 'light' ? width === 1280 : width === 360 && ALSO_DARK.includes(name));
 const NIGHT = process.env.NIGHT === 'true';
 let browser;
 before(async () => (browser = await launch()));
@@ -43,7 +44,7 @@ after(() => browser.close());
 for (const scheme of ['light', 'dark']) {
   for (const width of [360, 1280, 1920]) {
     for (const [name, path] of Object.entries(PAGES)) {
-      if (!NIGHT && name !== 'overview' && width !== BY_DAY[scheme]) continue;
+      if (!NIGHT && !byDay(name, scheme, width)) continue;
       test(`${name}, ${scheme}, ${width} px`, async () => {
         const page = await open(browser, path, { width, scheme, height: width === 360 ? 740 : 900 });
         await page.waitForSelector(READY[name]);

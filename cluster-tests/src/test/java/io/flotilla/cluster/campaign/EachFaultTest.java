@@ -3,12 +3,12 @@ package io.flotilla.cluster.campaign;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.harness.LoopDisk;
+import io.flotilla.cluster.harness.Night;
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.SlowDisk;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.Seeds;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -26,6 +26,10 @@ class EachFaultTest {
   private static final Set<Scenario> IN_TURN =
       EnumSet.of(Scenario.ROLLING_RESTART, Scenario.DISKS_IN_TURN, Scenario.ADDRESSES_CHANGED);
 
+  /** Parts of POWER_LOSS_OF_ALL, a mix of other faults, and what DiskEndTest shows. */
+  private static final Set<Scenario> AT_NIGHT =
+      EnumSet.of(Scenario.KILL_ALL, Scenario.POWER_LOSS_OF_ONE, Scenario.MIX, Scenario.DISK_FULL);
+
   @RegisterExtension
   static final TestCluster cluster =
       TestCluster.of(3).onNetwork().onDisks(CampaignTest.DISK_BYTES).withClocks();
@@ -41,10 +45,12 @@ class EachFaultTest {
     Campaign campaign =
         new Campaign(cluster, NodeProcess.home().resolve("cluster-tests/target/campaign"));
 
-    Campaign.Outcome outcome =
-        campaign.runEach(
-            List.copyOf(EnumSet.complementOf(EnumSet.copyOf(IN_TURN))),
-            Seeds.next("EachFaultTest"));
+    Set<Scenario> scenarios = EnumSet.complementOf(EnumSet.copyOf(IN_TURN));
+    if (!Night.ON) {
+      scenarios.removeAll(AT_NIGHT);
+    }
+
+    Campaign.Outcome outcome = campaign.runEach(scenarios, Seeds.next("EachFaultTest"));
 
     assertThat(outcome.violations()).as("%s", outcome.report()).isEmpty();
   }

@@ -61,7 +61,8 @@ class ConsoleTest {
   private static final int TRIES = 5;
   private static final int QUERIES = Integer.getInteger("flotilla.queries", Night.ON ? 300 : 60);
   private static final int SAID_EACH = 100;
-  private static final int FLOOD = Integer.getInteger("flotilla.flood", 300_000);
+  private static final int FLOOD =
+      Integer.getInteger("flotilla.flood", Night.ON ? 300_000 : 100_000);
 
   @RegisterExtension static final TestCluster cluster = TestCluster.of(NODES).withHttp();
   private static Life life;

@@ -6,6 +6,7 @@ import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
 import io.flotilla.cluster.check.Checker;
 import io.flotilla.cluster.check.History;
+import io.flotilla.cluster.harness.Night;
 import io.flotilla.cluster.workload.ReplicaDump;
 import io.flotilla.cluster.workload.Seeds;
 import io.flotilla.cluster.workload.Workload;
@@ -41,8 +42,10 @@ class ContainersTest {
             cluster.replace(node);
             cluster.start(node);
           });
-      toTheLeader(workload, topic, "killed", cluster::kill, cluster::start);
-      toTheLeader(workload, topic, "paused", cluster::pause, cluster::resume);
+      if (Night.ON) { // EachFaultTest does the same to processes.
+        toTheLeader(workload, topic, "killed", cluster::kill, cluster::start);
+        toTheLeader(workload, topic, "paused", cluster::pause, cluster::resume);
+      }
       toTheLeader(workload, topic, "cut off", cluster::disconnect, cluster::reconnect);
       toTheLeader(
           workload,

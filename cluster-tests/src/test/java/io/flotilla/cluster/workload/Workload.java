@@ -40,7 +40,7 @@ public final class Workload implements AutoCloseable {
    * The events of so many ticks are published together. A request in each tick takes both of two
    * processors, and a node then needs three times as long to start.
    */
-  private static final int TICKS_AT_ONCE = Night.ON ? 1 : 5;
+  private static final int TICKS_AT_ONCE = Night.ON ? 1 : 10;
 
   private static final Duration FINISH_MAX = Duration.ofSeconds(60);
 

@@ -50,6 +50,13 @@ class DiskEndTest {
 
       LoopDisk disk = cluster.disk(2);
       disk.fillUp();
+      Await.until(
+          "node 2 ends",
+          SOON,
+          () -> {
+            disk.fillRest(); // The store deletes files, and small writes would fit for a minute.
+            return !cluster.node(2).isRunning();
+          });
 
       assertEndsSaying(2, "the disk is full: free space on it, then start the node again");
       workload.awaitAcknowledged(SOME, SOON);

@@ -98,6 +98,11 @@ public final class LoopDisk implements AutoCloseable {
       long bytes = freeBytes() - 2 * BLOCK;
       run("fallocate", "-l", Long.toString(bytes), ballast().toString());
     }
+    fillRest();
+  }
+
+  /** Fills the little that is free, such as the space of files that were deleted since. */
+  public void fillRest() {
     byte[] block = new byte[BLOCK];
     try (OutputStream out = Files.newOutputStream(ballast())) {
       while (true) {

@@ -34,7 +34,7 @@ class DrainNodeTest {
             4,
             folder,
             GrpcConfig.defaults(),
-            GroupMoves.moving(Duration.ofSeconds(10), Duration.ofSeconds(2)));
+            LocalSettings.moving(Duration.ofSeconds(10), Duration.ofSeconds(2)));
     client = FlotillaClient.connect(String.join(",", cluster.servers()));
   }
 

@@ -1,6 +1,5 @@
 package io.flotilla.node.grpc;
 
-import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.proto.internal.v1.HelloRequest;
 import io.flotilla.proto.internal.v1.HelloResponse;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
@@ -16,7 +15,6 @@ import io.flotilla.proto.v1.ReplicaVerdict;
 import io.flotilla.proto.v1.VerifyPartitionRequest;
 import io.flotilla.proto.v1.VerifyPartitionResponse;
 import io.grpc.StatusRuntimeException;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -33,23 +31,6 @@ final class GroupMoves {
   private final LocalCluster cluster;
   private final String topic;
   private final Map<Integer, String> names = new HashMap<>();
-
-  /** The defaults, but nodes are given up, and made equal, after so long. */
-  static PartitionConfig moving(Duration replaceAfter, Duration balanceAfter) {
-    PartitionConfig d = PartitionConfig.defaults();
-    return new PartitionConfig(
-        d.inFlightBytesMax(),
-        d.nodeInFlightBytesMax(),
-        d.maxPerNode(),
-        d.groupsPerTopic(),
-        d.groupsPerNode(),
-        d.groupsMax(),
-        d.tailCacheBytes(),
-        d.scrubInterval(),
-        d.scrubBytesPerSecond(),
-        replaceAfter,
-        balanceAfter);
-  }
 
   /** All nodes answer. */
   GroupMoves(LocalCluster cluster, String topic) {

@@ -41,7 +41,7 @@ class JoinedNodeTest {
                 3,
                 folder,
                 GrpcConfig.defaults(),
-                GroupMoves.moving(Duration.ofMinutes(5), Duration.ofSeconds(2)));
+                LocalSettings.moving(Duration.ofMinutes(5), Duration.ofSeconds(2)));
         FlotillaClient client = FlotillaClient.connect(String.join(",", cluster.servers()))) {
       client.admin().createTopic(NewTopic.of(TOPIC, 9));
       try (SteadyPublisher publisher = new SteadyPublisher(cluster, TOPIC)) {

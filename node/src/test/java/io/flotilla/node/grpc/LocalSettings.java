@@ -1,6 +1,7 @@
 package io.flotilla.node.grpc;
 
 import io.flotilla.node.config.DiskConfig;
+import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.config.RaftConfig;
 import java.time.Duration;
 
@@ -19,6 +20,23 @@ final class LocalSettings {
         d.refuseFreeBytesMax(),
         d.refuseFreeBytesMin(),
         1 << 20);
+  }
+
+  /** The defaults, but nodes are given up, and made equal, after so long. */
+  static PartitionConfig moving(Duration replaceAfter, Duration balanceAfter) {
+    PartitionConfig d = PartitionConfig.defaults();
+    return new PartitionConfig(
+        d.inFlightBytesMax(),
+        d.nodeInFlightBytesMax(),
+        d.maxPerNode(),
+        d.groupsPerTopic(),
+        d.groupsPerNode(),
+        d.groupsMax(),
+        d.tailCacheBytes(),
+        d.scrubInterval(),
+        d.scrubBytesPerSecond(),
+        replaceAfter,
+        balanceAfter);
   }
 
   /** Nodes stop whoever else is missing: tests take away a majority on purpose. */

@@ -44,7 +44,7 @@ class ObserverNodeTest {
             5,
             folder,
             GrpcConfig.defaults(),
-            GroupMoves.moving(replaceAfter, Duration.ofSeconds(2)));
+            LocalSettings.moving(replaceAfter, Duration.ofSeconds(2)));
     client = FlotillaClient.connect(String.join(",", cluster.servers()));
     client.admin().createTopic(NewTopic.of(TOPIC, 6));
     for (int node = OBSERVER; node <= NODES; node++) {

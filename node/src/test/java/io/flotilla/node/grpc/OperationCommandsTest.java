@@ -26,7 +26,7 @@ class OperationCommandsTest {
   @Test
   void balancingIsPausedBegunAndCancelledAndMoreReplicasAreWatched() throws Exception {
     try (LocalCluster cluster =
-            LocalCluster.of(3, folder, GrpcConfig.defaults(), GroupMoves.moving(LONG, LONG));
+            LocalCluster.of(3, folder, GrpcConfig.defaults(), LocalSettings.moving(LONG, LONG));
         FlotillaClient client = FlotillaClient.connect(String.join(",", cluster.servers()))) {
       Admin admin = client.admin();
       admin.createTopic(NewTopic.of("orders", 3));

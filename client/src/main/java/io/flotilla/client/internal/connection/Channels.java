@@ -27,7 +27,11 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -49,6 +53,7 @@ public final class Channels implements AutoCloseable {
   static final int CONNECT_TIMEOUT_MS = 3_000;
 
   private static final int CLOSE_MS_MAX = 500;
+  private static final int TERMINATION_SECONDS_MAX = 30;
   private static final int KEEPALIVE_SECONDS = 10;
   private static final int KEEPALIVE_TIMEOUT_SECONDS = 5;
 
@@ -63,7 +68,12 @@ public final class Channels implements AutoCloseable {
   private final EventLoopGroup loops;
   private final Class<? extends io.grpc.netty.shaded.io.netty.channel.Channel> socketType;
   private final Map<Address, Pool> pools = new HashMap<>();
-  private boolean closed;
+
+  /** Also the connections to nodes that have left the cluster, while calls are open on them. */
+  private final Set<ManagedChannel> opened = ConcurrentHashMap.newKeySet();
+
+  private final CallbackThreads callbacks = new CallbackThreads();
+  private volatile boolean closed;
 
   /**
    * @param credentials whom this client trusts, and who it is
@@ -98,7 +108,7 @@ public final class Channels implements AutoCloseable {
     return ClientInterceptors.intercept(pool(route.address()), route.direct() ? direct : proxied);
   }
 
-  // synchronized: guards pools and closed
+  // synchronized: guards pools
   private synchronized Pool pool(Address address) {
     if (closed) {
       throw new IllegalStateException("the client is closed");
@@ -121,39 +131,69 @@ public final class Channels implements AutoCloseable {
   }
 
   private ManagedChannel open(Address address) {
-    return NettyChannelBuilder.forAddress(
-            address.host(), address.port(), credentials.ofConnection())
-        .eventLoopGroup(loops)
-        .channelType(socketType)
-        .proxyDetector(target -> null) // https.proxyHost is for the world outside
-        .maxInboundMessageSize(INBOUND_BYTES_MAX)
-        .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
-        .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-        .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
-        .disableRetry()
-        .build();
+    ManagedChannel channel =
+        NettyChannelBuilder.forAddress(address.host(), address.port(), credentials.ofConnection())
+            .eventLoopGroup(loops)
+            .channelType(socketType)
+            .executor(callbacks)
+            .proxyDetector(target -> null) // https.proxyHost is for the world outside
+            .maxInboundMessageSize(INBOUND_BYTES_MAX)
+            .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
+            .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
+            .disableRetry()
+            .build();
+    opened.removeIf(ManagedChannel::isTerminated);
+    opened.add(channel);
+    return closed ? channel.shutdownNow() : channel; // close() may not have seen it.
   }
 
-  /** Waits, not for long, until the connections' threads are gone. */
+  /**
+   * Ends the connections, then the callbacks of their calls, then the event loops. Each needs the
+   * next one until it has ended. Waits {@link #CLOSE_MS_MAX} at most; the rest goes on in the
+   * background.
+   */
   @Override
-  public synchronized void close() {
+  public void close() {
     closed = true;
-    List<ManagedChannel> channels =
-        pools.values().stream().flatMap(pool -> pool.all().stream()).toList();
-    channels.forEach(ManagedChannel::shutdownNow);
-    long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CLOSE_MS_MAX);
+    opened.forEach(ManagedChannel::shutdownNow);
+    callbacks.execute(this::endCallbacksAfterConnections);
+    loops.terminationFuture().awaitUninterruptibly(CLOSE_MS_MAX);
+  }
+
+  private void endCallbacksAfterConnections() {
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TERMINATION_SECONDS_MAX);
     try {
-      for (ManagedChannel channel : channels) {
+      for (ManagedChannel channel : opened) {
         channel.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
       }
-      loops
-          .shutdownGracefully(0, CLOSE_MS_MAX, TimeUnit.MILLISECONDS)
-          .await(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
-      var unused = loops.shutdownGracefully(0, CLOSE_MS_MAX, TimeUnit.MILLISECONDS);
       Thread.currentThread().interrupt();
     }
-    pools.clear();
+    callbacks.shutdown();
+  }
+
+  /**
+   * Runs gRPC's callbacks, with as many threads as gRPC's shared executor would have. A callback
+   * may use an event loop after its connection has ended, so the loops end after the last one. A
+   * call that starts later fails at once, in the caller's thread.
+   */
+  private final class CallbackThreads extends ThreadPoolExecutor {
+    CallbackThreads() {
+      super(
+          0,
+          Integer.MAX_VALUE,
+          1,
+          TimeUnit.MINUTES,
+          new SynchronousQueue<>(),
+          new DefaultThreadFactory("flotilla-client-callback", true),
+          (late, pool) -> late.run());
+    }
+
+    @Override
+    protected void terminated() {
+      var unused = loops.shutdownGracefully(0, CLOSE_MS_MAX, TimeUnit.MILLISECONDS);
+    }
   }
 
   /** A connection, and how many calls are open on it. */

@@ -34,7 +34,7 @@ public final class Similar {
 
   /** What was written is no name of its own, but this one with a slip. */
   public static boolean isSlip(String written, String name) {
-    return distance(written, name) <= SLIP;
+    return Math.abs(written.length() - name.length()) <= SLIP && distance(written, name) <= SLIP;
   }
 
   /** Levenshtein's: letters to add, leave out or replace. */

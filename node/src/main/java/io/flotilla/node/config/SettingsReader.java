@@ -231,16 +231,16 @@ final class SettingsReader {
   /** A variable that is none of a setting, but begins like one, or is nearly one. */
   private Optional<String> mistaken(String variable) {
     List<String> names = known.stream().map(SettingsReader::environmentName).toList();
-    String nearest = Similar.nearest(variable, names);
     boolean section =
         known.stream()
             .map(key -> environmentName(key.substring(0, key.indexOf('.') + 1)))
             .anyMatch(variable::startsWith);
-    boolean meant = section || Similar.isSlip(variable, nearest);
+    boolean meant = section || names.stream().anyMatch(name -> Similar.isSlip(variable, name));
     return names.contains(variable) || !meant
         ? Optional.empty()
         : Optional.of(
-            "%s is not a setting; did you mean %s? (environment)".formatted(variable, nearest));
+            "%s is not a setting; did you mean %s? (environment)"
+                .formatted(variable, Similar.nearest(variable, names)));
   }
 
   /** Faults, each with where it stands, if it begins with a key that was given. */

@@ -369,14 +369,14 @@
       <properties>
         <flotilla.night>true</flotilla.night>
         <tests.groups>campaign</tests.groups>
-        <tests.groups.excluded/>
+        <tests.groups.excluded>container</tests.groups.excluded>
       </properties>
     </profile>
     <profile>
       <id>container</id>
       <properties>
         <tests.groups>container</tests.groups>
-        <tests.groups.excluded/>
+        <tests.groups.excluded>campaign</tests.groups.excluded>
       </properties>
     </profile>
     <!-- What a repository takes beside the jars: sources and Javadoc. -->

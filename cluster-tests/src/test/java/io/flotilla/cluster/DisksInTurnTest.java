@@ -56,6 +56,7 @@ class DisksInTurnTest {
   }
 
   @Test
+  @Tag("campaign")
   void disksThatAreReplacedInTurnLoseNothing() {
     cluster.createTopic("ledger", 3);
     publish("ledger", EVENTS);

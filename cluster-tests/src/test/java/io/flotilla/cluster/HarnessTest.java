@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The faults are real: what is killed is gone, what is paused is silent, what is cut is cut. */
-@Tag("long")
+@Tag("campaign")
 class HarnessTest {
   private static final Duration SOON = Duration.ofSeconds(20);
   private static final long SHORT_MILLIS = 1_000;

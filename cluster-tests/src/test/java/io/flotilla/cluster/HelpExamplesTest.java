@@ -10,7 +10,6 @@ import io.flotilla.cli.Main;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cluster.HelpExample.Kind;
 import io.flotilla.cluster.harness.Await;
-import io.flotilla.cluster.harness.Night;
 import io.flotilla.cluster.harness.SecuredNode;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.harness.Typed;
@@ -148,6 +147,7 @@ class HelpExamplesTest {
 
   /** A cluster in a folder, whose nodes end one by one and are started again in all ways. */
   @Test
+  @Tag("campaign")
   void nodesAreStartedAndSayThatTheyAreReady() throws IOException {
     List<String> left =
         new ArrayList<>(examples(Kind.NODES).stream().map(HelpExample::text).distinct().toList());
@@ -242,15 +242,13 @@ class HelpExamplesTest {
   }
 
   @Test
+  @Tag("campaign")
   void throwAwayClustersLoseALeaderAndNothingElse() throws IOException {
     List<HelpExample> examples = examples(Kind.THROW_AWAY);
     assertThat(examples).hasSizeGreaterThan(2);
     for (HelpExample example : examples) {
-      // Those in JSON are the second examples of their commands.
-      if (Night.ON || !example.words().contains("json")) {
-        Typed each = type(example.shortened().text());
-        assertThat(each.awaitEnd(WITHIN)).as(each.said()).isZero();
-      }
+      Typed each = type(example.shortened().text());
+      assertThat(each.awaitEnd(WITHIN)).as(each.said()).isZero();
     }
   }
 

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * A leader stands still for a while, as in a long pause of its JVM, and wakes up deposed. No
  * connection breaks.
  */
-@Tag("long")
+@Tag("campaign")
 class PausedLeaderTest {
   @RegisterExtension static final TestCluster cluster = TestCluster.of(3);
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Nodes are restarted by a loop that waits for nothing, and by machines that reboot at the same
  * moment: each stops only when the others are whole, and nobody who publishes notices.
  */
-@Tag("long")
+@Tag("campaign")
 class RestartInTurnTest {
   private static final Duration SOON = Duration.ofSeconds(60);
   private static final Duration STOP_MAX = Duration.ofSeconds(45);

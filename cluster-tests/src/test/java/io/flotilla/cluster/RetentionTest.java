@@ -87,6 +87,7 @@ class RetentionTest {
   }
 
   @Test
+  @Tag("campaign")
   void logStartOutlivesTheLossOfAllNodes() {
     cluster.createTopic("kept", 1);
     publish("kept", 10);

@@ -53,6 +53,7 @@ class SpaceTest {
   }
 
   @Test
+  @Tag("campaign")
   void manySmallPartitionsGiveTheirSpaceBackAsALargeOneDoes() {
     cluster.createTopic("many", 30);
     for (int partition = 0; partition < 30; partition++) {

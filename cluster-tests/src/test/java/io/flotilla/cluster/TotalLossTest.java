@@ -29,7 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * All nodes are killed at once, as by a power cut that spares the page cache, and started again.
  */
-@Tag("long")
+@Tag("campaign")
 class TotalLossTest {
   private static final Duration SOON = Duration.ofSeconds(60);
   private static final int SOME = 500;
@@ -39,7 +39,6 @@ class TotalLossTest {
   @RegisterExtension static final TestCluster cluster = TestCluster.of(3);
 
   @Test
-  @Tag("campaign")
   void nothingAcknowledgedIsLostWhenAllNodesAreKilled() {
     cluster.createTopic("orders", 3);
     long seed = Seeds.next("TotalLossTest");
@@ -57,7 +56,6 @@ class TotalLossTest {
   }
 
   @Test
-  @Tag("campaign")
   void nothingAcknowledgedIsLostWhenNodesAreKilledOneAfterTheOther() {
     cluster.createTopic("payments", 3);
     long seed = Seeds.next("TotalLossTest");

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Somebody starts the nodes of a folder by hand, in terminals of their own. */
-@Tag("long")
+@Tag("campaign")
 class UpInTurnTest {
   private static final Duration SOON = Duration.ofMinutes(2);
 

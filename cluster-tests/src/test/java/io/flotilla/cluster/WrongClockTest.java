@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A node whose clock was far ahead once is right about times again when its clock is. */
-@Tag("long")
+@Tag("campaign")
 class WrongClockTest {
   private static final Duration SOON = Duration.ofSeconds(60);
   private static final Duration AHEAD = Duration.ofDays(400);

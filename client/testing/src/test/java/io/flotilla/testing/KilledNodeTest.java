@@ -13,10 +13,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node goes without notice: what was acknowledged is there. */
 @FlotillaTest(nodes = 3)
+@Tag("long")
 class KilledNodeTest {
 
   private static final Duration SOON = Duration.ofSeconds(30);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests of somebody who logs by something else than Logback: a JVM of their own for each. */
-@Tag("long")
+@Tag("campaign")
 class ProviderTest {
 
   private static final long MINUTES_MAX = 3;

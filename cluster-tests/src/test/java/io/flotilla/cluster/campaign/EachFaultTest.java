@@ -26,9 +26,17 @@ class EachFaultTest {
   private static final Set<Scenario> IN_TURN =
       EnumSet.of(Scenario.ROLLING_RESTART, Scenario.DISKS_IN_TURN, Scenario.ADDRESSES_CHANGED);
 
-  /** Parts of POWER_LOSS_OF_ALL, a mix of other faults, and what DiskEndTest shows. */
+  /**
+   * Parts of POWER_LOSS_OF_ALL, a mix of other faults, and what DiskEndTest and CopiedNodeTest
+   * show.
+   */
   private static final Set<Scenario> AT_NIGHT =
-      EnumSet.of(Scenario.KILL_ALL, Scenario.POWER_LOSS_OF_ONE, Scenario.MIX, Scenario.DISK_FULL);
+      EnumSet.of(
+          Scenario.KILL_ALL,
+          Scenario.POWER_LOSS_OF_ONE,
+          Scenario.MIX,
+          Scenario.DISK_FULL,
+          Scenario.STRANGERS);
 
   @RegisterExtension
   static final TestCluster cluster =

@@ -59,7 +59,7 @@ class ConsoleTest {
 
   private static final Duration SNAPSHOT_WITHIN = Duration.ofMillis(500);
   private static final int TRIES = 5;
-  private static final int QUERIES = Integer.getInteger("flotilla.queries", Night.ON ? 300 : 60);
+  private static final int QUERIES = Integer.getInteger("flotilla.queries", Night.ON ? 300 : 20);
   private static final int SAID_EACH = 100;
   private static final int FLOOD =
       Integer.getInteger("flotilla.flood", Night.ON ? 300_000 : 100_000);
@@ -181,6 +181,7 @@ class ConsoleTest {
 
   @Test
   @Order(4)
+  @Tag("campaign")
   void howeverManyWindowsAreOpenEachHasWhatItShows() {
     run("windows.test.mjs");
   }

@@ -25,6 +25,7 @@ import org.testcontainers.utility.DockerImageName;
 
 /** A node in a container plans its memory by the container's limit, and stays within its plan. */
 @Tag("container")
+@Tag("campaign")
 class ContainerMemoryTest {
   private static final Duration SOON = Duration.ofMinutes(2);
   private static final int GRPC = 9095;

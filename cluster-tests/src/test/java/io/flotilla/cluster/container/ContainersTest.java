@@ -42,17 +42,18 @@ class ContainersTest {
             cluster.replace(node);
             cluster.start(node);
           });
-      if (Night.ON) { // EachFaultTest does the same to processes.
+      toTheLeader(workload, topic, "cut off", cluster::disconnect, cluster::reconnect);
+      // By day EachFaultTest kills and pauses processes, and RenderedPodsTest stops a container.
+      if (Night.ON) {
         toTheLeader(workload, topic, "killed", cluster::kill, cluster::start);
         toTheLeader(workload, topic, "paused", cluster::pause, cluster::resume);
+        toTheLeader(
+            workload,
+            topic,
+            "stopped",
+            node -> assertThat(cluster.stop(node)).as("ended by itself").isZero(),
+            cluster::start);
       }
-      toTheLeader(workload, topic, "cut off", cluster::disconnect, cluster::reconnect);
-      toTheLeader(
-          workload,
-          topic,
-          "stopped",
-          node -> assertThat(cluster.stop(node)).as("ended by itself").isZero(),
-          cluster::start);
 
       History history = workload.finish();
       cluster.awaitCaughtUp(topic);

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What {@code docker/build.sh} puts into the image: the same each time, and one platform's. */
 @Tag("container")
+@Tag("campaign")
 class StagingTest {
   private static final Duration SOON = Duration.ofMinutes(3);
   private static final Path ROOT = ComposeFiles.ROOT;

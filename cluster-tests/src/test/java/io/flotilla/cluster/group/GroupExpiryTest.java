@@ -51,6 +51,7 @@ class GroupExpiryTest {
   }
 
   @Test
+  @Tag("campaign")
   void aPlaceInAQuietTopicOutlivesAShortRestartAndWhoBeginsAnewIsTold() {
     cluster.createTopic("busy", 1);
     cluster.createTopic("quiet", 1);

@@ -21,10 +21,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A member that works for long on what it was given, while another one joins. */
+@Tag("long")
 class SlowWorkTest {
   private static final String TOPIC = "groups-slow";
   private static final Duration SOON = Duration.ofSeconds(30);

@@ -41,8 +41,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * The examples in all languages, on stock stubs: each publishes, subscribes, and is a member of a
- * group, through another node each time. C++ compiles for so long that it is left to the night.
- * Languages whose tools are missing are skipped, aloud; in CI none is.
+ * group, through another node each time. C++ and Go compile for so long that they are left to the
+ * night. Languages whose tools are missing are skipped, aloud; in CI none is.
  */
 @Tag("long")
 class OtherLanguagesTest {
@@ -64,6 +64,8 @@ class OtherLanguagesTest {
   private static final Set<Language> TELL_REASONS =
       EnumSet.of(Language.JAVA, Language.GO, Language.RUBY);
 
+  private static final Set<Language> AT_NIGHT = EnumSet.of(Language.CPP, Language.GO);
+
   @RegisterExtension static final TestCluster cluster = TestCluster.shared();
 
   private static SecuredNode secured;
@@ -79,7 +81,7 @@ class OtherLanguagesTest {
   }
 
   static Stream<Language> languages() {
-    return Stream.of(Language.values()).filter(each -> Night.ON || each != Language.CPP);
+    return Stream.of(Language.values()).filter(each -> Night.ON || !AT_NIGHT.contains(each));
   }
 
   @ParameterizedTest

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,6 +50,7 @@ class ProtoCheckTest {
         "event.proto | START_FROM_TIME = 4; | TIME = 4; | START_FROM_",
         "errors.proto | // The leader's client port. | // | port",
       })
+  @Tag("campaign")
   void whatBreaksAStubOrTheStyleIsCaught(
       String file, String was, String becomes, String said, @TempDir Path copy) throws IOException {
     copyTo(copy);

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The workers among the examples go on, whatever becomes of nodes. Long for what it restarts. */
-@Tag("long")
+/** The workers among the examples go on, whatever becomes of nodes. */
+@Tag("campaign")
 class WorkersTest {
   private static final int EVENTS_A_NODE = 200;
   private static final Duration SOON = Duration.ofSeconds(60);
@@ -84,7 +84,6 @@ class WorkersTest {
   }
 
   @Test
-  @Tag("campaign")
   void workersLeaveANodeThatHangs() throws IOException {
     List<Worker> workers = workers("hangs");
     try (FlotillaClient client = FlotillaClient.connect(cluster.servers());

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -72,6 +73,7 @@ class MovesSimulationTest {
   }
 
   @Test
+  @Tag("campaign")
   void disksThatFillUpAreRelievedOrItIsSaidWhyNotAndNothingMovesInCircles() {
     long seed = Long.getLong("flotilla.seed", System.nanoTime());
     System.out.println("-Dflotilla.seed=" + seed);

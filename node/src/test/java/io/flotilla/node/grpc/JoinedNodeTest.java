@@ -99,6 +99,7 @@ class JoinedNodeTest {
   }
 
   @Test
+  @Tag("campaign")
   void theOnlyNodeIsReplacedByAnother() throws Exception {
     try (LocalCluster cluster =
             LocalCluster.of(1, folder, GrpcConfig.defaults(), PartitionConfig.defaults());

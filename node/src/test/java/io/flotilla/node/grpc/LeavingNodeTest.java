@@ -15,9 +15,11 @@ import io.flotilla.proto.v1.SubscribeResponse;
 import io.flotilla.proto.v1.Topic;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A node is stopped under load: its own streams are told, and those through others go on. */
+@Tag("long")
 class LeavingNodeTest extends ClusterFixture {
 
   private static final Duration SOON = Duration.ofSeconds(20);

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The replicas of a group move to other nodes, and back, while events are published. */
-@Tag("long")
+@Tag("campaign")
 class MovedReplicaTest {
 
   private static final Duration SOON = Duration.ofMinutes(3);

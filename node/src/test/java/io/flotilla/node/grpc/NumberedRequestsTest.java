@@ -28,11 +28,13 @@ import io.grpc.stub.MetadataUtils;
 import java.io.OutputStream;
 import java.util.List;
 import java.util.zip.DeflaterOutputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Stubs that know nothing of partitions: keys and no duplicates together, and what else they send.
  */
+@Tag("long")
 class NumberedRequestsTest extends ClusterFixture {
 
   private static final int EVENTS = 8;

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node that comes back after so long that its leaders have nearly given it up. */
-@Tag("long")
+@Tag("campaign")
 class LongAwayTest {
 
   /** Ratis tries less often the more attempts have failed; by then it would be once in 5 s. */

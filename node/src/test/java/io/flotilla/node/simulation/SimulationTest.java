@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * The product keeps its promises under an ideal Raft, whatever is drawn. A seed again: {@code
- * -Dflotilla.seed=N}. Minutes of fresh seeds: {@code -Plong -Dflotilla.simulation.minutes=M}.
+ * -Dflotilla.seed=N}. Minutes of fresh seeds: {@code -Pcampaign -Dflotilla.simulation.minutes=M}.
  */
 class SimulationTest {
 
@@ -41,6 +41,7 @@ class SimulationTest {
 
   /** A simulation in which nothing goes wrong proves nothing. */
   @Test
+  @Tag("long")
   void whatItIsForHappens() {
     Tally tally = new Tally();
     LongStream.rangeClosed(1, 16).forEach(seed -> tally.add(Runs.ofSeed(seed, 4_000).tally()));
@@ -68,7 +69,7 @@ class SimulationTest {
   }
 
   @Test
-  @Tag("long")
+  @Tag("campaign")
   void minutesOfFreshSeedsHold() {
     Long minutes = Long.getLong("flotilla.simulation.minutes");
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(minutes == null ? 15 : 60 * minutes);

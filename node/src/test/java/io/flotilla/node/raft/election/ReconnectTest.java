@@ -56,6 +56,7 @@ class ReconnectTest {
   }
 
   @Test
+  @Tag("campaign")
   void hearsFromTheNewLeaderWhatIsCommitted() {
     nodes.open(2, "aa");
     nodes.open(3, "aa");

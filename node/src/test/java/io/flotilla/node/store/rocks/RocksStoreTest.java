@@ -23,6 +23,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -102,6 +103,7 @@ class RocksStoreTest extends StoreContractTest {
   }
 
   @Test
+  @Tag("long")
   void filesThatDeletedRowsShareWithOthersAreFreedWhileRowsAreWritten() throws Exception {
     Map<Integer, byte[]> wanted = new HashMap<>();
     Random random = new Random(7);

@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ObserverNodeTest {
 
   private static final Duration SOON = Duration.ofMinutes(2);
+  private static final Duration COUNTS_AS_DOWN = Duration.ofSeconds(6);
   private static final int NODES = Integer.getInteger("flotilla.nodes", 6);
   private static final int OBSERVER = 6;
   private static final String TOPIC = "orders";
@@ -38,15 +39,13 @@ class ObserverNodeTest {
   @SuppressWarnings("NullAway.Init") // Likewise.
   private FlotillaClient client;
 
-  private void growBeyondFiveNodes(Duration replaceAfter) throws Exception {
+  private void growBeyondFiveNodes(Duration replaceAfter, Duration balanceAfter, int partitions)
+      throws Exception {
     cluster =
         LocalCluster.of(
-            5,
-            folder,
-            GrpcConfig.defaults(),
-            LocalSettings.moving(replaceAfter, Duration.ofSeconds(2)));
+            5, folder, GrpcConfig.defaults(), LocalSettings.moving(replaceAfter, balanceAfter));
     client = FlotillaClient.connect(String.join(",", cluster.servers()));
-    client.admin().createTopic(NewTopic.of(TOPIC, 6));
+    client.admin().createTopic(NewTopic.of(TOPIC, partitions));
     for (int node = OBSERVER; node <= NODES; node++) {
       assertThat(cluster.join(folder.resolve("n" + node))).isEqualTo(node);
     }
@@ -69,7 +68,7 @@ class ObserverNodeTest {
   }
 
   private NodeDescription node(int id) {
-    return client.admin().describeCluster(false).nodes().stream()
+    return client.admin().describeCluster(true).nodes().stream()
         .filter(node -> node.nodeId() == id)
         .findFirst()
         .orElseThrow();
@@ -91,7 +90,7 @@ class ObserverNodeTest {
 
   @Test
   void anObserverServesAndTakesTheVoteOfALostLeaderWhichComesBackAsAnObserver() throws Exception {
-    growBeyondFiveNodes(Duration.ofSeconds(8));
+    growBeyondFiveNodes(Duration.ofSeconds(8), Duration.ofSeconds(2), 6);
     try (SteadyPublisher publisher = new SteadyPublisher(cluster, TOPIC)) {
       assertThat(seenBy(OBSERVER).metadataVoters()).containsExactly(1, 2, 3, 4, 5);
       assertThat(cluster.flotilla(0, "cluster", "describe")).contains("voters 1, 2, 3, 4, 5");
@@ -131,9 +130,10 @@ class ObserverNodeTest {
 
   @Test
   void aRecoveryNeedsAVoterNamesWhatOnlyObserversKnowAndGivesThemVotes() throws Exception {
-    growBeyondFiveNodes(Duration.ofHours(1));
+    growBeyondFiveNodes(Duration.ofHours(1), Duration.ofHours(1), 1);
     cluster.flotilla(0, "cluster", "health", "--wait", "--timeout", "2m");
     List.of(4, 5).forEach(cluster::stop);
+    giveTheObserverAReplicaWithAnEvent(); // The stopped voters do not learn of it.
     try (FlotillaClient there = clientOf(OBSERVER)) {
       there.admin().createTopic(NewTopic.of("young", 1).withReplicationFactor(1));
       List.of(1, 2, 3).forEach(cluster::kill);
@@ -153,6 +153,24 @@ class ObserverNodeTest {
       there.admin().recoverCluster(List.of(1, 2, 3, 5), false);
       await().atMost(SOON).until(() -> seenBy(OBSERVER).metadataVoters().contains(OBSERVER));
       there.admin().createTopic(NewTopic.of("after", 1).withReplicationFactor(2));
+      assertThat(LocalCluster.read(there, TOPIC)).containsExactly("kept");
     }
+  }
+
+  private void giveTheObserverAReplicaWithAnEvent() {
+    assertThat(replicas()).containsExactlyInAnyOrder(1, 2, 3);
+    try (Producer producer = client.producer()) {
+      producer.publish(TOPIC, Event.of("kept")).join();
+    }
+    // Or the replica may be planned for a stopped node first. Node 5 stopped last.
+    await()
+        .atMost(SOON)
+        .untilAsserted(() -> assertThat(node(5).silent()).isGreaterThan(COUNTS_AS_DOWN));
+    cluster.flotilla(0, "topic", "alter", TOPIC, "--replicas", "4");
+    await().atMost(SOON).until(() -> replicas().contains(OBSERVER));
+  }
+
+  private List<Integer> replicas() {
+    return client.admin().describeTopic(TOPIC).partitions().get(0).replicas();
   }
 }

@@ -37,25 +37,37 @@ record RecoveryCommands(MetadataState state) {
 
   private void check(GroupRecovery recovery) {
     RaftGroupInfo group = state.groups().get(recovery.getGroup());
-    if (group != null && !group.isPlacedOn(recovery.getPeer())) {
+    String peer = recovery.getPeer();
+    boolean registered = state.nodes().values().stream().anyMatch(n -> n.peerId().equals(peer));
+    if (group != null && !group.isPlacedOn(peer) && !registered) {
       throw FlotillaException.invalid(
           "group "
               + group.group()
               + " has the members "
               + group.peers()
-              + ", not "
-              + recovery.getPeer());
+              + ", and "
+              + peer
+              + " is neither one of them nor a registered node");
     }
   }
 
-  /** Nobody is known to lead it; who has the copy is to. */
+  /**
+   * Nobody is known to lead it; who has the copy is to. Recovered metadata may be older than the
+   * move that gave a node its copy. That node then replaces the last member.
+   */
   private static GroupState row(RaftGroupInfo group, GroupRecovery recovery) {
     String peer = recovery.getPeer();
-    List<String> members = group.peers().contains(peer) ? group.peers() : group.target();
+    boolean arriving = group.target().contains(peer) && !group.peers().contains(peer);
+    List<String> members = arriving ? group.target() : group.peers();
+    List<String> others =
+        members.stream()
+            .filter(each -> RaftGroupInfo.nodeId(each) != RaftGroupInfo.nodeId(peer))
+            .limit(members.size() - 1)
+            .toList();
     return GroupState.newBuilder()
         .setGroup(group.group())
         .addPeers(peer)
-        .addAllPeers(members.stream().filter(each -> !each.equals(peer)).toList())
+        .addAllPeers(others)
         .addFounders(peer)
         .setRecoveries(recovery.getRecoveries())
         .setExclusive(group.exclusive())

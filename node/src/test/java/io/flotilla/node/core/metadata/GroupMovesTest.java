@@ -93,6 +93,16 @@ class GroupMovesTest {
     assertThat(group().moves()).isFalse();
   }
 
+  /** Recovered metadata may be older than a move. */
+  @Test
+  void aGroupCanGoOnFromTheCopyOfANodeThatIsNotKnownToHaveOne() {
+    metadata.refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, recover(GROUP, "5.e", 1));
+    metadata.refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, recover(GROUP, "4.old", 1));
+    metadata.done(recover(GROUP, "4.d", 1));
+    assertThat(group().peers()).containsExactly("4.d", "1.a", "2.b");
+    assertThat(group().founders()).containsExactly("4.d");
+  }
+
   @Test
   void onlyNodesThatThereAreCanBeMovedToOrDrained() {
     ErrorReason invalid = ErrorReason.ERROR_REASON_INVALID_ARGUMENT;

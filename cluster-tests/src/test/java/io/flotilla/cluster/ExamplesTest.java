@@ -8,9 +8,11 @@ import io.flotilla.client.examples.Orders;
 import io.flotilla.client.examples.ParallelExample;
 import io.flotilla.client.examples.PublishExample;
 import io.flotilla.client.examples.SubscribeExample;
+import io.flotilla.cluster.harness.Build;
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.TestCluster;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -85,16 +87,13 @@ class ExamplesTest {
   }
 
   private static String run(Class<?> example) {
+    Path examples = NodeProcess.home().resolve("client/target/test-classes");
+    List<String> command = new ArrayList<>(List.of(JAVA, "-XX:TieredStopAtLevel=1"));
+    command.addAll(Build.archiveFlags()); // The archive has the client's classes, too.
+    command.addAll(List.of("-cp", Build.classPath() + File.pathSeparator + examples));
+    command.addAll(List.of(example.getName(), cluster.servers()));
     Script.Result result =
-        Script.in(NodeProcess.home())
-            .run(
-                EXAMPLE_MAX,
-                JAVA,
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                example.getName(),
-                cluster.servers());
+        Script.in(NodeProcess.home()).run(EXAMPLE_MAX, command.toArray(String[]::new));
     assertThat(result.exitCode()).as(result.output()).isZero();
     return result.output();
   }

@@ -39,7 +39,7 @@ public final class Build {
   }
 
   /** Java's flags for a node's archive, and those of {@code node.jvm} that it depends on. */
-  static List<String> archiveFlags() {
+  public static List<String> archiveFlags() {
     Path archive = prepare().resolve("node-" + Runtime.version().feature() + ".jsa");
     return List.of(
         "--enable-native-access=ALL-UNNAMED",

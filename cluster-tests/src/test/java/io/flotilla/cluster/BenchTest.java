@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** {@code flotilla bench} measures what it says it does; how much comes out is not judged here. */
-@Tag("long")
+@Tag("campaign")
 class BenchTest {
   private static final Duration MAX = Duration.ofSeconds(60);
 

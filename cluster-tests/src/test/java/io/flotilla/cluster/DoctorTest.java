@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** {@code flotilla doctor} finds what was done to a cluster, and nothing when nothing was. */
-@Tag("long")
+@Tag("campaign")
 class DoctorTest {
   private static final Duration SOON = Duration.ofSeconds(60);
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * that was full takes events again by itself. One node on a disk of 1 GiB, of which it refuses
  * below 128 MiB.
  */
-@Tag("long")
+@Tag("campaign")
 class SpaceTest {
   private static final Duration MINUTE = Duration.ofSeconds(60);
   private static final long MIB = 1 << 20;
@@ -53,7 +53,6 @@ class SpaceTest {
   }
 
   @Test
-  @Tag("campaign")
   void manySmallPartitionsGiveTheirSpaceBackAsALargeOneDoes() {
     cluster.createTopic("many", 30);
     for (int partition = 0; partition < 30; partition++) {

@@ -148,7 +148,7 @@ local_base() {
   # shellcheck disable=SC2046 # no mirror, no argument
   debootstrap --variant=minbase bookworm "$root" $(mirror) >"$TARGET/debootstrap.log" 2>&1 ||
     fail "cannot make a base image" "debootstrap failed; what it said is in $TARGET/debootstrap.log" \
-      "mend that, or name another mirror in DEBIAN_MIRROR"
+      "fix that, or name another mirror in DEBIAN_MIRROR"
   rm -rf "$root"/var/cache/apt/* "$root"/var/lib/apt/lists/* "$root"/usr/share/{doc,man,locale}/*
   "$java/bin/jlink" --output "$root/opt/java" --generate-cds-archive --strip-debug --no-header-files --no-man-pages --compress 2 \
     --add-modules java.base,java.logging,java.management,java.naming,java.net.http,java.security.jgss,java.sql,java.xml,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.management.agent,jdk.unsupported,jdk.zipfs

@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * Manages users, their tokens and what they may do. Fails with SECURITY_OFF where nobody has to log
  * in. Every call blocks at most for the client's request timeout, and fails with a {@link
- * FlotillaClientException}. Safe for many threads.
+ * FlotillaClientException}. Thread-safe.
  */
 public interface Access {
 

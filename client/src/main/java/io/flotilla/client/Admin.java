@@ -7,7 +7,7 @@ import java.util.Map;
 /**
  * Manages topics and consumer groups, and describes the cluster. Every call blocks at most for the
  * client's request timeout, asks other servers when one does not answer, and fails with a {@link
- * FlotillaClientException}. Safe for many threads.
+ * FlotillaClientException}. Thread-safe.
  */
 public interface Admin {
 

@@ -5,7 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A picture of the cluster.
+ * The state of the cluster at one moment.
  *
  * @param clusterId chosen at its first start
  * @param revision of the metadata

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A connection to a cluster: knows its servers and hands out {@link Producer}, {@link Subscriber},
  * {@link GroupConsumer} and {@link Admin}, which share its connections. Connects lazily: the first
- * call says whether anybody is there. Safe for many threads; one client serves a process.
+ * call says whether anybody is there. Thread-safe; one client serves a process.
  */
 public final class FlotillaClient implements AutoCloseable {
 

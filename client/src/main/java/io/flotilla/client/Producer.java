@@ -4,8 +4,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Publishes events, in batches, each exactly once per topic partition, in the order in which one
- * thread calls {@code publish} for equal keys. Safe for many threads; one producer serves a
- * process.
+ * thread calls {@code publish} for equal keys. Thread-safe; one producer serves a process.
  *
  * <p>A future ends with the event's position once a majority has it on disk, or with a {@link
  * FlotillaClientException}: REFUSED and RETRY mean that nothing was written, UNKNOWN that it may

@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
  *     compressed tells how many events fit, at most four times as many bytes. Larger: more
  *     throughput; smaller: less memory
  * @param linger how long to wait for more events before a batch is sent; 0: a batch is sent at once
- *     while nothing of its partition is under way, and gathers meanwhile otherwise
+ *     while nothing of its partition is in flight, and gathers meanwhile otherwise
  * @param compression of batches. Null, the default: zstd, or none where its native code cannot be
  *     loaded, which is logged. Batches that would not get smaller are never compressed
- * @param inFlightBatches batches under way at once in a partition, 1 to 5
- * @param bufferBytes bytes of events that wait or are under way, before compression; 32 MiB
+ * @param inFlightBatches batches in flight at once in a partition, 1 to 5
+ * @param bufferBytes bytes of events that wait or are in flight, before compression; 32 MiB
  * @param maxBlock how long {@code publish} may block at that limit before it fails the future; 30 s
  * @param deliveryTimeout how long an event may take altogether, to a fifth of a second; 120 s
  * @param closeTimeout how long {@code close} waits for answers, and a process that ends without it;

@@ -10,7 +10,7 @@ package io.flotilla.client;
  * @param duplicates batches the cluster recognised as written by an earlier attempt
  * @param bytesSent payload bytes of batches sent
  * @param reconnects publishing streams opened after the first one of each node
- * @param bufferedBytes bytes of events that wait or are under way now
+ * @param bufferedBytes bytes of events that wait or are in flight now
  */
 public record ProducerStats(
     long eventsAcknowledged,

@@ -3,7 +3,7 @@ package io.flotilla.client;
 import java.util.List;
 
 /**
- * The replicas of a Raft group get other nodes, or should.
+ * A planned or running move of a Raft group's replicas to other nodes.
  *
  * @param what the partitions that it carries, in words
  * @param from the nodes that have them

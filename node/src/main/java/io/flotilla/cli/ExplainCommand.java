@@ -5,7 +5,7 @@ import io.flotilla.cli.doctor.ExplainGroupCommand;
 import io.flotilla.cli.doctor.ExplainPartitionCommand;
 import java.util.List;
 
-/** {@code flotilla explain}: the group of its verbs. A reason alone is one of an error. */
+/** {@code flotilla explain}: the parent of its subcommands. A reason alone is one of an error. */
 final class ExplainCommand {
 
   private ExplainCommand() {}

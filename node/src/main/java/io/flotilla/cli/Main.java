@@ -101,7 +101,7 @@ public final class Main {
     Throwable cause = e instanceof UncheckedIOException && e.getCause() != null ? e.getCause() : e;
     if (cause instanceof FileSystemException file && file.getFile() != null) {
       return CliException.local(
-              "cannot use " + file.getFile(), because(file), "mend that, or name another place")
+              "cannot use " + file.getFile(), because(file), "fix that, or name another place")
           .report();
     }
     return new ErrorReport(

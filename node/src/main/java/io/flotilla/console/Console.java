@@ -7,7 +7,7 @@ import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.console.monitor.ClusterMonitor;
 import io.flotilla.console.page.Pages;
-import io.flotilla.console.page.Place;
+import io.flotilla.console.page.ServingNode;
 import io.flotilla.console.web.Answers;
 import io.flotilla.console.web.Guard;
 import io.flotilla.console.web.Params;
@@ -58,7 +58,7 @@ public final class Console implements HttpHandler, AutoCloseable {
   /** Of all browsers, where nobody has to log in. */
   private final Sessions.@Nullable Session everybody;
 
-  private final Place place;
+  private final ServingNode place;
   private final ThreadPoolExecutor threads;
   private @Nullable FlotillaClient client;
 
@@ -72,7 +72,7 @@ public final class Console implements HttpHandler, AutoCloseable {
                 .map(name -> name.toLowerCase(Locale.ROOT))
                 .collect(Collectors.toSet()),
             options.actions());
-    place = new Place(options.node(), options.version(), options.actions(), List.of(), 0);
+    place = new ServingNode(options.node(), options.version(), options.actions(), List.of(), 0);
     threads =
         new ThreadPoolExecutor(
             THREADS,

@@ -6,8 +6,8 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * What is looked at. Where there is an alert for the same, they have one name, but for Flotilla's
- * own in front of it, and the runbook's advice.
+ * A health check. If an alert exists for it, both have the same advice and the same name; that of
+ * the alert has the prefix "Flotilla".
  */
 public enum Check {
   CONNECTION(

@@ -81,7 +81,7 @@ public final class Joining {
         answer = ask(known, channels);
       }
       if (answer == null) {
-        LOG.warn("goes on with the nodes that it knows: nobody answers at {}", config.join());
+        LOG.warn("no answer from {}; using the nodes that are known", config.join());
         return config.joined(known.nodeId(), List.of(self(known.nodeId(), host())));
       }
       NodeIdentity self =

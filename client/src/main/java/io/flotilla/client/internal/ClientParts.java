@@ -28,7 +28,7 @@ import java.util.function.Consumer;
 
 /**
  * The producers, subscribers and group consumers of one client, and the connection that they share.
- * Creates them, and closes them before the connection. Safe for many threads.
+ * Creates them, and closes them before the connection. Thread-safe.
  */
 public final class ClientParts implements AutoCloseable {
 

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Follows events through a trace: {@link #sending} makes a span for each event that is published
  * and gives it the trace context as headers; {@link #processing} makes one below it while the event
- * is handled. Nodes that push spans add theirs. Safe for many threads.
+ * is handled. Nodes that push spans add theirs. Thread-safe.
  */
 public final class EventTracing {
 

@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A producer each of whose events has a span until it is answered. Safe for many threads. */
+/** A producer each of whose events has a span until it is answered. Thread-safe. */
 final class TracedProducer implements Producer {
 
   private final EventTracing tracing;

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Real nodes in this process, on free ports of the loopback and in a temporary folder, which is
- * deleted when the cluster is closed, unless a test failed. Safe for many threads.
+ * deleted when the cluster is closed, unless a test failed. Thread-safe.
  */
 public final class FlotillaCluster {
 

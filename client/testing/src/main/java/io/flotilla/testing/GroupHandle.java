@@ -10,10 +10,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A consumer group that one test has for itself: how far it is. Every call blocks. Safe for many
- * threads.
- */
+/** A consumer group that one test has for itself: how far it is. Every call blocks. Thread-safe. */
 public final class GroupHandle {
 
   /** Leaders may be on their way to another node. */

@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A topic that one test has for itself. Every call blocks. Safe for many threads. */
+/** A topic that one test has for itself. Every call blocks. Thread-safe. */
 public final class TopicHandle {
 
   private final String name;

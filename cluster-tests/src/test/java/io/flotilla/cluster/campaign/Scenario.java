@@ -38,7 +38,7 @@ enum Scenario {
       stage -> {
         int node = stage.leader();
         boolean silent = stage.random().nextBoolean();
-        stage.hurt((silent ? "nobody hears node " : "deaf is node ") + node);
+        stage.hurt((silent ? "nobody hears node " : "nothing reaches node ") + node);
         stage
             .cluster()
             .ids()

@@ -3,7 +3,7 @@ package io.flotilla.cli.access;
 import io.flotilla.cli.command.CommandTable;
 import java.util.List;
 
-/** {@code flotilla acl}: the group of its verbs. */
+/** {@code flotilla acl}: the parent of its subcommands. */
 public final class AclCommand {
 
   private AclCommand() {}

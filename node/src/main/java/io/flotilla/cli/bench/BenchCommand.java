@@ -3,7 +3,7 @@ package io.flotilla.cli.bench;
 import io.flotilla.cli.command.CommandTable;
 import java.util.List;
 
-/** {@code flotilla bench}: the group of its verbs. */
+/** {@code flotilla bench}: the parent of its subcommands. */
 public final class BenchCommand {
 
   private BenchCommand() {}
@@ -22,7 +22,7 @@ public final class BenchCommand {
             () -> new BenchSubscribeCommand())
         .with(
             "latency",
-            "Measures how long one event takes when nothing else is under way.",
+            "Measures how long one event takes when nothing else is in flight.",
             () -> new BenchLatencyCommand())
         .with(
             "end-to-end",

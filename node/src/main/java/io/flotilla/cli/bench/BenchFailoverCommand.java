@@ -10,7 +10,7 @@ import io.flotilla.cli.error.Failures.Asked;
 import io.flotilla.cli.local.Await;
 import io.flotilla.cli.local.ClusterFolder;
 import io.flotilla.cli.local.LocalCluster;
-import io.flotilla.cli.local.NodePlace;
+import io.flotilla.cli.local.NodeAddresses;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
 import io.flotilla.cli.output.Table;
@@ -118,7 +118,7 @@ public final class BenchFailoverCommand extends Action {
       LocalCluster cluster, ClusterFolder folder, FlotillaClient client, Printer printer)
       throws Exception {
     printer.terminal().progress("starting " + nodes + " nodes in " + folder.path());
-    for (NodePlace place : folder.nodes()) {
+    for (NodeAddresses place : folder.nodes()) {
       cluster.start(place);
     }
     cluster.awaitReady(client, folder.nodes());

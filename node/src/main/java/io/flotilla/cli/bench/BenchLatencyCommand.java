@@ -7,7 +7,7 @@ import io.flotilla.cli.output.Shape;
 import io.flotilla.client.FlotillaClient;
 import picocli.CommandLine.Command;
 
-/** {@code flotilla bench latency}: one producer, one event under way. */
+/** {@code flotilla bench latency}: one producer, one event in flight. */
 @Command
 @Examples(
     value = {"flotilla bench latency", "flotilla bench latency --size 100 --duration 30s -o json"},

@@ -32,7 +32,7 @@ public final class BenchPublishCommand extends LoadAction {
       names = "--in-flight",
       paramLabel = "N",
       description =
-          "Without --rate: events of a producer under way at once; 1: each waits for the"
+          "Without --rate: events of a producer in flight at once; 1: each waits for the"
               + " acknowledgement of the one before. Default: 20000.")
   int inFlight = 20_000;
 

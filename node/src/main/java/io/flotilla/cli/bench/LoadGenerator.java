@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Publishes from several producers, each with a thread, until it is closed. Closed loop: as fast as
- * acknowledgements come, with a bound of events under way; a time is that of one publish. Open
+ * acknowledgements come, with a bound of events in flight; a time is that of one publish. Open
  * loop: at a rate, whatever the cluster does, and a time begins when the event was due, so that
  * events that wait behind a slow one count, too (Gil Tene's "coordinated omission"). Thread-safe.
  */
@@ -33,7 +33,7 @@ public final class LoadGenerator implements AutoCloseable {
   /**
    * What is published.
    *
-   * @param inFlight events under way of a producer, in a closed loop
+   * @param inFlight events in flight of a producer, in a closed loop
    * @param ratePerSecond of all producers together; 0: closed loop
    */
   public record Plan(String topic, int producers, int inFlight, long ratePerSecond) {}
@@ -157,7 +157,7 @@ public final class LoadGenerator implements AutoCloseable {
     }
   }
 
-  /** Ends, and waits for what is under way. */
+  /** Ends, and waits for what is in flight. */
   @Override
   public void close() {
     ending = true;

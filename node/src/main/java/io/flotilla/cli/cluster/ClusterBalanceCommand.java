@@ -32,7 +32,7 @@ final class ClusterBalanceCommand extends ClusterAction {
   /** The answer. */
   @Doc("Replicas that are on the way to other nodes, or should be.")
   record Answer(
-      @Doc("First those under way, then those to come, then those that cannot move.")
+      @Doc("First those in progress, then those to come, then those that cannot move.")
           List<Move> moves) {}
 
   /** The replicas of one Raft group. */

@@ -4,7 +4,7 @@ import io.flotilla.cli.command.CommandTable;
 import io.flotilla.cli.doctor.HealthCommand;
 import java.util.List;
 
-/** {@code flotilla cluster}: the group of its verbs. */
+/** {@code flotilla cluster}: the parent of its subcommands. */
 public final class ClusterCommand {
 
   private ClusterCommand() {}

@@ -4,7 +4,7 @@ import io.flotilla.cli.command.CommandTable;
 import io.flotilla.cli.local.NodeRunCommand;
 import java.util.List;
 
-/** {@code flotilla node}: the group of its verbs. Options alone are those of {@code run}. */
+/** {@code flotilla node}: the parent of its subcommands. Options alone are those of {@code run}. */
 public final class NodeCommand {
 
   private NodeCommand() {}

@@ -3,7 +3,7 @@ package io.flotilla.cli.cluster;
 import io.flotilla.cli.command.CommandTable;
 import java.util.List;
 
-/** {@code flotilla operation}: the group of its verbs. */
+/** {@code flotilla operation}: the parent of its subcommands. */
 public final class OperationCommand {
 
   private OperationCommand() {}

@@ -3,7 +3,7 @@ package io.flotilla.cli.demo;
 import io.flotilla.cli.local.Await;
 import io.flotilla.cli.local.ClusterFolder;
 import io.flotilla.cli.local.LocalCluster;
-import io.flotilla.cli.local.NodePlace;
+import io.flotilla.cli.local.NodeAddresses;
 import io.flotilla.cli.local.NodeProcess;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Text;
@@ -77,7 +77,7 @@ final class Play {
 
   private void startNodes() throws Exception {
     say("starting three nodes as three processes in " + folder.path());
-    for (NodePlace place : folder.nodes()) {
+    for (NodeAddresses place : folder.nodes()) {
       NodeProcess node = cluster.start(place);
       say("  node " + place.id() + ": pid " + node.pid() + ", " + place.address());
     }
@@ -112,7 +112,7 @@ final class Play {
     int partition = publisher.start().get(ELECTION_LIMIT.toSeconds(), TimeUnit.SECONDS).partition();
     Await.pass(ACT);
     Leader before = leaderOf(partition);
-    NodePlace victim = folder.node(before.nodeId());
+    NodeAddresses victim = folder.node(before.nodeId());
     long acknowledgedBefore = ledger.acknowledgedEvents();
     say(
         "SIGKILL to node "
@@ -173,7 +173,7 @@ final class Play {
         });
   }
 
-  private void awaitCaughtUp(NodePlace victim) {
+  private void awaitCaughtUp(NodeAddresses victim) {
     long restarted = System.nanoTime();
     Await.until(
         "node " + victim.id() + " has caught up", CATCH_UP_LIMIT, () -> caughtUp(victim.id()));

@@ -156,7 +156,7 @@ final class PartitionJudge {
       return name + " cannot be written to, only read: a disk is full";
     }
     return name
-        + (verdict == Verdict.OK ? " is well" : " is not all well, but can be written to")
+        + (verdict == Verdict.OK ? " is well" : " is degraded, but can be written to")
         + ": "
         + led
         + ", and "

@@ -3,7 +3,7 @@ package io.flotilla.cli.generate;
 import io.flotilla.cli.command.CommandTable;
 import java.util.List;
 
-/** {@code flotilla generate}: the group of its verbs. */
+/** {@code flotilla generate}: the parent of its subcommands. */
 public final class GenerateCommand {
 
   private GenerateCommand() {}

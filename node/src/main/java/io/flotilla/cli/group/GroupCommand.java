@@ -3,7 +3,7 @@ package io.flotilla.cli.group;
 import io.flotilla.cli.command.CommandTable;
 import java.util.List;
 
-/** {@code flotilla group}: the group of its verbs. */
+/** {@code flotilla group}: the parent of its subcommands. */
 public final class GroupCommand {
 
   private GroupCommand() {}

@@ -33,7 +33,7 @@ public final class ClusterFolder {
   /** What {@code cluster.json} holds. */
   @Doc("The nodes of a local cluster and their ports.")
   record Plan(
-      @Doc("The nodes, by id.") List<NodePlace> nodes,
+      @Doc("The nodes, by id.") List<NodeAddresses> nodes,
       @Doc("Those that formed the cluster, as id@host:grpcPort:raftPort; all others joined it.")
           List<String> founders) {}
 
@@ -46,7 +46,7 @@ public final class ClusterFolder {
   private static final int RENEW_SECONDS = 5;
 
   private final Path path;
-  private final List<NodePlace> nodes;
+  private final List<NodeAddresses> nodes;
   private final List<String> founders;
   private final String settings;
 
@@ -82,8 +82,8 @@ public final class ClusterFolder {
   }
 
   /** Makes this user an administrator of these nodes, as long as this process runs. */
-  void login(List<NodePlace> places, Logins logins) throws IOException {
-    for (NodePlace node : places) {
+  void login(List<NodeAddresses> places, Logins logins) throws IOException {
+    for (NodeAddresses node : places) {
       logins.began(node.address(), isSecured() ? clusterFile() : null);
     }
     Runtime.getRuntime().addShutdownHook(new Thread(() -> logout(places, logins), "logout"));
@@ -93,12 +93,12 @@ public final class ClusterFolder {
   }
 
   /** On a daemon thread of the JDK. */
-  private static void renewLater(NodePlace node, Logins logins) {
+  private static void renewLater(NodeAddresses node, Logins logins) {
     CompletableFuture.delayedExecutor(RENEW_SECONDS, TimeUnit.SECONDS)
         .execute(() -> renew(node, logins));
   }
 
-  private static void renew(NodePlace node, Logins logins) {
+  private static void renew(NodeAddresses node, Logins logins) {
     try {
       logins.renew(node.address());
     } catch (IOException e) {
@@ -107,8 +107,8 @@ public final class ClusterFolder {
     renewLater(node, logins);
   }
 
-  private static void logout(List<NodePlace> places, Logins logins) {
-    for (NodePlace node : places) {
+  private static void logout(List<NodeAddresses> places, Logins logins) {
+    for (NodeAddresses node : places) {
       try {
         logins.ended(node.address());
       } catch (IOException e) {
@@ -124,12 +124,12 @@ public final class ClusterFolder {
 
   /** A new cluster; the caller has made sure that there is none. */
   public static ClusterFolder create(Path path, int nodes, int basePort) throws IOException {
-    List<NodePlace> places = Ports.choose(nodes, basePort);
+    List<NodeAddresses> places = Ports.choose(nodes, basePort);
     if (basePort != 0) {
       places.forEach(place -> Ports.demandFree(place, "choose other ports: --base-port 9200"));
     }
     Files.createDirectories(path);
-    return write(path, new Plan(places, places.stream().map(NodePlace::member).toList()));
+    return write(path, new Plan(places, places.stream().map(NodeAddresses::member).toList()));
   }
 
   private static ClusterFolder write(Path path, Plan plan) throws IOException {
@@ -143,7 +143,7 @@ public final class ClusterFolder {
   int nextId() {
     return 1
         + Math.max(
-            nodes.stream().mapToInt(NodePlace::id).max().orElse(0),
+            nodes.stream().mapToInt(NodeAddresses::id).max().orElse(0),
             founders.stream()
                 .mapToInt(member -> Integer.parseInt(member.substring(0, member.indexOf('@'))))
                 .max()
@@ -152,7 +152,7 @@ public final class ClusterFolder {
 
   /** The same folder with one more node, which will join the others. */
   ClusterFolder grown() throws IOException {
-    NodePlace more = Ports.next(nextId(), nodes.get(0).grpcPort());
+    NodeAddresses more = Ports.next(nextId(), nodes.get(0).grpcPort());
     return change(
         now ->
             now.stream().anyMatch(node -> node.id() == more.id()) // Of another process.
@@ -161,7 +161,7 @@ public final class ClusterFolder {
   }
 
   /** Each process of {@code flotilla up} may, for its nodes. */
-  private ClusterFolder change(UnaryOperator<List<NodePlace>> change) throws IOException {
+  private ClusterFolder change(UnaryOperator<List<NodeAddresses>> change) throws IOException {
     try (FileChannel lock =
         FileChannel.open(
             path.resolve(PLAN + ".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
@@ -172,12 +172,12 @@ public final class ClusterFolder {
   }
 
   /** The node ended since it was removed from the cluster. */
-  boolean isRemoved(NodePlace node) {
+  boolean isRemoved(NodeAddresses node) {
     return Files.exists(data(node).resolve(REMOVED));
   }
 
   /** Forgets a node that has left the cluster, or never joined it, with its data. */
-  void forget(NodePlace gone) throws IOException {
+  void forget(NodeAddresses gone) throws IOException {
     var unused = change(now -> now.stream().filter(node -> node.id() != gone.id()).toList());
     if (Files.exists(data(gone))) {
       delete(data(gone));
@@ -188,11 +188,11 @@ public final class ClusterFolder {
   public static ClusterFolder open(Path path) throws IOException {
     Path plan = path.resolve(PLAN);
     try {
-      List<NodePlace> places = new ArrayList<>();
+      List<NodeAddresses> places = new ArrayList<>();
       JsonNode json = new ObjectMapper().readTree(plan.toFile());
       for (JsonNode node : json.required("nodes")) {
         places.add(
-            new NodePlace(
+            new NodeAddresses(
                 node.required("id").intValue(),
                 node.required("host").textValue(),
                 node.required("grpc_port").intValue(),
@@ -209,7 +209,7 @@ public final class ClusterFolder {
       return new ClusterFolder(path.toAbsolutePath().normalize(), new Plan(places, founders), "");
     } catch (JsonProcessingException | IllegalArgumentException e) {
       throw CliException.local(
-          "cannot use " + plan, "it is not what flotilla up wrote: " + e.getMessage(), "mend it");
+          "cannot use " + plan, "it is not what flotilla up wrote: " + e.getMessage(), "fix it");
     }
   }
 
@@ -217,12 +217,12 @@ public final class ClusterFolder {
     return path;
   }
 
-  public List<NodePlace> nodes() {
+  public List<NodeAddresses> nodes() {
     return nodes;
   }
 
   /** The node of this id, or an error that names those there are. */
-  public NodePlace node(int id) {
+  public NodeAddresses node(int id) {
     return nodes.stream()
         .filter(node -> node.id() == id)
         .findFirst()
@@ -239,36 +239,36 @@ public final class ClusterFolder {
 
   /** All client addresses, for {@code --server}. */
   public String servers() {
-    return nodes.stream().map(NodePlace::address).collect(Collectors.joining(","));
+    return nodes.stream().map(NodeAddresses::address).collect(Collectors.joining(","));
   }
 
   /** The folder of a node. */
-  public Path folder(NodePlace node) {
+  public Path folder(NodeAddresses node) {
     return path.resolve("node-" + node.id());
   }
 
-  private Path data(NodePlace node) {
+  private Path data(NodeAddresses node) {
     return folder(node).resolve("data");
   }
 
   /** Where a node's output goes. */
-  public Path log(NodePlace node) {
+  public Path log(NodeAddresses node) {
     return folder(node).resolve("log.txt");
   }
 
   /** Where a node's process id stands. */
-  Path pid(NodePlace node) {
+  Path pid(NodeAddresses node) {
     return folder(node).resolve("pid");
   }
 
   /** Writes a node's configuration, anew at each start, and says where. */
-  Path configure(NodePlace node) throws IOException {
+  Path configure(NodeAddresses node) throws IOException {
     Files.createDirectories(folder(node));
     boolean founder = founders.contains(node.member());
     String others =
         (founder
                 ? founders.stream()
-                : nodes.stream().filter(each -> each.id() != node.id()).map(NodePlace::address))
+                : nodes.stream().filter(each -> each.id() != node.id()).map(NodeAddresses::address))
             .map(Json::line)
             .collect(Collectors.joining(", "));
     Path file = folder(node).resolve("config.yaml");

@@ -71,7 +71,7 @@ final class DevNode {
             ? ClusterFolder.open(dir)
             : ClusterFolder.create(dir, 1, basePort);
     demandOneNode(opened, dir);
-    NodePlace place = opened.nodes().get(0);
+    NodeAddresses place = opened.nodes().get(0);
     NodeProcess.refuseIfRunning(opened, place);
     if (secure) {
       opened.secure();
@@ -150,7 +150,7 @@ final class DevNode {
     }
   }
 
-  private void say(Started node, NodePlace place, ClusterFolder folder, boolean gone) {
+  private void say(Started node, NodeAddresses place, ClusterFolder folder, boolean gone) {
     Path dir = folder.path();
     String address = "localhost:" + place.grpcPort();
     String console = node.console().replace("127.0.0.1", "localhost").replaceFirst("/$", "");

@@ -53,7 +53,7 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   /** Starts a node, also one that has ended before. */
-  public synchronized NodeProcess start(NodePlace place) throws IOException {
+  public synchronized NodeProcess start(NodeAddresses place) throws IOException {
     if (closed) {
       throw new IllegalStateException("the cluster is being stopped");
     }
@@ -88,7 +88,7 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   /** The same for who has started all nodes of the folder: nobody else is waited for. */
-  public ClusterDescription awaitReady(FlotillaClient client, List<NodePlace> places)
+  public ClusterDescription awaitReady(FlotillaClient client, List<NodeAddresses> places)
       throws InterruptedException {
     return awaitReady(client, places, note -> {});
   }
@@ -101,7 +101,7 @@ public final class LocalCluster implements AutoCloseable {
    * @return what the cluster said of itself
    */
   public ClusterDescription awaitReady(
-      FlotillaClient client, List<NodePlace> places, Consumer<String> note)
+      FlotillaClient client, List<NodeAddresses> places, Consumer<String> note)
       throws InterruptedException {
     AtomicReference<@Nullable ClusterDescription> found = new AtomicReference<>();
     awaitReady(
@@ -170,9 +170,9 @@ public final class LocalCluster implements AutoCloseable {
    *
    * @param note told from time to time what is waited for
    */
-  void awaitWhole(List<NodePlace> places, Consumer<String> note) throws InterruptedException {
+  void awaitWhole(List<NodeAddresses> places, Consumer<String> note) throws InterruptedException {
     long told = System.nanoTime();
-    for (NodePlace place : places) {
+    for (NodeAddresses place : places) {
       for (String what = obstacle(place);
           !what.isEmpty() && !isRemoved(place);
           what = obstacle(place)) {
@@ -188,7 +188,7 @@ public final class LocalCluster implements AutoCloseable {
     }
   }
 
-  private static String obstacle(NodePlace place) {
+  private static String obstacle(NodeAddresses place) {
     try {
       return place.httpPort() == 0 ? "" : ReadyPage.obstacle(place.httpPort());
     } catch (IOException elsewhere) {
@@ -200,11 +200,11 @@ public final class LocalCluster implements AutoCloseable {
   private synchronized List<Integer> absent() {
     return folder.nodes().stream()
         .filter(node -> !running.containsKey(node.id()) && !Ports.answers(node))
-        .map(NodePlace::id)
+        .map(NodeAddresses::id)
         .toList();
   }
 
-  private boolean ready(ClusterDescription cluster, List<NodePlace> places) {
+  private boolean ready(ClusterDescription cluster, List<NodeAddresses> places) {
     List<Integer> up =
         cluster.nodes().stream()
             .filter(node -> node.state() == NodeDescription.State.UP)
@@ -232,7 +232,7 @@ public final class LocalCluster implements AutoCloseable {
 
   /** Takes a node out of the folder that ended since it was removed from the cluster. */
   boolean forgetRemoved(Ended ended) {
-    NodePlace place = ended.node().place();
+    NodeAddresses place = ended.node().place();
     boolean gone = folder.isRemoved(place);
     if (gone) {
       forget(place);
@@ -241,7 +241,7 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   /** Takes a node out of the folder. */
-  void forget(NodePlace place) {
+  void forget(NodeAddresses place) {
     try {
       folder.forget(place);
     } catch (IOException e) {
@@ -252,7 +252,7 @@ public final class LocalCluster implements AutoCloseable {
     }
   }
 
-  private boolean isRemoved(NodePlace place) {
+  private boolean isRemoved(NodeAddresses place) {
     return removed.contains(place.id());
   }
 

@@ -22,12 +22,12 @@ public final class NodeProcess {
   private static final long STOP_SECONDS = 60;
   private static final int LOG_TAIL_LINES = 12;
 
-  private final NodePlace place;
+  private final NodeAddresses place;
   private final Path folder;
   private final Path log;
   private final Process process;
 
-  private NodeProcess(NodePlace place, Path folder, Path log, Process process) {
+  private NodeProcess(NodeAddresses place, Path folder, Path log, Process process) {
     this.place = place;
     this.folder = folder;
     this.log = log;
@@ -36,7 +36,8 @@ public final class NodeProcess {
 
   /** Starts a node of the folder; refuses when it runs already or its ports are taken. */
   public static NodeProcess start(
-      ClusterFolder cluster, NodePlace place, Map<String, String> environment) throws IOException {
+      ClusterFolder cluster, NodeAddresses place, Map<String, String> environment)
+      throws IOException {
     refuseIfRunning(cluster, place);
     Ports.demandFree(
         place,
@@ -58,7 +59,7 @@ public final class NodeProcess {
     return node;
   }
 
-  static void refuseIfRunning(ClusterFolder cluster, NodePlace place) throws IOException {
+  static void refuseIfRunning(ClusterFolder cluster, NodeAddresses place) throws IOException {
     Optional<ProcessHandle> running = running(cluster.pid(place));
     if (running.isPresent()) {
       throw CliException.local(
@@ -87,7 +88,7 @@ public final class NodeProcess {
     return handle.info().startInstant().map(Instant::toEpochMilli).orElse(0L);
   }
 
-  public NodePlace place() {
+  public NodeAddresses place() {
     return place;
   }
 

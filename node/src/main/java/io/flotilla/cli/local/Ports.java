@@ -29,42 +29,42 @@ final class Ports {
   private Ports() {}
 
   /** Places for nodes from a base port on; base 0 takes any free ports. */
-  static List<NodePlace> choose(int nodes, int base) {
+  static List<NodeAddresses> choose(int nodes, int base) {
     if (base == 0) {
       return free(nodes);
     }
-    List<NodePlace> places = new ArrayList<>();
+    List<NodeAddresses> places = new ArrayList<>();
     for (int id = 1; id <= nodes; id++) {
       int first = base + STRIDE * (id - 1);
       places.add(
-          new NodePlace(
-              id, NodePlace.LOOPBACK, first, first + HTTP, first + RAFT, first + CONSOLE));
+          new NodeAddresses(
+              id, NodeAddresses.LOOPBACK, first, first + HTTP, first + RAFT, first + CONSOLE));
     }
     return places;
   }
 
   /** A place for one more node: behind the others, or wherever ports are free. */
-  static NodePlace next(int id, int base) {
-    NodePlace place = choose(id, base).get(id - 1);
+  static NodeAddresses next(int id, int base) {
+    NodeAddresses place = choose(id, base).get(id - 1);
     try {
       demandFree(place, "");
       return place;
     } catch (CliException taken) {
-      NodePlace free = free(1).get(0);
-      return new NodePlace(
+      NodeAddresses free = free(1).get(0);
+      return new NodeAddresses(
           id, free.host(), free.grpcPort(), free.httpPort(), free.raftPort(), free.consolePort());
     }
   }
 
   /** Refuses when one of the ports of a node is in use. */
-  static void demandFree(NodePlace place, String remedy) {
+  static void demandFree(NodeAddresses place, String remedy) {
     demandFree(place, place.grpcPort(), remedy);
     demandFree(place, place.httpPort(), remedy);
     demandFree(place, place.raftPort(), remedy);
   }
 
   /** Whether something takes connections for the node's clients. */
-  static boolean answers(NodePlace place) {
+  static boolean answers(NodeAddresses place) {
     try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress(place.host(), place.grpcPort()), CONNECT_MS_MAX);
       return true;
@@ -73,7 +73,7 @@ final class Ports {
     }
   }
 
-  private static void demandFree(NodePlace place, int port, String remedy) {
+  private static void demandFree(NodeAddresses place, int port, String remedy) {
     try (ServerSocket socket = bind(port)) {
       if (!socket.isBound()) {
         throw new IOException("not bound");
@@ -87,19 +87,19 @@ final class Ports {
   }
 
   /** Held open together, so that no port is given twice. */
-  private static List<NodePlace> free(int nodes) {
+  private static List<NodeAddresses> free(int nodes) {
     List<ServerSocket> held = new ArrayList<>();
     try {
       for (int i = 0; i < 4 * nodes; i++) {
         held.add(bind(0));
       }
-      List<NodePlace> places = new ArrayList<>();
+      List<NodeAddresses> places = new ArrayList<>();
       for (int id = 1; id <= nodes; id++) {
         int grpc = held.get(4 * id - 4).getLocalPort();
         int http = held.get(4 * id - 3).getLocalPort();
         int raft = held.get(4 * id - 2).getLocalPort();
         int console = held.get(4 * id - 1).getLocalPort();
-        places.add(new NodePlace(id, NodePlace.LOOPBACK, grpc, http, raft, console));
+        places.add(new NodeAddresses(id, NodeAddresses.LOOPBACK, grpc, http, raft, console));
       }
       return places;
     } catch (IOException e) {

@@ -100,15 +100,15 @@ public final class UpCommand extends Action {
 
   private ExitCode cluster(Printer printer) throws Exception {
     ClusterFolder folder = folder(printer.terminal().environment());
-    List<NodePlace> places = node == null ? folder.nodes() : List.of(folder.node(node));
-    for (NodePlace place : places) {
+    List<NodeAddresses> places = node == null ? folder.nodes() : List.of(folder.node(node));
+    for (NodeAddresses place : places) {
       NodeProcess.refuseIfRunning(folder, place);
     }
     Terminal terminal = printer.terminal();
     secure(folder);
     try (LocalCluster cluster = new LocalCluster(folder, terminal.environment())) {
       List<Started> started = new ArrayList<>();
-      for (NodePlace place : places) {
+      for (NodeAddresses place : places) {
         started.add(Started.of(cluster.start(place), folder));
         say(started.get(started.size() - 1).text(), printer);
       }
@@ -239,7 +239,7 @@ public final class UpCommand extends Action {
   }
 
   private static void awaitReady(
-      LocalCluster cluster, ClusterFolder folder, List<NodePlace> places, Terminal terminal)
+      LocalCluster cluster, ClusterFolder folder, List<NodeAddresses> places, Terminal terminal)
       throws InterruptedException {
     Silence.logs();
     try (FlotillaClient client =

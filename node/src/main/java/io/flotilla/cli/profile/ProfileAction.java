@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A command about profiles. How it answers is not decided by one, so that a profile can always be
- * mended.
+ * fixed.
  */
 abstract class ProfileAction extends Action {
 

@@ -3,7 +3,7 @@ package io.flotilla.cli.profile;
 import io.flotilla.cli.command.CommandTable;
 import java.util.List;
 
-/** {@code flotilla profile}: the group of its verbs. */
+/** {@code flotilla profile}: the parent of its subcommands. */
 public final class ProfileCommand {
 
   private ProfileCommand() {}

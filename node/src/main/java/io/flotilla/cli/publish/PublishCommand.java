@@ -36,12 +36,12 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla subscribe", "flotilla topic create"})
 public final class PublishCommand extends ClusterAction {
 
-  /** After Ctrl-C, for answers to what is under way. */
+  /** After Ctrl-C, for answers to what is in flight. */
   private static final Duration LAST_ANSWERS = Duration.ofSeconds(3);
 
   /**
    * An event's time counts from when it is handed over, so what waits before it must fit through a
-   * slow line within {@code --timeout}: 0.4 MB/s by default. Many times what is under way at once.
+   * slow line within {@code --timeout}: 0.4 MB/s by default. Many times what is in flight at once.
    */
   private static final long BUFFER_BYTES = 4 << 20;
 

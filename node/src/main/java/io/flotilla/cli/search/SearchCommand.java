@@ -74,7 +74,7 @@ public final class SearchCommand extends ClusterAction {
       names = "--until",
       paramLabel = "POSITION",
       converter = PositionConverter.class,
-      description = "Where to end, this one left out. Default: latest, the end as it is now.")
+      description = "Where to end (exclusive). Default: latest, the end as it is now.")
   StartPosition until = StartPosition.latest();
 
   @Option(

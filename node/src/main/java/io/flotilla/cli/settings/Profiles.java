@@ -57,7 +57,7 @@ public final class Profiles {
         throw CliException.local(
             "cannot read the profiles in " + profiles.file,
             "it is not what flotilla profile wrote: " + e.getMessage(),
-            "mend it, or remove it and set them again: flotilla profile set --help");
+            "fix it, or remove it and set them again: flotilla profile set --help");
       }
     }
     return profiles;

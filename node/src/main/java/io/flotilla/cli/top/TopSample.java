@@ -66,7 +66,7 @@ record TopSample(
 
   private static final int ROWS = 10;
 
-  /** A picture of a cluster names no more replicas. */
+  /** A description of a cluster names no more replicas. */
   private static final int REPLICAS_TOLD_MAX = 10_000;
 
   /**

@@ -3,7 +3,7 @@ package io.flotilla.cli.topic;
 import io.flotilla.cli.command.CommandTable;
 import java.util.List;
 
-/** {@code flotilla topic}: the group of its verbs. */
+/** {@code flotilla topic}: the parent of its subcommands. */
 public final class TopicCommand {
 
   private TopicCommand() {}

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a browser asks for, as it stands in the address.
+ * A browser's request for events, parsed from the URL.
  *
  * @param query which events
  * @param resume where an earlier search or live view has come to; empty = none

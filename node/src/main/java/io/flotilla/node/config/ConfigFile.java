@@ -59,7 +59,7 @@ final class ConfigFile {
     }
   }
 
-  /** Without the picture of the place, which the parser draws over several lines. */
+  /** Without the excerpt of the file, which the parser prints on several lines. */
   private static String said(JsonProcessingException e) {
     return e.getOriginalMessage()
         .lines()

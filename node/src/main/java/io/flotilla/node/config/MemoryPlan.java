@@ -64,7 +64,7 @@ public record MemoryPlan(
   /** Of a heap that somebody chose, or that follows a container's limit. */
   private static final int STORE_HEAP_SHARE = 4;
 
-  /** What publishers have under way fits beside what Raft keeps for followers. */
+  /** What publishers have in flight fits beside what Raft keeps for followers. */
   private static final int PUBLISH_HEAP_SHARE = 4;
 
   private static final long PUBLISH_MAX = 256 * MIB;

@@ -20,9 +20,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands on their way into a coordinator's Raft log. One entry is under way at a time; what comes
+ * Commands on their way into a coordinator's Raft log. One entry is in flight at a time; what comes
  * meanwhile goes together in the next one, so a thousand members that join at once cost a few
- * entries, and few rebalances. Nothing waits when nothing is under way. Confined to
+ * entries, and few rebalances. Nothing waits when nothing is in flight. Confined to
  * flotilla-coordinator, on which futures complete, too.
  */
 final class CommandQueue {

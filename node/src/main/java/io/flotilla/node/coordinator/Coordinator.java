@@ -366,7 +366,7 @@ final class Coordinator {
       String name = image.state().getName();
       ConsumerGroupCommand forget = Forgetting.command(image.state(), unusedSinceMs);
       if (forget != null) {
-        LOG.info("forgotten after long consumerGroup={} what={}", name, forget.getCommandCase());
+        LOG.info("removing expired state consumerGroup={} what={}", name, forget.getCommandCase());
         propose(name, forget);
       }
     }

@@ -27,22 +27,23 @@ final class GroupSnapshots {
     return (request.getNamesCount() > 0 ? sorted : sorted.limit(request.getLimit()))
         .map(coordinator.groups()::get)
         .filter(Objects::nonNull)
-        .map(image -> picture(coordinator, image, request.getMembers()))
+        .map(image -> snapshot(coordinator, image, request.getMembers()))
         .toList();
   }
 
-  private static GroupSnapshot picture(Coordinator coordinator, GroupImage image, boolean members) {
-    GroupSnapshot.Builder picture =
+  private static GroupSnapshot snapshot(
+      Coordinator coordinator, GroupImage image, boolean members) {
+    GroupSnapshot.Builder snapshot =
         GroupSnapshot.newBuilder()
             .setState(image.state().toByteString())
             .setMemberCount(image.members().size())
             .setRebalancing(image.isRebalancing());
     if (members) {
       for (MemberState member : image.members().values()) {
-        picture.addMembers(member.toByteString());
-        picture.addNodes(coordinator.nodeOf(member.getMemberId()));
+        snapshot.addMembers(member.toByteString());
+        snapshot.addNodes(coordinator.nodeOf(member.getMemberId()));
       }
     }
-    return picture.build();
+    return snapshot.build();
   }
 }

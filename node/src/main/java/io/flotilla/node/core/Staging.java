@@ -5,9 +5,9 @@ import io.flotilla.node.store.Table;
 import io.flotilla.node.store.WriteBatch;
 
 /**
- * A group's rows on their way into the store from another replica, beside those in use, which stay
- * whole and readable until one write puts the new ones in their place. Confined to the thread that
- * rebuilds; it never writes what is in use.
+ * Stages the rows of a Raft group that are copied from another replica. The live rows stay complete
+ * and readable until one atomic write replaces them. Confined to the thread that rebuilds; it never
+ * writes live rows.
  */
 public interface Staging {
 

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches how much is free where a node keeps its data, and says in which state that is; one log
- * line a change. Keeps the reserve and gives it up when hardly anything else is left. One thread,
- * which asks the file system four times a second; the status may be read by any.
+ * Monitors the free space of the data folder, and logs each change of its state. Keeps the reserve
+ * file, and deletes it when the disk is nearly full. One thread asks the file system four times a
+ * second. Any thread may read the status.
  */
 public final class DiskGuard implements AutoCloseable {
 
@@ -120,7 +120,7 @@ public final class DiskGuard implements AutoCloseable {
     if (reserve.size() > 0 && status.freeBytes() < config.reserve(status.totalBytes())) {
       long bytes = reserve.size();
       reserve.release();
-      LOG.warn("disk reserve is given up bytes={}: {}", bytes, status);
+      LOG.warn("disk reserve released bytes={}: {}", bytes, status);
     }
   }
 

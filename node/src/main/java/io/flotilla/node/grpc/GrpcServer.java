@@ -334,7 +334,7 @@ public final class GrpcServer {
   private void endNow() throws InterruptedException {
     server.shutdownNow();
     if (!server.awaitTermination(FORCE_WAIT.toMillis(), TimeUnit.MILLISECONDS)) {
-      LOG.error("the server did not end; the process will");
+      LOG.error("the gRPC server did not stop in time");
     }
   }
 }

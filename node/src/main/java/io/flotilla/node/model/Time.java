@@ -1,8 +1,8 @@
 package io.flotilla.node.model;
 
 /**
- * The wall clock and the monotonic clock of this machine. Whoever measures or stamps by more than a
- * single call takes it as a parameter, so that a test can move the time. Thread-safe.
+ * The wall clock and the monotonic clock of this machine. A class takes it as a parameter if its
+ * tests move the time, or if it needs both clocks. Thread-safe.
  */
 public interface Time {
 

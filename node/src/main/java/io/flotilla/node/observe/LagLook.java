@@ -49,13 +49,13 @@ final class LagLook {
     }
   }
 
-  private record Place(PartitionId partition, String group) {}
+  private record Key(PartitionId partition, String group) {}
 
   private record Oldest(long offset, Waiting waiting) {}
 
   private final Supplier<Collection<Partition>> partitions;
   private final Time time;
-  private Map<Place, Oldest> oldest = new HashMap<>();
+  private Map<Key, Oldest> oldest = new HashMap<>();
   private Map<String, Lag> lags = Map.of();
   private long nextLook;
   private int reads;
@@ -79,7 +79,7 @@ final class LagLook {
 
   private void look() {
     Map<String, Lag> sums = new HashMap<>();
-    Map<Place, Oldest> known = new HashMap<>();
+    Map<Key, Oldest> known = new HashMap<>();
     reads = 0;
     for (Partition partition : partitions.get()) {
       if (partition.leads() && !partition.closed()) {
@@ -98,14 +98,14 @@ final class LagLook {
     lags = sums;
   }
 
-  private Lag lag(Partition partition, String group, long committed, Map<Place, Oldest> known) {
+  private Lag lag(Partition partition, String group, long committed, Map<Key, Oldest> known) {
     // What was trimmed cannot be processed any more.
     long next = Math.max(committed, partition.logStartOffset());
     long events = Math.max(0, partition.highWatermark() - next);
     if (events == 0) {
       return Lag.NONE;
     }
-    Place place = new Place(partition.id(), group);
+    Key place = new Key(partition.id(), group);
     Oldest before = oldest.get(place);
     boolean moved = before == null || before.offset() != next || before.waiting().appendMs() == 0;
     Oldest now = moved && reads < READS_MAX ? read(partition, next) : before;

@@ -33,11 +33,11 @@ final class ReplicaLook {
       long followerEntries,
       double followerSeconds) {}
 
-  private record Place(long group, String peer) {}
+  private record Key(long group, String peer) {}
 
   private final Observed of;
   private final Time time;
-  private Map<Place, Long> wellAt = new HashMap<>();
+  private Map<Key, Long> wellAt = new HashMap<>();
 
   ReplicaLook(Observed of, Time time) {
     this.of = of;
@@ -51,7 +51,7 @@ final class ReplicaLook {
     long followerEntries = 0;
     long longestNanos = 0;
     MetadataImage image = of.images().get();
-    Map<Place, Long> seen = new HashMap<>();
+    Map<Key, Long> seen = new HashMap<>();
     for (long group : of.raft().groups()) {
       Replica replica = of.raft().replica(group);
       if (replica == null) {
@@ -100,9 +100,9 @@ final class ReplicaLook {
         .allMatch(peer -> peer.equals(of.raft().peerId()) || replica.isCaughtUp(peer));
   }
 
-  private long behindNanos(long group, Replica replica, String peer, Map<Place, Long> seen) {
+  private long behindNanos(long group, Replica replica, String peer, Map<Key, Long> seen) {
     long now = time.nanos();
-    Place place = new Place(group, peer);
+    Key place = new Key(group, peer);
     long well = replica.isCaughtUp(peer) ? now : wellAt.getOrDefault(place, now);
     seen.put(place, well);
     return now - well;

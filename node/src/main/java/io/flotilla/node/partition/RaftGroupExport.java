@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftGroupExport {
 
-  /** Chunks behind which it can go on: more than are under way in a stream. */
+  /** Chunks behind which it can go on: more than are in flight in a stream. */
   private static final int MARKS_MAX = 256;
 
   /** Rows of one table, whose keys are sent without their first bytes. Immutable. */

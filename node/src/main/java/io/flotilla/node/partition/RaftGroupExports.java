@@ -95,7 +95,7 @@ public final class RaftGroupExports implements AutoCloseable {
     raft.holdLog(group, fresh, before.index(), OPEN_TIME_MAX);
     RaftGroupExport export = export(fresh, group, before, info);
     open.put(fresh, export);
-    LOG.info("group is given to another node group={} at={}", group, export.at());
+    LOG.info("exporting a Raft group to another node group={} at={}", group, export.at());
     return export;
   }
 
@@ -131,7 +131,7 @@ public final class RaftGroupExports implements AutoCloseable {
   /** All of it has been given. */
   public void complete(RaftGroupExport export) {
     LOG.info(
-        "group was given to another node group={} at={} MB={}",
+        "Raft group was exported group={} at={} MB={}",
         export.group(),
         export.at(),
         export.totals().bytes() / 1_000_000);

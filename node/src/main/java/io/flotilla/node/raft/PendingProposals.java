@@ -74,7 +74,7 @@ final class PendingProposals {
             each -> {
               each.proposal.failed(
                   ProposalException.Kind.UNKNOWN,
-                  "the replica was closed while the entry was under way",
+                  "the replica was closed while the entry was in flight",
                   null);
               return true;
             });

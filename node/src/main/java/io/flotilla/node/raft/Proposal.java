@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class Proposal implements Message {
 
   /**
-   * For what was under way when leadership was lost. The next leader's first entry settles it, a
+   * For what was in flight when leadership was lost. The next leader's first entry settles it, a
    * round of votes later; a replica that is cut off never hears of it.
    */
   private static final long SETTLE_MS_MAX = 1_000;

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Has Ratis open, close and remove groups while its server runs. Thread-safe; blocks. */
+/** Opens, closes and removes Raft groups in a running Ratis server. Thread-safe; blocks. */
 final class RaftGroupLifecycle implements RebuildSwitch.Divisions {
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftGroupLifecycle.class);

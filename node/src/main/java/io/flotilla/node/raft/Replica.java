@@ -153,7 +153,7 @@ public final class Replica {
     }
     // Also "not leader": it may have been appended before leadership was lost, and commit yet.
     throw new ProposalException(
-        ProposalException.Kind.UNKNOWN, "leadership was lost while the entry was under way", cause);
+        ProposalException.Kind.UNKNOWN, "leadership was lost while the entry was in flight", cause);
   }
 
   public boolean isLeader() {
@@ -208,8 +208,8 @@ public final class Replica {
   }
 
   /**
-   * It is open, and a member of its group by a change of members that is complete: one that is
-   * under way could still be lost with its leader. Also false while its rows are switched.
+   * It is open, and a member of its group by a change of members that is complete: one that is in
+   * flight could still be lost with its leader. Also false while its rows are switched.
    */
   public boolean isMember() {
     try {

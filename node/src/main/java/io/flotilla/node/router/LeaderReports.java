@@ -61,7 +61,7 @@ public final class LeaderReports implements AutoCloseable {
                 (outcome, fault) -> {
                   underWay.set(false);
                   if (fault == null) {
-                    rolesChanged(); // What changed while this report was under way.
+                    rolesChanged(); // What changed while this report was in flight.
                   } else {
                     LOG.debug("leaders could not be reported; it is tried again", fault);
                   }

@@ -5,8 +5,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
 /**
- * The metadata as this node has applied it, and who wants to hear of changes. Thread-safe.
- * Published by the thread that applies; listeners must only hand off.
+ * The current metadata image of this node, and its listeners. Thread-safe. Listeners run on the
+ * thread that applies, so they must pass their work to another thread.
  */
 public final class MetadataImages implements Consumer<MetadataImage> {
 

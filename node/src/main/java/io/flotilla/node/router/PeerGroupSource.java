@@ -89,7 +89,7 @@ public final class PeerGroupSource implements RebuildSource {
   private static final class Inbox
       implements ClientResponseObserver<StreamGroupRequest, StreamGroupResponse> {
 
-    /** Chunks under way, so that the network and the disk work at the same time. */
+    /** Chunks in flight, so that the network and the disk work at the same time. */
     private static final int AHEAD = 4;
 
     private record Item(@Nullable StreamGroupResponse part, @Nullable Throwable fault) {}

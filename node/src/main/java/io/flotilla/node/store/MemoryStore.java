@@ -13,9 +13,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store in memory, for tests of everything above it. Safe for many threads by one lock; a scan
- * copies its rows, so it is exact rather than fast. It forgets as a disk does: {@link #crash} is
- * what a node finds after its process died, which is what was flushed.
+ * A store in memory, for tests of everything above it. Thread-safe by one lock; a scan copies its
+ * rows, so it is exact rather than fast. It forgets as a disk does: {@link #crash} is what a node
+ * finds after its process died, which is what was flushed.
  */
 public final class MemoryStore implements Store {
 

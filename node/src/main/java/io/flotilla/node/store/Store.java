@@ -3,7 +3,7 @@ package io.flotilla.node.store;
 /**
  * A node's ordered key-value store. Committed batches are atomic and ordered, but only durable
  * after {@link #flush}: what was committed since may be lost by a crash, always as a suffix of
- * whole batches (the Raft log holds it and is replayed). Safe for many threads.
+ * whole batches (the Raft log holds it and is replayed). Thread-safe.
  */
 public interface Store extends View, AutoCloseable {
 

@@ -4,8 +4,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Bounds the bytes a second that all who share it take together: who took has to wait until that
- * was due. Thread-safe.
+ * A rate limiter in bytes a second, shared by its callers. A caller takes bytes first, and then
+ * waits until the rate allows them. Thread-safe.
  */
 public final class Pace {
 

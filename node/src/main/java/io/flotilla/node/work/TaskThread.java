@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A daemon thread that runs tasks again and again, and others in between, one at a time. What a
- * task throws is logged, the same in a row once a minute, and the thread goes on. After its end
- * none of them runs any more, and what it is given is dropped. Thread-safe.
+ * A daemon thread that runs periodic and one-off tasks, one at a time. An exception is logged and
+ * the thread goes on; one that repeats is logged once a minute. After the thread has ended, tasks
+ * are dropped. Thread-safe.
  */
 public final class TaskThread implements Executor, AutoCloseable {
 

@@ -35,9 +35,9 @@ final class ClusterFolderTest {
   void nodesLieTenPortsApart() {
     assertThat(Ports.choose(3, 9095))
         .containsExactly(
-            new NodePlace(1, "127.0.0.1", 9095, 9096, 9097, 9098),
-            new NodePlace(2, "127.0.0.1", 9105, 9106, 9107, 9108),
-            new NodePlace(3, "127.0.0.1", 9115, 9116, 9117, 9118));
+            new NodeAddresses(1, "127.0.0.1", 9095, 9096, 9097, 9098),
+            new NodeAddresses(2, "127.0.0.1", 9105, 9106, 9107, 9108),
+            new NodeAddresses(3, "127.0.0.1", 9115, 9116, 9117, 9118));
   }
 
   @Test
@@ -59,7 +59,7 @@ final class ClusterFolderTest {
     assertThat(yaml.at("/node/id").asInt()).isEqualTo(2);
     assertThat(Path.of(yaml.at("/node/dir").asText()))
         .isEqualTo(folder.folder(folder.node(2)).resolve("data"));
-    NodePlace third = folder.nodes().get(2);
+    NodeAddresses third = folder.nodes().get(2);
     assertThat(yaml.at("/cluster/nodes/2").asText())
         .isEqualTo("3@127.0.0.1:" + third.grpcPort() + ":" + third.raftPort());
     assertThat(yaml.at("/http/port").asInt()).isEqualTo(folder.node(2).httpPort());
@@ -81,7 +81,7 @@ final class ClusterFolderTest {
     YAMLMapper yaml = new YAMLMapper();
     assertThat(yaml.readTree(grown.configure(grown.node(4)).toFile()).at("/cluster/join"))
         .extracting(JsonNode::asText)
-        .containsExactlyElementsOf(formed.nodes().stream().map(NodePlace::address).toList());
+        .containsExactlyElementsOf(formed.nodes().stream().map(NodeAddresses::address).toList());
     assertThat(yaml.readTree(grown.configure(grown.node(1)).toFile()).at("/cluster/nodes"))
         .hasSize(3);
 
@@ -104,7 +104,7 @@ final class ClusterFolderTest {
   @Test
   void aRunningNodeIsNotStartedTwice() throws Exception {
     ClusterFolder folder = ClusterFolder.create(dir, 1, 0);
-    NodePlace node = folder.node(1);
+    NodeAddresses node = folder.node(1);
     Files.createDirectories(folder.folder(node));
     ProcessHandle self = ProcessHandle.current();
     long started = self.info().startInstant().orElseThrow().toEpochMilli();

@@ -186,7 +186,7 @@ class PagesTest {
 
   @Test
   void otherConsolesAreToldOrWhyThereIsNoWayToThem() {
-    Place place = new Place(1, "1", true, List.of(), 0);
+    ServingNode place = new ServingNode(1, "1", true, List.of(), 0);
     ClusterDescription cluster =
         new ClusterDescription(
             "c",
@@ -212,15 +212,15 @@ class PagesTest {
             List.of(),
             List.of(),
             List.of());
-    Place seen = place.seenIn(cluster);
+    ServingNode seen = place.seenIn(cluster);
     assertThat(seen.others())
         .containsExactly(
-            new Place.Other(2, "127.0.0.1:2", ""),
-            new Place.Other(3, "", "has its console for its own machine alone"),
-            new Place.Other(4, "node-4:4", ""),
-            new Place.Other(5, "", "has no console"),
-            new Place.Other(6, "", "did not tell where its console is"),
-            new Place.Other(7, "", "does not answer"));
+            new ServingNode.Other(2, "127.0.0.1:2", ""),
+            new ServingNode.Other(3, "", "has its console for its own machine alone"),
+            new ServingNode.Other(4, "node-4:4", ""),
+            new ServingNode.Other(5, "", "has no console"),
+            new ServingNode.Other(6, "", "did not tell where its console is"),
+            new ServingNode.Other(7, "", "does not answer"));
     assertThat(seen.more()).isZero();
   }
 

@@ -45,7 +45,7 @@ final class Mutants {
     named.put("writes-the-index-apart", Mutants::indexIsApartFromTheRows);
     named.put("trims-too-much", Mutants::trimsTooMuch);
     named.put("compacts-the-last-event", Mutants::compactionTakesTheLast);
-    named.put("rebuilds-without-cursors", () -> snapshotForgets(Table.COMMITTED_OFFSETS));
+    named.put("rebuilds-without-committed-offsets", () -> snapshotForgets(Table.COMMITTED_OFFSETS));
     named.put("rebuilds-without-superseded", () -> snapshotForgets(Table.SUPERSEDED));
     named.put("rebuilds-without-groups", () -> snapshotForgets(Table.GROUPS));
     return named;

@@ -35,7 +35,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** {@link Access} over unary calls in the caller's thread. Safe for many threads. */
+/** {@link Access} over unary calls in the caller's thread. Thread-safe. */
 public record AccessCalls(UnaryCalls unary, Duration timeout) implements Access {
 
   private static final int PAGE_SIZE = 1_000;

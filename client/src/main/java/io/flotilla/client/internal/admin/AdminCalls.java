@@ -49,7 +49,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/** {@link Admin} over unary calls in the caller's thread. Safe for many threads. */
+/** {@link Admin} over unary calls in the caller's thread. Thread-safe. */
 public final class AdminCalls implements Admin {
 
   private static final int PAGE_SIZE = 1_000;

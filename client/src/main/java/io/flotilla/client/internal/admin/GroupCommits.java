@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Commits offsets of a consumer group by calls of CommitOffsets, not on the member's stream: so
  * they go on while that is replaced, and may be repeated on any server, because a commit that
- * arrives twice, or late, changes nothing. Never blocks. Safe for many threads.
+ * arrives twice, or late, changes nothing. Never blocks. Thread-safe.
  */
 public final class GroupCommits {
 

@@ -39,7 +39,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * HTTP/2 connections to each node, opened on first use and shared by everything the client does:
  * one, and another for each {@link #CALLS_PER_CONNECTION} calls that are open at once, since a node
  * lets only so many of them run on a connection, and the rest would wait for streams that never
- * end. Safe for many threads.
+ * end. Thread-safe.
  */
 public final class Channels implements AutoCloseable {
 

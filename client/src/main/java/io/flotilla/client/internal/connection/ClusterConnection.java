@@ -5,7 +5,7 @@ import java.util.List;
 
 /**
  * A client's connection to its cluster, shared by all that the client does. Connects when something
- * is called for the first time. Safe for many threads.
+ * is called for the first time. Thread-safe.
  *
  * @param channels HTTP/2 connections to the nodes
  * @param topology which node leads which partition

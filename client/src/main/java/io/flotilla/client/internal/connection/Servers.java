@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * The nodes that any call may go to: those given at the beginning, which are for the first contact,
  * and all that the cluster has named since. One that could not be reached is avoided for a while.
- * Safe for many threads.
+ * Thread-safe.
  */
 final class Servers {
 

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * Topics, their partitions and leaders, as far as the client knows: from WatchTopology (one stream,
  * moved to another server when it is lost or its server does not answer), from errors that name a
  * leader, and from descriptions of topics. It may be out of date; nodes correct it. A node that
- * cannot be reached is avoided for a while. Safe for many threads.
+ * cannot be reached is avoided for a while. Thread-safe.
  */
 public final class Topology implements AutoCloseable {
 
@@ -110,7 +110,7 @@ public final class Topology implements AutoCloseable {
     topics.merge(topic.getName(), next, Topology::newer);
   }
 
-  /** Keeps of two pictures of one topic the leaders with the higher terms, and all partitions. */
+  /** Merges two descriptions of a topic: the leaders with the higher terms, and all partitions. */
   private static Known newer(Known old, Known next) {
     if (old.topicId() == next.topicId()) {
       old.leaders()

@@ -22,7 +22,7 @@ import java.util.function.Function;
 /**
  * Calls that have one answer, in the caller's thread. Tries one server after the other until one
  * answers or the request timeout is over; if none can be reached, until the connect timeout is
- * over. Safe for many threads.
+ * over. Thread-safe.
  */
 public final class UnaryCalls {
 

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compresses the batches of a producer. A batch that does not get smaller stays as it is. Safe for
- * many threads.
+ * Compresses the batches of a producer. A batch that does not get smaller stays as it is.
+ * Thread-safe.
  */
 final class BatchCompressor {
 

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@link Producer}: checks an event, waits for room, chooses the partition and hands it to the
- * {@link PartitionQueue}, which does the rest. Runs in the callers' threads. Safe for many threads.
+ * {@link PartitionQueue}, which does the rest. Runs in the callers' threads. Thread-safe.
  */
 public final class BatchingProducer implements Producer {
 

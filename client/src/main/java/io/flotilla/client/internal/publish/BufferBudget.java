@@ -2,7 +2,10 @@ package io.flotilla.client.internal.publish;
 
 import io.flotilla.client.internal.common.Deadlines;
 
-/** Bytes that a producer may hold; those who find none wait a while. Safe for many threads. */
+/**
+ * Limits the bytes that a producer buffers. Callers wait for a limited time while it is full.
+ * Thread-safe.
+ */
 final class BufferBudget {
 
   private final long total;

@@ -5,7 +5,7 @@ import java.util.List;
 /**
  * Runs the callbacks that users chain to the futures of published events, in the thread that has
  * the answer. A callback must not wait for other answers, because this thread reads them: such a
- * call is refused. Safe for many threads.
+ * call is refused. Thread-safe.
  */
 public final class Callbacks {
 

@@ -3,7 +3,7 @@ package io.flotilla.client.internal.publish;
 import io.flotilla.client.ProducerStats;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts what a producer does. Safe for many threads. */
+/** Counts what a producer does. Thread-safe. */
 final class ProducerCounters {
   final LongAdder accepted = new LongAdder();
   final LongAdder acknowledged = new LongAdder();

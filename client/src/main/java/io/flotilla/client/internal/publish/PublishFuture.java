@@ -7,7 +7,7 @@ import java.util.concurrent.TimeoutException;
 
 /**
  * The future of a published event, and of what is chained to it: fails at once when it is waited
- * for in a callback, where it could not end. Safe for many threads.
+ * for in a callback, where it could not end. Thread-safe.
  */
 final class PublishFuture<T> extends CompletableFuture<T> {
 

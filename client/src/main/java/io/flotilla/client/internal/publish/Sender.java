@@ -33,8 +33,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * What all partitions of one producer share: its session, its streams to nodes, and the timer that
- * checks timeouts. Safe for many threads. A queue's lock may be held while this one's is taken,
- * never the other way round.
+ * checks timeouts. Thread-safe. A queue's lock may be held while this one's is taken, never the
+ * other way round.
  */
 final class Sender implements AutoCloseable {
 

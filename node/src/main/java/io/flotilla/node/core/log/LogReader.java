@@ -17,8 +17,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one partition's log. Safe for many threads, beside the one that applies. Knows nothing of
- * what may be shown: callers pass the high watermark they may read up to.
+ * Reads one partition's log. Thread-safe, beside the one that applies. Knows nothing of what may be
+ * shown: callers pass the high watermark they may read up to.
  */
 public final class LogReader {
 

@@ -19,8 +19,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Stages the rows of a group's partitions, each in the place behind the one in use. Confined to the
- * thread that rebuilds. A stored batch that is not as its producer made it is refused.
+ * Stages the rows of a Raft group's partitions. Each partition gets the key prefix after its live
+ * one. A batch with a wrong checksum is refused. Confined to the thread that rebuilds.
  */
 public final class LogStaging implements Staging {
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The duplicate check of idempotent producers, as Kafka's (KIP-98): pure arithmetic on what is
  * remembered. Sequences count events, 0 to the largest int, and then begin at 0 again. Those that
- * count the events of a whole topic rise with gaps; their producer has one request under way.
+ * count the events of a whole topic rise with gaps; their producer has one request in flight.
  */
 final class Sequences {
 

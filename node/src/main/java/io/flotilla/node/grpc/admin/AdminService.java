@@ -159,7 +159,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
         : change.getReplicationFactor();
   }
 
-  /** The topic with its change, which this node's picture need not show yet. */
+  /** The topic with its change, which this node's metadata image need not show yet. */
   private AlterTopicResponse altered(int topicId, AlterTopic change) {
     TopicInfo topic = router.image().topic(topicId);
     if (topic == null) {

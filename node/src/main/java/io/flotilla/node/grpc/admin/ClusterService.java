@@ -115,7 +115,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         request.getIncludeReplicas()
             ? collector.collect(image, scope).thenApply(told -> withReplicas(image, told))
             : CompletableFuture.completedFuture(
-                picture(image).addAllNodes(Descriptions.nodes(image)).build());
+                description(image).addAllNodes(Descriptions.nodes(image)).build());
     UnaryAnswer.answer(observer, answer, scope, threads);
   }
 
@@ -272,27 +272,31 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
 
   private DescribeClusterResponse withReplicas(
       MetadataImage image, Map<Integer, ReplicaCollector.Told> told) {
-    DescribeClusterResponse.Builder picture = picture(image);
+    DescribeClusterResponse.Builder description = description(image);
     for (Node node : Descriptions.nodes(image)) {
       ReplicaCollector.Told answer = told.get(node.getNodeId());
-      picture.addNodes(
+      description.addNodes(
           answer == null
               ? Descriptions.silent(node, silence.apply(node.getNodeId()))
               : Descriptions.answered(node, answer));
     }
     List<Replica> all =
         told.values().stream().flatMap(t -> t.answer().getReplicasList().stream()).toList();
-    told.values().forEach(t -> picture.addAllStuckMoves(t.answer().getStuckMovesList()));
-    picture.addAllRunningMoves(Descriptions.moves(image));
+    told.values().forEach(t -> description.addAllStuckMoves(t.answer().getStuckMovesList()));
+    description.addAllRunningMoves(Descriptions.moves(image));
     told.forEach(
         (id, t) ->
             t.answer()
                 .getSecurityWarningsList()
-                .forEach(warning -> picture.addSecurityWarnings("node " + id + ": " + warning)));
-    return picture.addAllReplicas(Replicas.all(image, all)).setClockUnixMs(self.clockMs()).build();
+                .forEach(
+                    warning -> description.addSecurityWarnings("node " + id + ": " + warning)));
+    return description
+        .addAllReplicas(Replicas.all(image, all))
+        .setClockUnixMs(self.clockMs())
+        .build();
   }
 
-  private DescribeClusterResponse.Builder picture(MetadataImage image) {
+  private DescribeClusterResponse.Builder description(MetadataImage image) {
     Route route = router.metadataLeader();
     int leader =
         route instanceof Route.Here

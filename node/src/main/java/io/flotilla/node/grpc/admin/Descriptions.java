@@ -48,7 +48,7 @@ final class Descriptions {
 
   /** A topic with its partitions and their leaders. */
   static Topic full(MetadataImage image, TopicInfo topic, StoredTopicSettings defaults) {
-    Topic.Builder picture = brief(topic, defaults).toBuilder();
+    Topic.Builder description = brief(topic, defaults).toBuilder();
     for (int i = 0; i < topic.partitionCount(); i++) {
       Partition.Builder partition =
           Partition.newBuilder().setPartition(i).setGroup(topic.groups().get(i));
@@ -56,9 +56,9 @@ final class Descriptions {
       if (group != null) {
         partition.addAllReplicas(group.nodeIds()).setLeader(leader(image, group));
       }
-      picture.addPartitions(partition);
+      description.addPartitions(partition);
     }
-    return picture.build();
+    return description.build();
   }
 
   /** Every partition has a leader, as far as the image knows. */
@@ -136,23 +136,23 @@ final class Descriptions {
   static Node answered(Node node, ReplicaCollector.Told told) {
     DescribeReplicasResponse answer = told.answer();
     NodeDisk disk = answer.getDisk();
-    Node.Builder picture =
+    Node.Builder description =
         node.toBuilder()
             .setGroupMax(answer.getGroupMax())
             .setReplicaMax(answer.getReplicaMax())
             .setOpenFiles(answer.getOpenFiles())
             .setOpenFilesMax(answer.getOpenFilesMax());
     if (answer.hasElections()) {
-      picture
+      description
           .setElections(answer.getElections())
           .setLeaderships(answer.getLeaderships())
           .setConsoleAddress(answer.getConsoleAddress());
     }
     Long ahead = told.clockAheadMs();
     if (ahead != null) {
-      picture.setClockAheadMs(ahead);
+      description.setClockAheadMs(ahead);
     }
-    return picture
+    return description
         .setState(NodeState.NODE_STATE_UP)
         .setDiskState(
             disk.getFull()
@@ -165,8 +165,10 @@ final class Descriptions {
 
   /** A node that did not answer, and how long ago it did; null: it has not since the start. */
   static Node silent(Node node, @Nullable Duration silence) {
-    Node.Builder picture = node.toBuilder().setState(NodeState.NODE_STATE_UNREACHABLE);
-    return silence == null ? picture.build() : picture.setSilentMs(silence.toMillis()).build();
+    Node.Builder description = node.toBuilder().setState(NodeState.NODE_STATE_UNREACHABLE);
+    return silence == null
+        ? description.build()
+        : description.setSilentMs(silence.toMillis()).build();
   }
 
   private static LeaderHint leader(MetadataImage image, RaftGroupInfo group) {

@@ -61,7 +61,7 @@ final class EachTopic {
     return ids;
   }
 
-  /** Why each was refused. Fails as a whole with what another attempt may mend. */
+  /** Why each was refused. Fails as a whole with what another attempt may fix. */
   static CompletableFuture<List<Optional<FlotillaException>>> refusals(
       List<CompletableFuture<Integer>> ids) {
     return CompletableFuture.allOf(ids.toArray(CompletableFuture<?>[]::new))
@@ -70,7 +70,7 @@ final class EachTopic {
               List<Optional<FlotillaException>> refusals = new ArrayList<>();
               for (CompletableFuture<Integer> id : ids) {
                 FlotillaException refusal = refusal(id);
-                if (refusal != null && isMended(ErrorCatalogue.retry(refusal.reason()))) {
+                if (refusal != null && isRetryable(ErrorCatalogue.retry(refusal.reason()))) {
                   throw refusal;
                 }
                 refusals.add(Optional.ofNullable(refusal));
@@ -79,7 +79,7 @@ final class EachTopic {
             });
   }
 
-  private static boolean isMended(Retry retry) {
+  private static boolean isRetryable(Retry retry) {
     return retry == Retry.RETRY_ELSEWHERE || retry == Retry.RETRY_UNKNOWN_OUTCOME;
   }
 

@@ -8,7 +8,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
-/** Waits until this node's picture of the cluster shows something; no thread waits. Thread-safe. */
+/** Waits until this node's metadata image shows something; no thread waits. Thread-safe. */
 final class ImageWait {
 
   private final Router router;

@@ -57,7 +57,9 @@ final class MetadataLeaderCalls {
             });
   }
 
-  /** Completes when this node's picture has all that was committed to the metadata by now. */
+  /**
+   * Completes when this node's metadata image has all that was committed to the metadata by now.
+   */
   CompletableFuture<Void> seen(CallScope scope) {
     return new Retrying(scope, true, executor).catchUp(router::catchUp);
   }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One MoveLeader: the metadata's leader keeps who is preferred, which every node's balancer goes
- * by, and this node's picture tells when it has come true. Repeating it does no harm.
+ * by, and this node's metadata image tells when it has come true. Repeating it does no harm.
  */
 record MoveLeaderCall(
     Router router,

@@ -45,7 +45,7 @@ public final class SelfDescription {
   }
 
   DescribeReplicasResponse replicas() {
-    DescribeReplicasResponse.Builder picture =
+    DescribeReplicasResponse.Builder description =
         DescribeReplicasResponse.newBuilder()
             .addAllStuckMoves(stuckMoves.get())
             .addAllReplicas(Replicas.here(router.image(), router.nodeId(), router.replicas()))
@@ -57,11 +57,11 @@ public final class SelfDescription {
             .setLeaderships(facts.leaderships().getAsLong())
             .setConsoleAddress(facts.consoleAddress());
     if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
-      picture
+      description
           .setOpenFiles(unix.getOpenFileDescriptorCount())
           .setOpenFilesMax(unix.getMaxFileDescriptorCount());
     }
-    return picture.setTimeUnixMs(clockMs()).build();
+    return description.setTimeUnixMs(clockMs()).build();
   }
 
   SecurityReport security() {

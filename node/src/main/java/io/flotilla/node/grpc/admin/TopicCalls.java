@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Creates and deletes topics, one or many: on the metadata's leader, in one step. Answers when this
- * node's picture shows what was done. Thread-safe; no thread waits.
+ * node's metadata image shows what was done. Thread-safe; no thread waits.
  */
 final class TopicCalls {
 
@@ -226,7 +226,7 @@ final class TopicCalls {
         .build();
   }
 
-  /** Waits until this node's picture shows them, too. */
+  /** Waits until this node's metadata image shows them, too. */
   private CompletableFuture<CreateTopicsResponse> seen(
       CreateTopicsResponse answer, CallScope scope) {
     List<CreateTopicResponse> made =
@@ -347,7 +347,7 @@ final class TopicCalls {
     return Optional.of(topic);
   }
 
-  /** Waits until this node's picture shows none of them, either. */
+  /** Waits until this node's metadata image shows none of them, either. */
   private CompletableFuture<DeleteTopicsResponse> gone(
       DeleteTopicsRequest request, DeleteTopicsResponse answer, CallScope scope) {
     List<Integer> gone = new ArrayList<>();

@@ -18,10 +18,10 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 
 /**
- * The first thing a call meets: refuses what this node cannot take now (too many calls, not
- * started, shutting down, no time left, nobody that is known) without reading the request, and puts
- * the {@link CallScope} into the context. Runs on flotilla-call, or on an event loop for calls that
- * were turned away. Thread-safe.
+ * Admission control: rejects a call before its request is read. The reasons are too many calls, a
+ * node that is starting or stopping, an expired deadline, and a failed authentication. Puts the
+ * {@link CallScope} into the context of the other calls. Runs on flotilla-call, or on an event loop
+ * when the queue is full. Thread-safe.
  */
 public final class CallGate implements ServerInterceptor {
 

@@ -105,7 +105,7 @@ public final class GroupAdminService extends GroupAdminServiceGrpc.GroupAdminSer
   }
 
   private Void add(List<ConsumerGroup> found, List<GroupSnapshot> groups) {
-    groups.forEach(picture -> found.add(describer.brief(picture)));
+    groups.forEach(snapshot -> found.add(describer.brief(snapshot)));
     return null;
   }
 
@@ -164,11 +164,11 @@ public final class GroupAdminService extends GroupAdminServiceGrpc.GroupAdminSer
         .thenAccept(done -> LOG.info("consumer group deleted by request consumerGroup={}", group));
   }
 
-  static void demandEmpty(GroupSnapshot picture) {
-    if (picture.getMemberCount() > 0) {
+  static void demandEmpty(GroupSnapshot snapshot) {
+    if (snapshot.getMemberCount() > 0) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_GROUP_NOT_EMPTY,
-          "the consumer group has " + picture.getMemberCount() + " members");
+          "the consumer group has " + snapshot.getMemberCount() + " members");
     }
   }
 }

@@ -9,7 +9,7 @@ import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.GroupSnapshot;
-import io.flotilla.proto.internal.v1.OffsetPicture;
+import io.flotilla.proto.internal.v1.OffsetSnapshot;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.GroupEvent;
 import io.flotilla.proto.state.v1.GroupTopic;
@@ -37,7 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Tells consumer groups: what the coordinator knows and what the partitions know. Thread-safe. */
+/** Describes consumer groups from the state of their coordinators and partitions. Thread-safe. */
 final class GroupDescriber {
 
   /** What partitions without a leader hold up a description. */
@@ -54,15 +54,15 @@ final class GroupDescriber {
   }
 
   /** Without members and partitions. */
-  ConsumerGroup brief(GroupSnapshot picture) {
-    return builder(picture, state(picture)).build();
+  ConsumerGroup brief(GroupSnapshot snapshot) {
+    return builder(snapshot, state(snapshot)).build();
   }
 
-  private ConsumerGroup.Builder builder(GroupSnapshot picture, ConsumerGroupState state) {
+  private ConsumerGroup.Builder builder(GroupSnapshot snapshot, ConsumerGroupState state) {
     GroupState doing =
-        picture.getMemberCount() == 0
+        snapshot.getMemberCount() == 0
             ? GroupState.GROUP_STATE_EMPTY
-            : picture.getRebalancing()
+            : snapshot.getRebalancing()
                 ? GroupState.GROUP_STATE_REBALANCING
                 : GroupState.GROUP_STATE_STABLE;
     Assignor assignor = Assignor.forNumber(state.getAssignor());
@@ -72,7 +72,7 @@ final class GroupDescriber {
         .setState(doing)
         .setGeneration(state.getGeneration())
         .setAssignor(named ? assignor : Assignor.ASSIGNOR_STICKY)
-        .setMemberCount(picture.getMemberCount())
+        .setMemberCount(snapshot.getMemberCount())
         .setCreatedUnixMs(state.getCreatedUnixMs())
         .setCoordinatorNode(calls.leaderOf(Coordinators.of(state.getName())));
   }
@@ -82,8 +82,8 @@ final class GroupDescriber {
     return calls
         .read(group, true, scope)
         .thenCompose(
-            picture -> {
-              ConsumerGroupState state = state(picture);
+            snapshot -> {
+              ConsumerGroupState state = state(snapshot);
               List<PartitionId> all = new ArrayList<>();
               for (TopicInfo topic : router.image().topics().values()) {
                 for (int i = 0; i < topic.partitionCount(); i++) {
@@ -92,7 +92,7 @@ final class GroupDescriber {
               }
               return committedOffsets
                   .glance(group, state.getBornGeneration(), all, scope.asking(GLANCE_MAX))
-                  .thenApply(known -> describe(picture, state, known))
+                  .thenApply(known -> describe(snapshot, state, known))
                   .thenApply(told -> visible(told, scope.caller()));
             });
   }
@@ -120,13 +120,13 @@ final class GroupDescriber {
   }
 
   private ConsumerGroup describe(
-      GroupSnapshot picture, ConsumerGroupState state, Map<PartitionId, OffsetPicture> known) {
+      GroupSnapshot snapshot, ConsumerGroupState state, Map<PartitionId, OffsetSnapshot> known) {
     Map<Integer, String> names = names(state);
-    ConsumerGroup.Builder group = builder(picture, state);
+    ConsumerGroup.Builder group = builder(snapshot, state);
     Map<PartitionId, String> owners = new HashMap<>();
-    for (int i = 0; i < picture.getMembersCount(); i++) {
-      MemberState member = parse(picture.getMembers(i));
-      group.addMembers(member(member, picture.getNodes(i), names));
+    for (int i = 0; i < snapshot.getMembersCount(); i++) {
+      MemberState member = parse(snapshot.getMembers(i));
+      group.addMembers(member(member, snapshot.getNodes(i), names));
       for (OwnedPartition owned : member.getOwnedList()) {
         owners.put(new PartitionId(owned.getTopicId(), owned.getPartition()), member.getMemberId());
       }
@@ -138,7 +138,7 @@ final class GroupDescriber {
         (id, committed) -> {
           String owner = owners.get(id);
           if (owner != null || !committed.getCommittedOffset().isEmpty()) {
-            boolean unread = picture.getMemberCount() > 0 && !read.contains(id.topicId());
+            boolean unread = snapshot.getMemberCount() > 0 && !read.contains(id.topicId());
             partitions.put(id, GroupLag.partition(name(id, names), owner, unread, committed));
           }
         });
@@ -202,9 +202,9 @@ final class GroupDescriber {
         .build();
   }
 
-  static ConsumerGroupState state(GroupSnapshot picture) {
+  static ConsumerGroupState state(GroupSnapshot snapshot) {
     try {
-      return ConsumerGroupState.parseFrom(picture.getState());
+      return ConsumerGroupState.parseFrom(snapshot.getState());
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("a consumer group that was told cannot be read", e);
     }

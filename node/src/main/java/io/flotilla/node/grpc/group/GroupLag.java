@@ -1,7 +1,7 @@
 package io.flotilla.node.grpc.group;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.flotilla.proto.internal.v1.OffsetPicture;
+import io.flotilla.proto.internal.v1.OffsetSnapshot;
 import io.flotilla.proto.state.v1.OffsetMark;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.v1.GroupPartition;
@@ -25,7 +25,7 @@ final class GroupLag {
    * @param unread the group has members, and none reads the topic
    */
   static GroupPartition partition(
-      TopicPartition name, @Nullable String owner, boolean unread, OffsetPicture picture) {
+      TopicPartition name, @Nullable String owner, boolean unread, OffsetSnapshot snapshot) {
     GroupPartition.Builder told =
         GroupPartition.newBuilder()
             .setTopic(name.getTopic())
@@ -33,26 +33,26 @@ final class GroupLag {
             .setPartition(name.getPartition())
             .setMemberId(owner == null ? "" : owner)
             .setUnread(unread);
-    if (picture.hasFailure()) {
-      return told.setFailure(picture.getFailure()).build();
+    if (snapshot.hasFailure()) {
+      return told.setFailure(snapshot.getFailure()).build();
     }
-    told.setLogStartOffset(picture.getLogStartOffset()).setEndOffset(picture.getEndOffset());
-    if (!picture.getCommittedOffset().isEmpty()) {
-      lag(told, state(picture), picture);
+    told.setLogStartOffset(snapshot.getLogStartOffset()).setEndOffset(snapshot.getEndOffset());
+    if (!snapshot.getCommittedOffset().isEmpty()) {
+      lag(told, state(snapshot), snapshot);
     }
     return told.build();
   }
 
-  static OffsetState state(OffsetPicture picture) {
+  static OffsetState state(OffsetSnapshot snapshot) {
     try {
-      return OffsetState.parseFrom(picture.getCommittedOffset());
+      return OffsetState.parseFrom(snapshot.getCommittedOffset());
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("a committed offset that was told cannot be read", e);
     }
   }
 
   private static void lag(
-      GroupPartition.Builder told, OffsetState committed, OffsetPicture picture) {
+      GroupPartition.Builder told, OffsetState committed, OffsetSnapshot snapshot) {
     told.setCommittedOffset(committed.getOffset())
         .setCommittedUnixMs(committed.getCommittedUnixMs());
     if (told.getUnread()) {
@@ -61,30 +61,30 @@ final class GroupLag {
     // What was trimmed or compacted away cannot be processed any more.
     long next =
         Math.max(
-            picture.hasWaitingOffset() ? picture.getWaitingOffset() : committed.getOffset(),
-            picture.getLogStartOffset());
-    long lag = Math.max(0, picture.getEndOffset() - next);
+            snapshot.hasWaitingOffset() ? snapshot.getWaitingOffset() : committed.getOffset(),
+            snapshot.getLogStartOffset());
+    long lag = Math.max(0, snapshot.getEndOffset() - next);
     told.setLagEvents(lag);
-    long oldest = picture.getOldestUnprocessedUnixMs();
+    long oldest = snapshot.getOldestUnprocessedUnixMs();
     if (lag > 0 && oldest > 0) {
       told.setOldestUnprocessedUnixMs(oldest)
-          .setLagMs(Math.max(0, picture.getNowUnixMs() - oldest));
+          .setLagMs(Math.max(0, snapshot.getNowUnixMs() - oldest));
     }
     if (committed.hasMark()) {
-      rates(told, committed, picture, lag);
+      rates(told, committed, snapshot, lag);
     }
   }
 
   private static void rates(
-      GroupPartition.Builder told, OffsetState committed, OffsetPicture picture, long lag) {
+      GroupPartition.Builder told, OffsetState committed, OffsetSnapshot snapshot, long lag) {
     OffsetMark since = committed.hasOlderMark() ? committed.getOlderMark() : committed.getMark();
-    long ms = picture.getNowUnixMs() - since.getTimeUnixMs();
+    long ms = snapshot.getNowUnixMs() - since.getTimeUnixMs();
     if (ms < RATE_MS_MIN) {
       return;
     }
     double consumed = Math.max(0, committed.getOffset() - since.getOffset()) * MS_A_SECOND / ms;
     double published =
-        Math.max(0, picture.getEndOffset() - since.getEndOffset()) * MS_A_SECOND / ms;
+        Math.max(0, snapshot.getEndOffset() - since.getEndOffset()) * MS_A_SECOND / ms;
     told.setConsumedPerSecond(consumed).setPublishedPerSecond(published);
     if (lag > 0) {
       double gain = consumed - published;

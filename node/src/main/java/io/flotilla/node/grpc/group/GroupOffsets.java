@@ -12,8 +12,8 @@ import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.Route;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.OffsetChange;
-import io.flotilla.proto.internal.v1.OffsetPicture;
 import io.flotilla.proto.internal.v1.OffsetResult;
+import io.flotilla.proto.internal.v1.OffsetSnapshot;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.internal.v1.ReadOffsetsRequest;
 import io.flotilla.proto.internal.v1.UpdateOffsetsRequest;
@@ -144,18 +144,18 @@ public final class GroupOffsets {
   }
 
   /** CommittedOffsets of a consumer group, linearizable; those that cannot be told say why. */
-  CompletableFuture<Map<PartitionId, OffsetPicture>> read(
+  CompletableFuture<Map<PartitionId, OffsetSnapshot>> read(
       String group, long bornGeneration, Collection<PartitionId> ids, CallScope scope) {
     return read(group, bornGeneration, ids, true, scope);
   }
 
   /** The same, as the leaders have applied them, without asking a majority. */
-  CompletableFuture<Map<PartitionId, OffsetPicture>> glance(
+  CompletableFuture<Map<PartitionId, OffsetSnapshot>> glance(
       String group, long bornGeneration, Collection<PartitionId> ids, CallScope scope) {
     return read(group, bornGeneration, ids, false, scope);
   }
 
-  private CompletableFuture<Map<PartitionId, OffsetPicture>> read(
+  private CompletableFuture<Map<PartitionId, OffsetSnapshot>> read(
       String group,
       long bornGeneration,
       Collection<PartitionId> ids,
@@ -173,18 +173,18 @@ public final class GroupOffsets {
         new ConcurrentHashMap<>(),
         (id, partition) -> local.read(partition, request),
         node -> some -> there(node, some, request, scope),
-        picture -> !picture.hasFailure() || isDefinite(picture),
+        snapshot -> !snapshot.hasFailure() || isDefinite(snapshot),
         fault ->
-            OffsetPicture.newBuilder()
+            OffsetSnapshot.newBuilder()
                 .setFailure(StatusMapper.toFailure(StatusMapper.refusal(fault)))
                 .build());
   }
 
-  private static boolean isDefinite(OffsetPicture picture) {
-    return ErrorCatalogue.retry(picture.getFailure().getReason()) == Retry.RETRY_NEVER;
+  private static boolean isDefinite(OffsetSnapshot snapshot) {
+    return ErrorCatalogue.retry(snapshot.getFailure().getReason()) == Retry.RETRY_NEVER;
   }
 
-  private CompletableFuture<Map<PartitionId, OffsetPicture>> there(
+  private CompletableFuture<Map<PartitionId, OffsetSnapshot>> there(
       int node, List<PartitionId> ids, ReadOffsetsRequest request, CallScope scope) {
     ReadOffsetsRequest.Builder some = request.toBuilder();
     ids.forEach(id -> some.addPartitionIds(id.toLong()));
@@ -195,11 +195,11 @@ public final class GroupOffsets {
                 .readOffsets(some.build()))
         .thenApply(
             response -> {
-              Map<PartitionId, OffsetPicture> pictures = new HashMap<>();
+              Map<PartitionId, OffsetSnapshot> snapshots = new HashMap<>();
               for (int i = 0; i < ids.size(); i++) {
-                pictures.put(ids.get(i), response.getCommittedOffsets(i));
+                snapshots.put(ids.get(i), response.getCommittedOffsets(i));
               }
-              return pictures;
+              return snapshots;
             });
   }
 

@@ -7,7 +7,7 @@ import io.flotilla.node.grpc.read.StartPositions;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.Router;
-import io.flotilla.proto.internal.v1.OffsetPicture;
+import io.flotilla.proto.internal.v1.OffsetSnapshot;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.state.v1.FenceGroup;
@@ -58,9 +58,9 @@ final class GroupResetCall {
     return calls
         .read(request.getGroup(), false, scope)
         .thenCompose(
-            picture -> {
-              GroupAdminService.demandEmpty(picture);
-              long born = GroupDescriber.state(picture).getBornGeneration();
+            snapshot -> {
+              GroupAdminService.demandEmpty(snapshot);
+              long born = GroupDescriber.state(snapshot).getBornGeneration();
               return committedOffsets.read(request.getGroup(), born, ids, scope);
             })
         .exceptionally(OffsetCalls::noneOfNoGroup)
@@ -75,7 +75,7 @@ final class GroupResetCall {
       TopicInfo topic,
       List<PartitionId> ids,
       Map<Integer, Long> to,
-      Map<PartitionId, OffsetPicture> from) {
+      Map<PartitionId, OffsetSnapshot> from) {
 
     long target(PartitionId id) {
       Long offset = to.get(id.partition());
@@ -136,7 +136,7 @@ final class GroupResetCall {
     for (PartitionId id : plan.ids) {
       ResetPartition.Builder partition =
           ResetPartition.newBuilder().setPartition(id.partition()).setNewOffset(plan.target(id));
-      OffsetPicture before = plan.from.get(id);
+      OffsetSnapshot before = plan.from.get(id);
       if (before != null && !before.getCommittedOffset().isEmpty()) {
         partition.setOldOffset(GroupLag.state(before).getOffset());
       }

@@ -44,12 +44,12 @@ final class GroupTopicDelete {
     TopicInfo topic = router.topic(request.getTopic(), request.getTopicId());
     CompletableFuture<GroupSnapshot> found = calls.read(request.getGroup(), false, scope);
     return request.getValidateOnly()
-        ? found.thenAccept(picture -> demandUnread(picture, topic))
-        : found.thenCompose(picture -> delete(request.getGroup(), topic, scope));
+        ? found.thenAccept(snapshot -> demandUnread(snapshot, topic))
+        : found.thenCompose(snapshot -> delete(request.getGroup(), topic, scope));
   }
 
-  private static void demandUnread(GroupSnapshot picture, TopicInfo topic) {
-    if (GroupDescriber.state(picture).getTopicsList().stream()
+  private static void demandUnread(GroupSnapshot snapshot, TopicInfo topic) {
+    if (GroupDescriber.state(snapshot).getTopicsList().stream()
         .anyMatch(read -> read.getTopicId() == topic.topicId())) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_GROUP_NOT_EMPTY,

@@ -157,7 +157,7 @@ final class HeldPartition {
     return acked;
   }
 
-  /** There is something to commit, and no commit under way. */
+  /** There is something to commit, and no commit in flight. */
   boolean commitDue() {
     return !committing && toCommit != NOTHING;
   }

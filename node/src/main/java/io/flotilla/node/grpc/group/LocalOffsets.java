@@ -10,8 +10,8 @@ import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.PartitionOffsets.Waiting;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.OffsetChange;
-import io.flotilla.proto.internal.v1.OffsetPicture;
 import io.flotilla.proto.internal.v1.OffsetResult;
+import io.flotilla.proto.internal.v1.OffsetSnapshot;
 import io.flotilla.proto.internal.v1.ReadOffsetsRequest;
 import io.flotilla.proto.internal.v1.ReadOffsetsResponse;
 import io.flotilla.proto.internal.v1.UpdateOffsetsRequest;
@@ -146,60 +146,60 @@ public final class LocalOffsets {
 
   /** What another node asks for. */
   public CompletableFuture<ReadOffsetsResponse> read(ReadOffsetsRequest request) {
-    List<CompletableFuture<OffsetPicture>> pictures = new ArrayList<>();
+    List<CompletableFuture<OffsetSnapshot>> snapshots = new ArrayList<>();
     for (long id : request.getPartitionIdsList()) {
-      CompletableFuture<OffsetPicture> picture;
+      CompletableFuture<OffsetSnapshot> snapshot;
       try {
-        picture = read(led(id), request);
+        snapshot = read(led(id), request);
       } catch (FlotillaException e) {
-        picture = CompletableFuture.failedFuture(e);
+        snapshot = CompletableFuture.failedFuture(e);
       }
-      pictures.add(
-          picture.exceptionally(
+      snapshots.add(
+          snapshot.exceptionally(
               fault ->
-                  OffsetPicture.newBuilder()
+                  OffsetSnapshot.newBuilder()
                       .setFailure(StatusMapper.toFailure(StatusMapper.refusal(fault)))
                       .build()));
     }
-    return CompletableFuture.allOf(pictures.toArray(CompletableFuture<?>[]::new))
+    return CompletableFuture.allOf(snapshots.toArray(CompletableFuture<?>[]::new))
         .thenApply(
             done -> {
               ReadOffsetsResponse.Builder response = ReadOffsetsResponse.newBuilder();
-              pictures.forEach(picture -> response.addCommittedOffsets(picture.join()));
+              snapshots.forEach(snapshot -> response.addCommittedOffsets(snapshot.join()));
               return response.build();
             });
   }
 
-  CompletableFuture<OffsetPicture> read(Partition partition, ReadOffsetsRequest request) {
+  CompletableFuture<OffsetSnapshot> read(Partition partition, ReadOffsetsRequest request) {
     CompletableFuture<Long> end =
         request.getLinearizable()
             ? partition.end()
             : CompletableFuture.completedFuture(partition.highWatermark());
-    return end.thenApplyAsync(at -> picture(partition, request, at), executor);
+    return end.thenApplyAsync(at -> snapshot(partition, request, at), executor);
   }
 
-  private OffsetPicture picture(Partition partition, ReadOffsetsRequest request, long end) {
-    OffsetPicture.Builder picture =
-        OffsetPicture.newBuilder()
+  private OffsetSnapshot snapshot(Partition partition, ReadOffsetsRequest request, long end) {
+    OffsetSnapshot.Builder snapshot =
+        OffsetSnapshot.newBuilder()
             .setLogStartOffset(partition.logStartOffset())
             .setEndOffset(end)
             .setNowUnixMs(time.unixMs());
     OffsetState committed = partition.committedOffsets().get(request.getGroup());
     if (committed != null && committed.getGeneration() >= request.getBornGeneration()) {
-      picture.setCommittedOffset(committed.toByteString());
+      snapshot.setCommittedOffset(committed.toByteString());
       if (!request.getLinearizable()) {
-        waiting(partition, committed.getOffset(), picture);
+        waiting(partition, committed.getOffset(), snapshot);
       }
     }
-    return picture.build();
+    return snapshot.build();
   }
 
   /** The lag is not worth a refusal: it is told by offsets alone when the event cannot be read. */
-  private static void waiting(Partition partition, long offset, OffsetPicture.Builder picture) {
+  private static void waiting(Partition partition, long offset, OffsetSnapshot.Builder snapshot) {
     try {
       Waiting waiting = partition.committedOffsets().waitingFrom(offset);
-      picture
-          .setWaitingOffset(Math.min(waiting.offset(), picture.getEndOffset()))
+      snapshot
+          .setWaitingOffset(Math.min(waiting.offset(), snapshot.getEndOffset()))
           .setOldestUnprocessedUnixMs(waiting.appendMs());
     } catch (FlotillaException e) {
       LOG.warn("age of offset {} of partition {} unknown", offset, partition.id(), e);

@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Commits of a member's partitions: one a partition is under way, and not too soon after the last;
+ * Commits of a member's partitions: one a partition is in flight, and not too soon after the last;
  * what is acknowledged meanwhile goes together in the next one. Confined to the member's serial
  * executor.
  */

@@ -7,7 +7,7 @@ import io.flotilla.node.grpc.read.ReadChecks;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.Router;
-import io.flotilla.proto.internal.v1.OffsetPicture;
+import io.flotilla.proto.internal.v1.OffsetSnapshot;
 import io.flotilla.proto.state.v1.CommitOffset;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.state.v1.OffsetCommand;
@@ -177,10 +177,10 @@ public final class OffsetCalls {
     return groups
         .read(request.getGroup(), false, scope)
         .thenCompose(
-            picture ->
+            snapshot ->
                 committedOffsets.read(
                     request.getGroup(),
-                    GroupDescriber.state(picture).getBornGeneration(),
+                    GroupDescriber.state(snapshot).getBornGeneration(),
                     ids,
                     scope))
         .exceptionally(OffsetCalls::noneOfNoGroup)
@@ -188,7 +188,7 @@ public final class OffsetCalls {
   }
 
   /** A group that is not there has committed nothing. */
-  static Map<PartitionId, OffsetPicture> noneOfNoGroup(Throwable fault) {
+  static Map<PartitionId, OffsetSnapshot> noneOfNoGroup(Throwable fault) {
     FlotillaException why = StatusMapper.refusal(fault);
     if (why.reason() == ErrorReason.ERROR_REASON_GROUP_NOT_FOUND) {
       return Map.of();
@@ -197,17 +197,17 @@ public final class OffsetCalls {
   }
 
   private static FetchOffsetsResponse told(
-      TopicInfo topic, List<PartitionId> ids, Map<PartitionId, OffsetPicture> known) {
+      TopicInfo topic, List<PartitionId> ids, Map<PartitionId, OffsetSnapshot> known) {
     FetchOffsetsResponse.Builder response =
         FetchOffsetsResponse.newBuilder().setTopicId(topic.topicId());
     for (PartitionId id : ids) {
       CommittedOffset.Builder offset = CommittedOffset.newBuilder().setPartition(id.partition());
-      OffsetPicture picture = known.get(id);
-      if (picture != null && picture.hasFailure()) {
-        throw new CompletionException(StatusMapper.fromFailure(picture.getFailure()));
+      OffsetSnapshot snapshot = known.get(id);
+      if (snapshot != null && snapshot.hasFailure()) {
+        throw new CompletionException(StatusMapper.fromFailure(snapshot.getFailure()));
       }
-      if (picture != null && !picture.getCommittedOffset().isEmpty()) {
-        OffsetState committed = GroupLag.state(picture);
+      if (snapshot != null && !snapshot.getCommittedOffset().isEmpty()) {
+        OffsetState committed = GroupLag.state(snapshot);
         offset.setOffset(committed.getOffset()).setCommittedUnixMs(committed.getCommittedUnixMs());
       }
       response.addOffsets(offset);

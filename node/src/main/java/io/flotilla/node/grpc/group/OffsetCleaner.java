@@ -110,11 +110,11 @@ public final class OffsetCleaner implements AutoCloseable {
           groups
               .read(request, scope)
               .whenCompleteAsync(
-                  (pictures, fault) -> {
+                  (snapshots, fault) -> {
                     if (fault != null) {
                       LOG.debug("coordinator {} does not answer; later", coordinator, fault);
                     } else {
-                      clean(some, pictures, byGroup);
+                      clean(some, snapshots, byGroup);
                     }
                   },
                   thread);
@@ -122,13 +122,13 @@ public final class OffsetCleaner implements AutoCloseable {
   }
 
   private void clean(
-      List<String> names, List<GroupSnapshot> pictures, Map<String, List<Found>> byGroup) {
+      List<String> names, List<GroupSnapshot> snapshots, Map<String, List<Found>> byGroup) {
     Map<String, ConsumerGroupState> states = new HashMap<>();
     Set<String> withMembers = new HashSet<>();
-    for (GroupSnapshot picture : pictures) {
-      ConsumerGroupState state = GroupDescriber.state(picture);
+    for (GroupSnapshot snapshot : snapshots) {
+      ConsumerGroupState state = GroupDescriber.state(snapshot);
       states.put(state.getName(), state);
-      if (picture.getMemberCount() > 0) {
+      if (snapshot.getMemberCount() > 0) {
         withMembers.add(state.getName());
       }
     }

@@ -234,7 +234,7 @@ public final class Scrubber implements AutoCloseable {
             CallScope.current().asking(TELLING_MAX));
       }
     } catch (FlotillaException | CompletionException e) {
-      LOG.warn("a damaged replica could not be told; that is tried again node={}", node, e);
+      LOG.warn("could not report a damaged replica to its node; retrying node={}", node, e);
     }
   }
 

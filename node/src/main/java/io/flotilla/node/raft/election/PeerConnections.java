@@ -78,7 +78,7 @@ public final class PeerConnections {
       method.setAccessible(true);
       method.invoke(client);
     } catch (ReflectiveOperationException e) {
-      LOG.warn("a peer that is back may not be asked for anything for two minutes", e);
+      LOG.warn("reconnecting to a restarted peer may take two minutes", e);
     }
   }
 }

@@ -76,9 +76,10 @@ public final class FlotillaRpc implements RpcType {
    * says so, and the two go on asking and answering for ever. Called unavailable, the follower is
    * rebuilt. It would be enough to keep that term, but durably, for a case as rare as this.
    *
-   * <p>A follower that says it lacks what it had confirmed, for its disk lost the end of its log,
-   * is believed. Ratis goes on behind what was confirmed, and back only for the answer to the very
-   * request that began there: never while it has heartbeats alone to send.
+   * <p>A follower may report that it lacks entries that it had acknowledged, because its disk lost
+   * the end of its log. The leader then sends them again. Ratis goes on behind what was confirmed,
+   * and back only for the answer to the very request that began there: never while it has
+   * heartbeats alone to send.
    *
    * <p>An appender that ends takes its streams along; see {@link AppendStreams}.
    *

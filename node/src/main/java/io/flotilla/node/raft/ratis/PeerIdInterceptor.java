@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * would answer for the member that it replaces: take its entries, and count as alive in its place.
  *
  * <p>Also keeps a leader's question to a new member, whether it needs more than the log, until the
- * group is open: Ratis notes that the answer is under way before it finds the log not open yet, and
+ * group is open: Ratis notes that the answer is in flight before it finds the log not open yet, and
  * would say so for ever. Thread-safe; runs on the thread that receives.
  */
 final class PeerIdInterceptor implements ServerInterceptor {

@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Counts who is inside the database, because closing it under a reader ends the process. A use may
- * end on another thread than it began on. Safe for many threads.
+ * end on another thread than it began on. Thread-safe.
  */
 final class OpenUses {
 

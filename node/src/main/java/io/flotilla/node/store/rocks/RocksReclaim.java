@@ -306,7 +306,7 @@ final class RocksReclaim {
     }
   }
 
-  /** Ends the compaction under way. Nothing is lost by it: deleted rows stay deleted. */
+  /** Ends the compaction in progress. Nothing is lost by it: deleted rows stay deleted. */
   void close() {
     synchronized (waiting) {
       if (closed) {

@@ -35,8 +35,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A node's store in RocksDB: one database, a column family for each table, no write-ahead log
- * (Raft's log is it). Safe for many threads. A crash, and a close without flush, keep a prefix of
- * whole batches. Any fault of RocksDB becomes a {@link RocksFault} that says what was being done.
+ * (Raft's log is it). Thread-safe. A crash, and a close without flush, keep a prefix of whole
+ * batches. Any fault of RocksDB becomes a {@link RocksFault} that says what was being done.
  */
 public final class RocksStore implements Store {
 

@@ -4,7 +4,7 @@ import io.flotilla.cli.output.Doc;
 
 /** Where a node of a local cluster listens. */
 @Doc("A node of a local cluster.")
-public record NodePlace(
+public record NodeAddresses(
     @Doc("Its id.") int id,
     @Doc("The host, always loopback.") String host,
     @Doc("The port for clients.") int grpcPort,

@@ -16,7 +16,7 @@ import java.util.List;
  * @param others the other nodes, as many as fit into a line
  * @param more how many others there are beside
  */
-public record Place(int node, String version, boolean actions, List<Other> others, int more) {
+public record ServingNode(int node, String version, boolean actions, List<Other> others, int more) {
 
   private static final int OTHERS_MAX = 16;
 
@@ -29,7 +29,7 @@ public record Place(int node, String version, boolean actions, List<Other> other
   public record Other(int node, String at, String why) {}
 
   /** Seen by the node that serves. */
-  public Place seenIn(ClusterDescription cluster) {
+  public ServingNode seenIn(ClusterDescription cluster) {
     String here =
         cluster.nodes().stream()
             .filter(each -> each.nodeId() == node)
@@ -42,7 +42,7 @@ public record Place(int node, String version, boolean actions, List<Other> other
             .map(each -> other(each, here))
             .toList();
     List<Other> told = all.subList(0, Math.min(OTHERS_MAX, all.size()));
-    return new Place(node, version, actions, told, all.size() - told.size());
+    return new ServingNode(node, version, actions, told, all.size() - told.size());
   }
 
   private static Other other(NodeDescription node, String here) {

@@ -368,6 +368,8 @@
       <id>campaign</id>
       <properties>
         <flotilla.night>true</flotilla.night>
+        <!-- As in the profile long. -->
+        <tests.forks>2</tests.forks>
         <tests.groups>campaign</tests.groups>
         <tests.groups.excluded>container</tests.groups.excluded>
       </properties>

@@ -8,7 +8,7 @@ import io.flotilla.sampler.ClusterSample;
 import java.util.List;
 
 /**
- * Who serves a page, and who else would; with each answer.
+ * The node that serves a page, and the other nodes with their consoles. Sent with each answer.
  *
  * @param node the node
  * @param version of its software

@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
  * @param name a name gives the producer a lasting identity: opening it again fences the earlier
  *     holder. Null: a new identity each time
  * @param batchBytes aim for the size of a batch as it is sent; 128 KiB. How the latest batches were
- *     compressed tells how many events fit, at most four times as many bytes. Larger: more
- *     throughput; smaller: less memory
+ *     compressed tells how many events fit, at most four times as many bytes. While earlier batches
+ *     of its partition wait to be sent, a batch takes four times as many bytes of events, however
+ *     they compress. Larger: more throughput; smaller: less memory
  * @param linger how long to wait for more events before a batch is sent; 0: a batch is sent at once
  *     while nothing of its partition is in flight, and gathers meanwhile otherwise
  * @param compression of batches. Null, the default: zstd, or none where its native code cannot be

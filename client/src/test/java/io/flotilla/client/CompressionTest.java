@@ -6,6 +6,7 @@ import io.flotilla.client.toy.ToyCluster;
 import io.flotilla.proto.types.v1.EventBatch;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -78,6 +79,32 @@ class CompressionTest {
     assertThat(stored())
         .allMatch(batch -> batch.getPayload().size() <= cluster.batchBytesMax)
         .anyMatch(batch -> batch.getPayload().size() > BATCH_BYTES * 2);
+  }
+
+  @Test
+  void batchesGrowFourfoldOnlyWhileEarlierOnesWait() {
+    ProducerOptions options =
+        ProducerOptions.builder().batchBytes(BATCH_BYTES).linger(Duration.ofHours(1)).build();
+    try (Producer producer = client.producer(options)) {
+      cluster.leaderless = 0;
+      for (int i = 0; i < 500; i++) {
+        var unused = producer.publish("t", noise());
+      }
+      cluster.leaderless = -1;
+      producer.flush();
+      assertThat(stored())
+          .allMatch(batch -> batch.getPayload().size() <= BATCH_BYTES * 4)
+          .anyMatch(batch -> batch.getPayload().size() > BATCH_BYTES * 3);
+
+      int underBacklog = stored().size();
+      for (int i = 0; i < 40; i++) { // Fewer batches than may be in flight.
+        var unused = producer.publish("t", noise());
+      }
+      producer.flush();
+      assertThat(stored().stream().skip(underBacklog))
+          .hasSize(3)
+          .allMatch(batch -> batch.getPayload().size() <= BATCH_BYTES * 5 / 4);
+    }
   }
 
   private void publishTextThenNoise(int noisy) {

@@ -36,7 +36,7 @@ class SubscriberTest {
   }
 
   private void publish(int partition, int from, int count) {
-    try (Producer producer = client.producer(ProducerOptions.builder().batchBytes(100).build())) {
+    try (Producer producer = client.producer(ProducerOptions.builder().batchBytes(25).build())) {
       for (int i = from; i < from + count; i++) {
         var unused = producer.publish("t", partition, Event.of("k" + i, "v" + i));
       }

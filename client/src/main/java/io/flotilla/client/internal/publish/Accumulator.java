@@ -35,7 +35,7 @@ final class Accumulator {
 
   /** Adds an event to the open batch, or to a new one if it does not fit. */
   Batch add(Event event, long timestamp, int bodySize, CompletableFuture<Position> future) {
-    int limit = room.bytes(sender.batchBytesLimit(), sender.batchBytesMax());
+    int limit = room.bytes(sender.batchBytesLimit(), sender.batchBytesMax(), !sealed.isEmpty());
     int itemSize = EventEncoder.itemSize(bodySize);
     if (open != null && !open.fits(itemSize, limit)) {
       seal();

@@ -4,7 +4,8 @@ import io.flotilla.proto.types.v1.EventBatch;
 
 /**
  * Estimates how many bytes of events fit into a batch, whose limit is one of compressed bytes: by
- * the compression ratio of the partition's latest batches. Thread-safe.
+ * the compression ratio of the partition's latest batches. Under a backlog batches are larger.
+ * Thread-safe.
  */
 final class BatchRoom {
 
@@ -19,9 +20,11 @@ final class BatchRoom {
    *
    * @param limit the bytes that a batch should have when it is sent
    * @param most the bytes that a server accepts: a batch fits even if it cannot be compressed
+   * @param backlog earlier batches wait to be sent. Then a larger one delays nothing, and costs the
+   *     nodes less for each event
    */
-  int bytes(int limit, int most) {
-    return (int) Math.min(most, limit * ratio);
+  int bytes(int limit, int most, boolean backlog) {
+    return (int) Math.min(most, limit * (backlog ? RATIO_MAX : ratio));
   }
 
   /** Follows a worse ratio at once and a better one by half. Small batches tell little. */

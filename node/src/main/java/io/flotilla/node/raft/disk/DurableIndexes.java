@@ -2,6 +2,7 @@ package io.flotilla.node.raft.disk;
 
 import io.flotilla.node.disk.DurableFiles;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -101,9 +102,18 @@ record DurableIndexes(SortedMap<Long, DurableIndex> byGroup) {
     DurableFiles.replace(file, bytes());
   }
 
-  /** Overwrites the file: it outlives this process, but not a power cut, which may garble it. */
+  /**
+   * Overwrites the file: it outlives this process, but not a power cut, which may garble it. It is
+   * not emptied first, because ext4 and XFS write such a file to disk as soon as it is closed.
+   */
   void writeUnsynced(Path file) throws IOException {
-    Files.write(file, bytes());
+    byte[] bytes = bytes();
+    try (RandomAccessFile out = new RandomAccessFile(file.toFile(), "rw")) {
+      out.write(bytes);
+      if (out.length() > bytes.length) {
+        out.setLength(bytes.length);
+      }
+    }
   }
 
   private byte[] bytes() {

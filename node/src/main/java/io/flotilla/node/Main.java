@@ -82,6 +82,7 @@ public final class Main {
       ClusterFileFetch.ifMissing(loaded.config(), environment);
       NodeConfig config = Joining.complete(loaded.config());
       ProxyForCollectors.install(config);
+      NativeHeap.keepTrimmed();
       run(config);
     } catch (ConfigException e) {
       System.err.println("error: cannot start with " + e.getMessage());

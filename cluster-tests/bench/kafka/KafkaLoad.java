@@ -37,14 +37,16 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
  * Loads Kafka with the load generator of {@code flotilla bench} and prints the same figures as
- * JSON, so that both are measured alike; for reading, as {@code bench subscribe} does it, the
- * second of two rounds. Acknowledgements are from all replicas. The topic is deleted in the end.
+ * JSON, so that both are measured alike; for reading, as {@code bench subscribe} does it, two
+ * rounds. Acknowledgements are from all replicas. The topic is deleted in the end.
  *
  * <p>Options as name=value:
  *
  * <ul>
  *   <li>mode: publish, lone, end-to-end or read
  *   <li>servers, topic, partitions, replication; pids of the brokers
+ *   <li>fsync=true: each append to the topic is synced
+ *   <li>evict: a command that takes the brokers' folder out of the page cache; folder: that one
  *   <li>size of a value in bytes; 0: the lines of the file are the values
  *   <li>compression, linger in ms, bytes of a batch; compression=default: all are Kafka's own
  *   <li>keys: so many different ones, 0: none; skew: so many of a hundred events have the first
@@ -100,9 +102,13 @@ public final class KafkaLoad {
   private void createTopic() throws Exception {
     try (Admin admin = Admin.create(client())) {
       short replication = (short) number("replication");
+      Map<String, String> configs = new TreeMap<>();
+      configs.put("min.insync.replicas", replication > 1 ? "2" : "1");
+      if (Boolean.parseBoolean(text("fsync"))) {
+        configs.put("flush.messages", "1");
+      }
       NewTopic topic =
-          new NewTopic(text("topic"), number("partitions"), replication)
-              .configs(Map.of("min.insync.replicas", replication > 1 ? "2" : "1"));
+          new NewTopic(text("topic"), number("partitions"), replication).configs(configs);
       try {
         admin.createTopics(List.of(topic)).all().get(1, TimeUnit.MINUTES);
       } catch (ExecutionException e) {
@@ -196,23 +202,33 @@ public final class KafkaLoad {
     }
   }
 
-  /** Fills the topic at a steady rate, then has every reader read all of it, twice. */
+  /** Fills the topic at a steady rate; every reader reads it from disk, then from the cache. */
   private Map<String, ?> readBack() throws Exception {
     LoadGenerator load = load(1);
     TimeUnit.SECONDS.sleep(number("warm") + number("duration"));
     load.close();
-    readAll(load.bytes());
+    if (new ProcessBuilder(text("evict"), text("folder")).inheritIO().start().waitFor() != 0) {
+      throw new IllegalStateException("the page cache was not evicted");
+    }
+    Throughput fromDisk = readRound(load);
     Processes.Meter ofBrokers = brokers.meter();
     Processes.Meter ofSelf = Processes.self().meter();
-    long begun = System.nanoTime();
-    readAll(load.bytes());
-    double seconds = (System.nanoTime() - begun) / 1e9;
-    long events = number("clients") * load.acknowledged();
+    Throughput fromCache = readRound(load);
     long bytes = number("clients") * load.bytes();
     return Map.of(
-        "throughput", Throughput.of(List.of(new Throughput.Window(seconds, events, bytes))),
+        "from_disk", fromDisk,
+        "throughput", fromCache,
         "nodes", ofBrokers.cost(bytes),
         "client", ofSelf.cost(bytes));
+  }
+
+  private Throughput readRound(LoadGenerator filled) throws InterruptedException {
+    long begun = System.nanoTime();
+    readAll(filled.bytes());
+    double seconds = (System.nanoTime() - begun) / 1e9;
+    long events = number("clients") * filled.acknowledged();
+    long bytes = number("clients") * filled.bytes();
+    return Throughput.of(List.of(new Throughput.Window(seconds, events, bytes)));
   }
 
   private void readAll(long filled) throws InterruptedException {

@@ -14,13 +14,16 @@ import java.util.stream.Stream;
 
 /**
  * Measures Flotilla beside Kafka with and without fsync: starts each, warms it, then loads them in
- * turn, round after round, so that a noisy minute hits all of them. Who is not measured is stopped
- * (SIGSTOP), since an idle cluster takes processor time, too.
+ * turn, round after round, so that a noisy minute hits all of them. The cluster that is not
+ * measured is stopped (SIGSTOP), since an idle one takes processor time, too.
  */
 public final class Compare {
 
   /** So much is published before anything is measured: young brokers use far more CPU. */
   private static final int WARM_GB = 4;
+
+  /** After so much, young nodes are measured once. */
+  private static final double YOUNG_GB = 0.5;
 
   private static final int WARM_CHUNK_SECONDS = 20;
 
@@ -43,8 +46,8 @@ public final class Compare {
   }
 
   /**
-   * Options: --smoke, --rounds N (3), --fsync (only Kafka with fsync), and names of loads to
-   * measure only these.
+   * Options: --smoke, --rounds N (3), --fsync (Kafka without fsync only where defaults are
+   * compared), and names of loads to measure only these.
    */
   public static void main(String[] args) throws IOException {
     List<String> words = new ArrayList<>(Arrays.asList(args));
@@ -69,28 +72,29 @@ public final class Compare {
 
   private void run() throws IOException {
     Path data = Files.createTempDirectory("compare-");
-    List<Peer> peers = new ArrayList<>();
-    peers.add(new FlotillaPeer(home, data.resolve("flotilla")));
-    peers.add(new KafkaPeer(true, 29_092, home, data.resolve("kafka-fsync")));
-    if (!fsyncOnly) {
-      peers.add(new KafkaPeer(false, 29_192, home, data.resolve("kafka")));
-    }
-    Results results = new Results(peers.stream().map(Peer::name).toList());
+    Peer flotilla = new FlotillaPeer(home, data.resolve("flotilla"));
+    KafkaPeer kafka = new KafkaPeer(29_092, home, data.resolve("kafka"));
+    List<Peer> clusters = List.of(flotilla, kafka);
+    Peer withoutFsync = kafka.withoutFsync();
+    List<Peer> all = List.of(flotilla, kafka, withoutFsync);
+    Results results = new Results(all.stream().map(Peer::name).toList());
     try {
-      for (Peer peer : peers) {
+      for (Peer peer : clusters) {
         peer.start();
-        warm(peer);
-        Commands.signal("-STOP", peer.pids());
+        double gb = warm(peer, 0, YOUNG_GB);
+        measure(0, Workload.YOUNG, peer, results);
+        warm(peer, gb, WARM_GB);
       }
       for (int round = 1; round <= rounds; round++) {
         for (Workload load : loads()) {
-          for (Peer peer : peers) {
+          List<Peer> few = load.isWithDefaults() ? List.of(flotilla, withoutFsync) : clusters;
+          for (Peer peer : fsyncOnly ? few : all) {
             measure(round, load, peer, results);
           }
         }
       }
     } finally {
-      for (Peer peer : peers) {
+      for (Peer peer : clusters) {
         Commands.signal("-CONT", peer.pids());
         peer.close();
       }
@@ -105,15 +109,18 @@ public final class Compare {
         .toList();
   }
 
-  /** Until enough has been published. */
-  private void warm(Peer peer) {
-    double gb = 0;
-    while (gb < (smoke ? 0.01 : WARM_GB)) {
+  /** Publishes until so many GB are reached; answers how many it became. */
+  private double warm(Peer peer, double fromGb, double toGb) {
+    Commands.signal("-CONT", peer.pids());
+    double gb = fromGb;
+    while (gb < (smoke ? 0.01 : toGb)) {
       int seconds = smoke ? 3 : WARM_CHUNK_SECONDS;
       JsonNode run = peer.run(Workload.WARM_UP, 0, seconds);
       gb += run.at("/throughput/mb_per_second").asDouble() * seconds / 1e3;
       System.out.printf("%s: warmed with %.2f GB%n", peer.name(), gb);
     }
+    Commands.signal("-STOP", peer.pids());
+    return gb;
   }
 
   private void measure(int round, Workload load, Peer peer, Results results) {

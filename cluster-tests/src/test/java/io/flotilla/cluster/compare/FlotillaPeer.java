@@ -116,12 +116,15 @@ final class FlotillaPeer implements Peer {
     return bench(load.mode() == Workload.Mode.END_TO_END ? "end-to-end" : "publish", load, options);
   }
 
-  /** Fills the topic at the load's rate; the second of two rounds of reading counts. */
+  /** Fills the topic at the load's rate; reads it from disk, then from the page cache. */
   private JsonNode read(Workload load, int fillSeconds) {
     publish(load, 0, fillSeconds);
+    Commands.output(home, home.resolve(Workload.EVICT).toString(), folder.toString());
     List<String> options = List.of("--readers", Integer.toString(load.clients()), "--rounds", "2");
-    JsonNode round = bench("subscribe", load, options).get(1);
+    JsonNode rounds = bench("subscribe", load, options);
+    JsonNode round = rounds.get(1);
     ObjectNode measured = new ObjectMapper().createObjectNode();
+    measured.putObject("from_disk").set("mb_per_second", rounds.get(0).get("mb_per_second"));
     measured.putObject("throughput").set("mb_per_second", round.get("mb_per_second"));
     measured.set("nodes", round.get("nodes"));
     measured.set("client", round.get("client"));

@@ -15,28 +15,24 @@ import java.util.stream.IntStream;
 
 /**
  * Three brokers of Apache Kafka that are controllers, too (KRaft), with the heap and the collector
- * of Kafka's own start scripts; loaded by KafkaLoad.
+ * of Kafka's own start scripts; loaded by KafkaLoad. Each append to a topic is synced before it is
+ * acknowledged ({@code flush.messages=1}), as Flotilla always does.
  */
 final class KafkaPeer implements Peer {
   private static final int BROKERS = 3;
   private static final String STORAGE = "kafka.tools.StorageTool";
   private static final long STOP_SECONDS = 30;
 
-  private final String name;
-  private final boolean fsync;
   private final int port;
   private final Path home;
   private final Path folder;
   private final List<Process> brokers = new ArrayList<>();
 
   /**
-   * @param fsync each append is synced before it is acknowledged, as Flotilla always does
    * @param port the first of six
    * @param home of Flotilla, built, with Kafka in cluster-tests/target/kafka
    */
-  KafkaPeer(boolean fsync, int port, Path home, Path folder) {
-    this.name = fsync ? "Kafka, fsync" : "Kafka";
-    this.fsync = fsync;
+  KafkaPeer(int port, Path home, Path folder) {
     this.port = port;
     this.home = home;
     this.folder = folder;
@@ -44,7 +40,37 @@ final class KafkaPeer implements Peer {
 
   @Override
   public String name() {
-    return name;
+    return "Kafka, fsync";
+  }
+
+  /** The same brokers, whose topics are never synced, which is Kafka's default. */
+  Peer withoutFsync() {
+    return new Peer() {
+      @Override
+      public String name() {
+        return "Kafka";
+      }
+
+      @Override
+      public void start() {
+        // The brokers are started and closed by their owner.
+      }
+
+      @Override
+      public List<Long> pids() {
+        return KafkaPeer.this.pids();
+      }
+
+      @Override
+      public JsonNode run(Workload load, int warmSeconds, int seconds) {
+        return KafkaPeer.this.run(load, warmSeconds, seconds, false);
+      }
+
+      @Override
+      public void close() {
+        // See start.
+      }
+    };
   }
 
   private int client(int broker) {
@@ -97,7 +123,6 @@ final class KafkaPeer implements Peer {
   }
 
   private String properties(int broker) {
-    String more = fsync ? "log.flush.interval.messages=1\n" : "";
     return """
     process.roles=broker,controller
     node.id=%d
@@ -114,7 +139,6 @@ final class KafkaPeer implements Peer {
     auto.create.topics.enable=false
     log.segment.delete.delay.ms=1000
     group.initial.rebalance.delay.ms=0
-    %s\
     """
         .formatted(
             broker,
@@ -122,8 +146,7 @@ final class KafkaPeer implements Peer {
             client(broker),
             controller(broker),
             client(broker),
-            folder.resolve(broker + ".data"),
-            more);
+            folder.resolve(broker + ".data"));
   }
 
   private static final String LOGGING =
@@ -163,6 +186,10 @@ final class KafkaPeer implements Peer {
 
   @Override
   public JsonNode run(Workload load, int warmSeconds, int seconds) {
+    return run(load, warmSeconds, seconds, true);
+  }
+
+  private JsonNode run(Workload load, int warmSeconds, int seconds, boolean fsync) {
     String output =
         tool(
             classPathOfLoad(),
@@ -170,7 +197,10 @@ final class KafkaPeer implements Peer {
             "mode=" + load.mode(),
             "in-flight=" + load.inFlight(),
             "servers=" + servers(),
-            "topic=" + load.name(),
+            "topic=" + load.name() + (fsync ? "-fsync" : ""),
+            "fsync=" + fsync,
+            "evict=" + home.resolve(Workload.EVICT),
+            "folder=" + folder,
             "partitions=" + load.partitions(),
             "replication=" + Workload.REPLICATION,
             "size=" + load.size(),

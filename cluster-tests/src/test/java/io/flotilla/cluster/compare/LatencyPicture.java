@@ -76,7 +76,10 @@ final class LatencyPicture {
               NAMES.get(i)));
     }
     for (int p = 0; p < peers.size(); p++) {
-      curve(out, load, p, byPeer.getOrDefault(peers.get(p), List.of()));
+      List<JsonNode> measured = byPeer.get(peers.get(p));
+      if (measured != null) {
+        curve(out, load, p, measured);
+      }
     }
   }
 

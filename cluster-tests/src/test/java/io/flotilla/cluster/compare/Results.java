@@ -13,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * What was measured, and the report: a table in Markdown, all of it as JSON, and the latencies as a
@@ -28,6 +29,9 @@ final class Results {
           new Figure("throughput", "MB/s", "/throughput/mb_per_second", true),
           new Figure("nodes' CPU", "s/GB", "/nodes/cpu_seconds_per_gb", false),
           new Figure("client's CPU", "s/GB", "/client/cpu_seconds_per_gb", false));
+
+  private static final Figure FROM_DISK =
+      new Figure("first, from disk", "MB/s", "/from_disk/mb_per_second", true);
 
   private final List<String> peers;
   private final Map<Workload, Map<String, List<JsonNode>>> runs = new LinkedHashMap<>();
@@ -46,6 +50,9 @@ final class Results {
   }
 
   private static List<Figure> figures(Workload load) {
+    if (load.mode() == Workload.Mode.READ) {
+      return Stream.concat(Stream.of(FROM_DISK), OF_PUBLISH.stream()).toList();
+    }
     String of = load.mode() == Workload.Mode.END_TO_END ? "/delivery" : "/latency";
     return load.isAboutThroughput()
         ? OF_PUBLISH
@@ -92,10 +99,14 @@ final class Results {
     row.append(load.title()).append(": ").append(figure.name()).append(", ").append(figure.unit());
     List<Double> medians = new ArrayList<>();
     for (String peer : peers) {
+      List<JsonNode> measured = byPeer.get(peer);
+      if (measured == null) {
+        medians.add(Double.NaN);
+        row.append(" | ");
+        continue;
+      }
       Spread values =
-          Spread.of(
-              byPeer.getOrDefault(peer, List.of()).stream()
-                  .mapToDouble(run -> run.at(figure.path()).asDouble()));
+          Spread.of(measured.stream().mapToDouble(run -> run.at(figure.path()).asDouble()));
       medians.add(values.median());
       row.append(
           String.format(
@@ -108,7 +119,8 @@ final class Results {
     for (int other = 1; other < medians.size(); other++) {
       double ratio = medians.get(0) / medians.get(other);
       boolean better = figure.moreIsBetter() ? ratio >= 1 : ratio <= 1;
-      row.append(String.format(Locale.ROOT, better ? " | **%.2f**" : " | %.2f", ratio));
+      String cell = String.format(Locale.ROOT, better ? "**%.2f**" : "%.2f", ratio);
+      row.append(" | ").append(Double.isNaN(ratio) ? "" : cell);
     }
     return row.append(" |").toString();
   }

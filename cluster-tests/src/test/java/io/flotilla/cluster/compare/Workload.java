@@ -70,6 +70,12 @@ record Workload(
 
   static final Workload WARM_UP = publish("warm-up", "warm-up", 1_000, "none");
 
+  static final Workload YOUNG =
+      publish("young", "1,000-byte events, young nodes, measured once", 1_000, "none");
+
+  /** A script that takes the files of a folder out of the page cache. */
+  static final String EVICT = "cluster-tests/bench/evict-page-cache";
+
   static final List<Workload> ALL =
       List.of(
           publish("publish-1000", "1,000-byte events", 1_000, "none"),

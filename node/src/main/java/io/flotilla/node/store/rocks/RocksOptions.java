@@ -26,7 +26,6 @@ import org.rocksdb.WriteOptions;
 final class RocksOptions implements AutoCloseable {
 
   private static final long MIB = 1 << 20;
-  private static final long BLOB_FILE_BYTES = 4 * MIB;
 
   private final Deque<AbstractNativeReference> natives = new ArrayDeque<>();
   final RocksSettings settings;
@@ -68,8 +67,6 @@ final class RocksOptions implements AutoCloseable {
         // A flush mostly waits for the disk, since it syncs each blob file. With one flush at a
         // time the memtables fill up under load, and RocksDB stops all writes.
         .setMaxBackgroundFlushes(2)
-        // One write for a blob file with its last batch, not one for each MiB.
-        .setWritableFileMaxBufferSize(BLOB_FILE_BYTES + MIB)
         // One compaction, on machines that may have two cores and do Raft as well.
         .setMaxBackgroundCompactions(1)
         .setMaxSubcompactions(1)
@@ -121,7 +118,7 @@ final class RocksOptions implements AutoCloseable {
         // A flush writes rows in the order of their keys, so small files hold mostly one partition
         // each, and go as a whole with it. Writing costs RocksDB an eighth more processor time than
         // with 64 MiB. 100 GB are 25,000 files, of which it keeps open as many as it may.
-        .setBlobFileSize(BLOB_FILE_BYTES)
+        .setBlobFileSize(4 * MIB)
         .setBlobCompressionType(CompressionType.NO_COMPRESSION)
         // Collecting within every compaction would write each payload two times more:
         // BlobCollector does it where it is worth it.

@@ -22,9 +22,10 @@ public final class Compare {
   /** So much is published before anything is measured: young brokers use far more CPU. */
   private static final int WARM_GB = 4;
 
-  /** After so much, young nodes are measured once. */
-  private static final double YOUNG_GB = 0.5;
+  /** Young nodes are measured once after so much and the run's own warm-up: about 0.5 GB. */
+  private static final double YOUNG_GB = 0.25;
 
+  private static final int YOUNG_CHUNK_SECONDS = 5;
   private static final int WARM_CHUNK_SECONDS = 20;
 
   /** A thousand of Kafka's producers take half a minute to connect. */
@@ -81,9 +82,9 @@ public final class Compare {
     try {
       for (Peer peer : clusters) {
         peer.start();
-        double gb = warm(peer, 0, YOUNG_GB);
+        double gb = warm(peer, 0, YOUNG_GB, YOUNG_CHUNK_SECONDS);
         measure(0, Workload.YOUNG, peer, results);
-        warm(peer, gb, WARM_GB);
+        warm(peer, gb, WARM_GB, WARM_CHUNK_SECONDS);
       }
       for (int round = 1; round <= rounds; round++) {
         for (Workload load : loads()) {
@@ -110,11 +111,11 @@ public final class Compare {
   }
 
   /** Publishes until so many GB are reached; answers how many it became. */
-  private double warm(Peer peer, double fromGb, double toGb) {
+  private double warm(Peer peer, double fromGb, double toGb, int chunkSeconds) {
     Commands.signal("-CONT", peer.pids());
     double gb = fromGb;
     while (gb < (smoke ? 0.01 : toGb)) {
-      int seconds = smoke ? 3 : WARM_CHUNK_SECONDS;
+      int seconds = smoke ? 3 : chunkSeconds;
       JsonNode run = peer.run(Workload.WARM_UP, 0, seconds);
       gb += run.at("/throughput/mb_per_second").asDouble() * seconds / 1e3;
       System.out.printf("%s: warmed with %.2f GB%n", peer.name(), gb);

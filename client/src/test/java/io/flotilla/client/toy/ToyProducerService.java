@@ -16,6 +16,8 @@ import io.flotilla.proto.v1.Window;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /** Publishing, with the faults that were ordered. */
@@ -48,6 +50,7 @@ final class ToyProducerService extends ProducerServiceGrpc.ProducerServiceImplBa
   private final class Call implements StreamObserver<PublishStreamRequest> {
     private final ServerCallStreamObserver<PublishStreamResponse> observer;
     private final boolean direct;
+    private final Map<Long, Integer> unanswered = new HashMap<>();
     private final Runnable cutter = this::cut;
     private final Runnable leaver = this::leave;
     private ProducerSession session = ProducerSession.getDefaultInstance();
@@ -82,6 +85,8 @@ final class ToyProducerService extends ProducerServiceGrpc.ProducerServiceImplBa
     }
 
     private synchronized void send(PublishStreamResponse response) {
+      unanswered.remove(
+          response.hasAck() ? response.getAck().getBatchId() : response.getReject().getBatchId());
       if (!over) {
         observer.onNext(response);
       }
@@ -106,7 +111,7 @@ final class ToyProducerService extends ProducerServiceGrpc.ProducerServiceImplBa
                         .setWindow(
                             Window.newBuilder()
                                 .setBatches(cluster.windowBatches)
-                                .setBytes(8 << 20)))
+                                .setBytes(cluster.windowBytes)))
                 .build());
       } else if (!over) {
         batch(request.getBatch());
@@ -116,7 +121,9 @@ final class ToyProducerService extends ProducerServiceGrpc.ProducerServiceImplBa
     private void batch(PublishBatch batch) {
       ToyLog log = cluster.log(batch.getTopic(), batch.getPartition());
       ToyCluster.Fault fault = cluster.fault();
-      if (log == null) {
+      if (!fitsWindow(batch)) {
+        reject(batch, ErrorReason.ERROR_REASON_STREAM_LIMIT);
+      } else if (log == null) {
         reject(batch, ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND);
       } else if (batch.getPartition() == cluster.leaderless) {
         reject(batch, ErrorReason.ERROR_REASON_LEADER_UNKNOWN);
@@ -130,6 +137,13 @@ final class ToyProducerService extends ProducerServiceGrpc.ProducerServiceImplBa
         cluster.forwardedBatches.addAndGet(direct ? 0 : 1);
         append(batch, log, fault);
       }
+    }
+
+    /** Counts bytes as a node does. */
+    private synchronized boolean fitsWindow(PublishBatch batch) {
+      unanswered.put(batch.getBatchId(), batch.getSerializedSize());
+      return unanswered.size() == 1
+          || unanswered.values().stream().mapToInt(bytes -> bytes).sum() <= cluster.windowBytes;
     }
 
     private void append(

@@ -90,18 +90,18 @@ final class PublishConnection
     if (closed || leaving) {
       return Offer.GONE;
     }
-    long bytes = request.getEncoded().getPayload().size();
+    PublishBatch message = request.setBatchId(nextBatchId).build();
+    long bytes = message.getSerializedSize();
     boolean room =
         inFlight.isEmpty() || (inFlight.size() < windowBatches && usedBytes + bytes <= windowBytes);
     if (stream == null || !opened || !room) {
       waiting.add(queue);
       return Offer.WAIT;
     }
-    long id = nextBatchId++;
     usedBytes += bytes;
-    inFlight.put(id, new Sent(queue, batch, bytes, System.nanoTime()));
+    inFlight.put(nextBatchId++, new Sent(queue, batch, bytes, System.nanoTime()));
     batch.on = this;
-    stream.onNext(PublishStreamRequest.newBuilder().setBatch(request.setBatchId(id)).build());
+    stream.onNext(PublishStreamRequest.newBuilder().setBatch(message).build());
     return Offer.SENT;
   }
 

@@ -42,7 +42,11 @@ final class PublishProxy {
     void gone(PublishProxy proxy);
   }
 
-  private record Sent(AnswerLanes.Pending pending, long bytes) {}
+  private record Sent(AnswerLanes.Pending pending, PublishBatch batch) {
+    long bytes() {
+      return batch.getSerializedSize();
+    }
+  }
 
   private final Owner owner;
   private final Executor serial;
@@ -77,7 +81,7 @@ final class PublishProxy {
   }
 
   void send(AnswerLanes.Pending pending) {
-    waiting.add(new Sent(pending, pending.batch.getSerializedSize()));
+    waiting.add(new Sent(pending, pending.batch.toBuilder().setBatchId(++lastId).build()));
     pump();
   }
 
@@ -106,11 +110,9 @@ final class PublishProxy {
   private void pump() {
     while (!over && !waiting.isEmpty() && requests().isReady() && fits(waiting.element())) {
       Sent next = waiting.remove();
-      long id = ++lastId;
-      sent.put(id, next);
+      sent.put(next.batch().getBatchId(), next);
       bytesInFlight += next.bytes();
-      PublishBatch batch = next.pending().batch.toBuilder().setBatchId(id).build();
-      requests().onNext(PublishStreamRequest.newBuilder().setBatch(batch).build());
+      requests().onNext(PublishStreamRequest.newBuilder().setBatch(next.batch()).build());
     }
     if (!over && leaving && waiting.isEmpty() && sent.isEmpty()) {
       over = true;

@@ -24,8 +24,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
 /**
- * The way in: parses, runs one command on the main thread, and ends with its exit code. Everything
- * that can go wrong is said here, once, in one form.
+ * The entry point: parses the command line, runs one command on the main thread, and exits with its
+ * code. Everything that can go wrong is said here, once, in one form.
  */
 public final class Main {
 
@@ -65,6 +65,7 @@ public final class Main {
         terminal.line(command.getUsageMessage(ansi).stripTrailing());
         return ExitCode.DONE.number();
       }
+      UsageErrors.refuseRepeatedOptions(command);
       if (command.getCommandSpec().userObject() instanceof Action action) {
         return run(action, terminal);
       }

@@ -2,10 +2,13 @@ package io.flotilla.cli;
 
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.output.Format;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import picocli.CommandLine;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
@@ -36,6 +39,20 @@ final class UsageErrors {
         "cannot run \"" + name + "\": " + firstLine(String.valueOf(e.getMessage())),
         "the command line does not fit the command",
         help);
+  }
+
+  /**
+   * Picocli refuses a repeated option, unless it stands under a heading of the help. There it
+   * silently drops the options of that heading that came before, such as {@code --server}.
+   */
+  static void refuseRepeatedOptions(CommandLine command) {
+    Set<String> given = new HashSet<>();
+    for (OptionSpec option : command.getParseResult().matchedOptions()) {
+      if (!option.isMultiValue() && !given.add(option.longestName())) {
+        throw new ParameterException(
+            command, "option '" + option.longestName() + "' should be specified only once");
+      }
+    }
   }
 
   /** A group such as {@code topic} was named without what to do. */

@@ -48,6 +48,22 @@ final class MainTest {
   }
 
   @Test
+  void aRepeatedOptionIsRefusedSoThatNoOtherOneIsLost() {
+    Map.of(
+            "--timeout", "topic delete orders --yes -s " + NOBODY + " --timeout 1s --timeout 2s",
+            "--output", "topic list --profile staging -o table --output table",
+            "--linger", "bench publish --compression none --linger 5ms --linger 0ms",
+            "--group", "subscribe orders --group billing --group mailers",
+            "--partitions", "topic create orders --partitions 1 --partitions 2")
+        .forEach(
+            (option, line) -> {
+              CommandLineRun run = CommandLineRun.of(line.split(" ", -1));
+              assertThat(run.err()).contains("'" + option + "'", "only once");
+              assertThat(run.exitCode()).isEqualTo(2);
+            });
+  }
+
+  @Test
   void aGroupWithoutAVerbNamesItsVerbs() {
     CommandLineRun run = CommandLineRun.of("topic");
     assertThat(run.exitCode()).isEqualTo(2);

@@ -9,7 +9,7 @@ import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
 import io.flotilla.node.controller.MetadataProposer;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.model.Leader;
+import io.flotilla.node.work.RetryLoop;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.internal.v1.ProposeMetadataRequest;
 import io.flotilla.proto.internal.v1.ProposeMetadataResponse;
@@ -25,13 +25,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs metadata commands that are safe to repeat on the metadata's leader, wherever it is, again
- * and again until one is answered or refused, or the time is over. Thread-safe; no thread waits.
+ * Runs idempotent metadata commands on the metadata's leader, with retries until one is answered or
+ * refused, or the timeout is over. Thread-safe; no thread waits.
  */
 final class MetadataClient {
 
   private static final Duration TRY_TIMEOUT = Duration.ofSeconds(2);
   private static final GrowingPause PAUSE = new GrowingPause(50, 150);
+  private static final Executor RETRIES = new CompletableFuture<Void>().defaultExecutor();
 
   private final Router router;
   private final PeerChannels channels;
@@ -42,31 +43,10 @@ final class MetadataClient {
   }
 
   CompletableFuture<MetadataOutcome> propose(MetadataCommand command, Duration timeout) {
-    CompletableFuture<MetadataOutcome> result = new CompletableFuture<>();
-    attempt(1, command, System.nanoTime() + timeout.toNanos(), result);
-    return result;
-  }
-
-  private void attempt(
-      int number,
-      MetadataCommand command,
-      long untilNanos,
-      CompletableFuture<MetadataOutcome> result) {
-    var unused =
-        once(command)
-            .whenComplete(
-                (outcome, fault) -> {
-                  if (fault == null) {
-                    result.complete(outcome);
-                  } else if (over(fault, untilNanos)) {
-                    result.completeExceptionally(FlotillaException.unwrap(fault));
-                  } else {
-                    Executor later =
-                        CompletableFuture.delayedExecutor(
-                            PAUSE.afterMs(number), TimeUnit.MILLISECONDS);
-                    later.execute(() -> attempt(number + 1, command, untilNanos, result));
-                  }
-                });
+    long untilNanos = System.nanoTime() + timeout.toNanos();
+    return new RetryLoop<Throwable>(
+            PAUSE, FlotillaException::unwrap, (fault, pauseMs) -> !over(fault, untilNanos), RETRIES)
+        .run(() -> once(command));
   }
 
   private boolean over(Throwable fault, long untilNanos) {
@@ -76,20 +56,15 @@ final class MetadataClient {
   private CompletableFuture<MetadataOutcome> once(MetadataCommand command) {
     Route known = router.metadataLeader();
     Route route = known instanceof Route.Nowhere ? router.metadataGuess() : known;
-    if (route instanceof Route.Here) {
-      return router.proposeHere(command);
-    }
-    if (route instanceof Route.There there) {
-      return remote(command, there.leader());
-    }
-    return CompletableFuture.failedFuture(
-        FlotillaException.notLeader(((Route.Nowhere) route).why(), null));
+    return route instanceof Route.Here
+        ? router.proposeHere(command)
+        : remote(command, route.nodeToAsk("the metadata", false));
   }
 
-  private CompletableFuture<MetadataOutcome> remote(MetadataCommand command, Leader leader) {
+  private CompletableFuture<MetadataOutcome> remote(MetadataCommand command, int leader) {
     CompletableFuture<ByteString> result = new CompletableFuture<>();
     ListenableFuture<ProposeMetadataResponse> call =
-        PeerServiceGrpc.newFutureStub(router.channel(leader.nodeId()))
+        PeerServiceGrpc.newFutureStub(router.channel(leader))
             .withDeadlineAfter(TRY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
             .proposeMetadata(
                 ProposeMetadataRequest.newBuilder().setCommand(command.toByteString()).build());
@@ -103,7 +78,7 @@ final class MetadataClient {
 
           @Override
           public void onFailure(Throwable fault) {
-            result.completeExceptionally(refusal(command, leader.nodeId(), fault));
+            result.completeExceptionally(refusal(command, leader, fault));
           }
         },
         MoreExecutors.directExecutor());

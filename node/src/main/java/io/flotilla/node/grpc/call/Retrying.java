@@ -1,6 +1,7 @@
 package io.flotilla.node.grpc.call;
 
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.work.RetryLoop;
 import io.flotilla.proto.types.v1.Retry;
 import io.flotilla.retry.GrowingPause;
 import java.util.concurrent.CompletableFuture;
@@ -33,9 +34,8 @@ public final class Retrying {
 
   /** The first answer, or the last refusal. The attempt may throw, too. */
   public <T> CompletableFuture<T> run(Supplier<CompletableFuture<T>> attempt) {
-    CompletableFuture<T> result = new CompletableFuture<>();
-    attempt(attempt, 1, result);
-    return result;
+    return new RetryLoop<FlotillaException>(PAUSE, StatusMapper::refusal, this::again, executor)
+        .run(attempt);
   }
 
   /** Runs {@code Router.catchUp} until it succeeds: whatever fails it may pass with an election. */
@@ -48,31 +48,6 @@ public final class Retrying {
                       throw FlotillaException.notLeader(
                           "the metadata's leader does not say what there is", null);
                     }));
-  }
-
-  private <T> void attempt(
-      Supplier<CompletableFuture<T>> attempt, int number, CompletableFuture<T> result) {
-    CompletableFuture<T> future;
-    try {
-      future = attempt.get();
-    } catch (RuntimeException e) {
-      future = CompletableFuture.failedFuture(e);
-    }
-    var unused =
-        future.whenComplete(
-            (answer, thrown) -> {
-              if (thrown == null) {
-                result.complete(answer);
-                return;
-              }
-              FlotillaException refusal = StatusMapper.refusal(thrown);
-              long pauseMs = PAUSE.afterMs(number);
-              if (!again(refusal, pauseMs)) {
-                result.completeExceptionally(refusal);
-                return;
-              }
-              CallThreads.after(pauseMs, executor, () -> attempt(attempt, number + 1, result));
-            });
   }
 
   private boolean again(FlotillaException refusal, long pauseMs) {

@@ -1,0 +1,63 @@
+package io.flotilla.node.work;
+
+import io.flotilla.retry.GrowingPause;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Retries an asynchronous attempt, with a growing pause. Thread-safe; no thread waits.
+ *
+ * @param <E> the errors that the caller sees
+ * @param errorOf converts what an attempt failed with
+ * @param again whether to retry after this error and a pause of so many milliseconds
+ * @param executor runs the attempts after the first
+ */
+public record RetryLoop<E extends Throwable>(
+    GrowingPause pause,
+    Function<Throwable, E> errorOf,
+    BiPredicate<E, Long> again,
+    Executor executor) {
+
+  /** The first answer, or the last error. The attempt may throw, too. */
+  public <T> CompletableFuture<T> run(Supplier<CompletableFuture<T>> attempt) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    attempt(attempt, 1, result);
+    return result;
+  }
+
+  private <T> void attempt(
+      Supplier<CompletableFuture<T>> attempt, int number, CompletableFuture<T> result) {
+    CompletableFuture<T> future;
+    try {
+      future = attempt.get();
+    } catch (RuntimeException e) {
+      future = CompletableFuture.failedFuture(e);
+    }
+    var unused =
+        future.whenComplete(
+            (answer, thrown) -> {
+              if (thrown == null) {
+                result.complete(answer);
+                return;
+              }
+              E error = errorOf.apply(thrown);
+              long pauseMs = pause.afterMs(number);
+              if (again.test(error, pauseMs)) {
+                after(pauseMs, () -> attempt(attempt, number + 1, result));
+              } else {
+                result.completeExceptionally(error);
+              }
+            });
+  }
+
+  private void after(long pauseMs, Runnable task) {
+    var unused =
+        new CompletableFuture<Boolean>()
+            .completeOnTimeout(true, pauseMs, TimeUnit.MILLISECONDS)
+            .thenRunAsync(task, executor);
+  }
+}

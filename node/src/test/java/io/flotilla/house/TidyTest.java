@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +24,7 @@ class TidyTest {
 
   private static final int FILE_LINES_MAX = 400;
   private static final int LINE_CHARS_MAX = 100;
+  private static final int RAFT_CLASSES_MAX = 18;
 
   /** What must not stand in a source file, and what to write instead. */
   private static final Map<Pattern, String> BANNED =
@@ -107,6 +109,22 @@ class TidyTest {
       }
     }
     assertThat(faults).isEmpty();
+  }
+
+  @Test
+  void packagesOfRaftAreSmallEnoughToBeReadAtOnce() throws IOException {
+    try (Stream<Path> files = Files.walk(Path.of("src/main/java/io/flotilla/node/raft"))) {
+      Map<Path, Long> classes =
+          files
+              .filter(file -> file.toString().endsWith(".java"))
+              .filter(file -> !file.endsWith("package-info.java"))
+              .collect(Collectors.groupingBy(Path::getParent, Collectors.counting()));
+      assertThat(classes)
+          .isNotEmpty()
+          .allSatisfy(
+              (folder, count) ->
+                  assertThat(count).as("%s", folder).isLessThanOrEqualTo(RAFT_CLASSES_MAX));
+    }
   }
 
   private static boolean hasSources(Path folder) {

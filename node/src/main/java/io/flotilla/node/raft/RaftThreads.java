@@ -5,10 +5,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The threads of a node's Raft groups. A leader's thread that counts acknowledgements while its
- * group is closed meets, in Ratis 3.3.0, the closed log and ends: as it should, for nobody waits
- * for it. Any other fault that ends one of them is told as Java does by default, on standard error.
- * Thread-safe.
+ * The threads of a node's Raft groups. In Ratis 3.3.0, a leader's thread that counts
+ * acknowledgements may fail with an exception when its log is closed. That is harmless, and is only
+ * logged at DEBUG. Java prints any other uncaught exception on standard error. Thread-safe.
  */
 final class RaftThreads extends ThreadGroup {
 

@@ -3,8 +3,8 @@ package io.flotilla.batch;
 import io.flotilla.proto.types.v1.ErrorReason;
 
 /**
- * A batch or event that is refused, or cannot be opened: the reason from the catalogue, and what
- * was found and what is allowed. An answer to whoever made the batch, so it has no stack trace.
+ * A batch or event that is invalid or cannot be decoded, with its error reason, the value found and
+ * the limit. An answer to whoever made the batch, so it has no stack trace.
  */
 public final class BadBatchException extends RuntimeException {
   private static final long serialVersionUID = 1L;

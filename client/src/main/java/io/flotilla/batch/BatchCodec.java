@@ -12,9 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Makes, checks and opens event batches. Stateless. Refusals are {@link BadBatchException}s that
- * name what was found and what is allowed. Nothing here takes more memory than the limits allow,
- * whatever a batch claims of itself.
+ * Encodes, validates and decodes event batches. Stateless. Refusals are {@link BadBatchException}s
+ * that name what was found and what is allowed. Nothing here takes more memory than the limits
+ * allow, whatever a batch claims of itself.
  */
 public final class BatchCodec {
 

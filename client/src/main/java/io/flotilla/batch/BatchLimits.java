@@ -1,7 +1,7 @@
 package io.flotilla.batch;
 
 /**
- * What a batch and an event may measure. Immutable.
+ * Size limits of a batch and of an event. Immutable.
  *
  * @param batchBytesMax bytes of a batch's payload as sent, and of one event before compression
  * @param uncompressedBytesMax bytes of a payload before compression: bounds what a decompression

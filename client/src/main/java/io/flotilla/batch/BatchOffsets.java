@@ -2,7 +2,7 @@ package io.flotilla.batch;
 
 import io.flotilla.proto.types.v1.StoredBatch;
 
-/** Where the events of a stored batch are: with gaps once it has been compacted. Pure. */
+/** The offsets of a stored batch's events, which have gaps after compaction. Pure. */
 public final class BatchOffsets {
 
   private BatchOffsets() {}

@@ -16,9 +16,9 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes events out of a stored batch. The others keep their bytes, their order and their offsets.
- * Pure: the same batch without the same events is the same content everywhere, although two
- * versions of a compression library may pack it differently; see {@link #content}.
+ * Removes events from a stored batch, for compaction. The others keep their bytes, their order and
+ * their offsets. Pure: the same batch without the same events is the same content everywhere,
+ * although two versions of a compression library may pack it differently; see {@link #content}.
  */
 public final class BatchThinning {
 

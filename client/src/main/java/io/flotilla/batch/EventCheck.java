@@ -4,7 +4,7 @@ import com.google.protobuf.CodedOutputStream;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.Header;
 
-/** What an event must keep to, whichever way it comes. Stateless. */
+/** Validation of an event, the same for every way of publishing. Stateless. */
 final class EventCheck {
 
   private EventCheck() {}

@@ -9,9 +9,9 @@ import io.flotilla.proto.types.v1.Header;
 import java.io.IOException;
 
 /**
- * Goes through a serialised EventList without making events or copying their bytes, and refuses
- * what a reader could not parse or an event must not be. A few bytes can claim millions of events
- * or headers: it ends at the first one too many. Used once.
+ * Validates a serialised EventList without creating events or copying their bytes. It rejects what
+ * a reader could not parse, and invalid events. A few bytes can claim millions of events or
+ * headers: it ends at the first one too many. Used once.
  */
 final class PayloadCheck {
 

@@ -15,7 +15,7 @@ import net.jpountz.lz4.LZ4FrameInputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream;
 
 /**
- * Payloads in and out of compression. Stateless. Decompresses into an array of the declared size,
+ * Compresses and decompresses payloads. Stateless. Decompresses into an array of the declared size,
  * which the caller has bounded, and never beyond: a bomb ends there.
  */
 final class PayloadCompression {

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * With what a node encrypts its connections, to clients and to other nodes: a cluster file, or a
- * certificate of another CA. The files may be replaced while it runs. Thread-safe.
+ * The certificate with which a node encrypts connections to clients and other nodes: from a cluster
+ * file, or from another CA. The files may be replaced while it runs. Thread-safe.
  *
  * @param cluster the cluster's own CA; null: the certificate is of another one
  * @param keys the node's own certificate

@@ -12,8 +12,8 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Which CA a server shows. Nothing is sent but the greeting of TLS, so it does not matter yet who
- * answers: whoever asks compares what comes. Stateless.
+ * Finds the CA that a server presents. Only the TLS handshake is sent, so the server need not be
+ * trusted yet. The caller verifies the result. Stateless.
  */
 public final class ServerAuthority {
 

@@ -17,8 +17,8 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The certificate that this side of a connection shows, and its key. Each handshake asks anew, so
- * both can be replaced without a restart. A handshake first chooses an alias, then asks for its
+ * The certificate that this side of a connection presents, and its key. Each handshake asks anew,
+ * so both can be replaced without a restart. A handshake first chooses an alias, then asks for its
  * certificate and its key. So each pair has an alias of its own, and the last few are kept.
  * Thread-safe.
  */

@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What some small files say, which may be replaced while the process runs. They are read again when
- * somebody asks, once a second at most, and compared by content: Kubernetes replaces files by
- * moving a link. While they cannot be used, the last good value stays. Thread-safe.
+ * The parsed content of small files that may be replaced while the process runs. They are read
+ * again when somebody asks, once a second at most, and compared by content: Kubernetes replaces
+ * files by moving a link. While they cannot be used, the last good value stays. Thread-safe.
  */
 public final class WatchedFiles<T> implements Supplier<T> {
 
@@ -95,7 +95,7 @@ public final class WatchedFiles<T> implements Supplier<T> {
       if (!now.equals(texts)) {
         value = parse(now);
         texts = now;
-        LOG.info("changed files are in use files={}", files);
+        LOG.info("reloaded changed files files={}", files);
       }
       fault = "";
     } catch (IllegalArgumentException e) {

@@ -1,6 +1,6 @@
 package io.flotilla.client;
 
-/** How the partitions of a group are shared out; what most of its members want is done. */
+/** How a consumer group's partitions are assigned. The choice of most members wins. */
 public enum Assignor {
   /** Evenly, over all topics, and nothing moves that need not. */
   STICKY,

@@ -1,6 +1,6 @@
 package io.flotilla.client;
 
-/** What becomes of a topic's old events. */
+/** A topic's cleanup policy: what happens to old events. */
 public enum Cleanup {
   /** They go by retention time and size. */
   DELETE,

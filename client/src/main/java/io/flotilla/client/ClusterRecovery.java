@@ -5,7 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What came of {@link Admin#recoverCluster}, or would.
+ * The result of {@link Admin#recoverCluster}, or its plan.
  *
  * @param partitions those that lost the majority of their replicas, by topic and partition
  * @param lostNodes the nodes whose replicas are given up, in ascending order

@@ -10,7 +10,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one publishes. The byte arrays are not copied: do not change them until the event's future
+ * An event to publish. The byte arrays are not copied: do not change them until the event's future
  * is done.
  *
  * @param key decides the partition; events with equal keys keep their order. Null: any partition

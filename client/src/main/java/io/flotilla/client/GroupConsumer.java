@@ -9,10 +9,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * A member of a consumer group: reads the events of the partitions that are its own at the time, in
- * order within each, and commits how far it has come. Nothing is committed by itself unless {@code
- * commitOnNextPoll} is set or {@link #run} is used; an event that was not committed is delivered
- * again, to whoever has its partition next.
+ * A member of a consumer group. It reads the partitions assigned to it, in order within each, and
+ * commits its offsets. Nothing is committed by itself unless {@code commitOnNextPoll} is set or
+ * {@link #run} is used; an event that was not committed is delivered again, to whoever has its
+ * partition next.
  *
  * <p>For one thread, which polls, commits, seeks and pauses; only {@code close}, {@code assignment}
  * and {@code positions} may come from any. The membership needs no polling: threads of the client

@@ -4,9 +4,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Is told what becomes of a group consumer's partitions, always by the thread that polls, inside
- * {@link GroupConsumer#poll} or between two events of {@link GroupConsumer#run}. What it throws,
- * {@code poll} throws. It may commit, seek, pause and close, but not poll.
+ * Is notified when a group consumer's partitions are assigned, revoked or lost. It is always called
+ * by the thread that polls, inside {@link GroupConsumer#poll} or between two events of {@link
+ * GroupConsumer#run}. What it throws, {@code poll} throws. It may commit, seek, pause and close,
+ * but not poll.
  */
 public interface GroupListener {
 

@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How to take part in a consumer group. Immutable.
+ * Options of a consumer group's member. Immutable.
  *
  * @param group the group's name; it exists from its first member on
  * @param topics names of topics, or patterns in which {@code *} stands for any characters

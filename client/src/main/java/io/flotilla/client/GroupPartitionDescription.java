@@ -5,7 +5,7 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far a consumer group is in a partition.
+ * A consumer group's progress in a partition.
  *
  * @param partition the partition
  * @param memberId the member that has it; empty: none

@@ -3,7 +3,7 @@ package io.flotilla.client;
 import java.util.List;
 
 /**
- * Who calls, as the cluster sees it.
+ * The caller's identity, as the cluster sees it.
  *
  * @param name of the user; {@code file:} and a login name for who has the cluster file; {@code
  *     anybody} where nobody has to log in

@@ -4,8 +4,8 @@ import io.flotilla.batch.Murmur2;
 import io.flotilla.client.internal.common.Arguments;
 
 /**
- * The partition that a key decides, for whoever looks for the events of a key: producers of all
- * languages publish there, unless they name a partition themselves. Stateless.
+ * Computes the partition of a key. Producers of all languages publish there, unless they name a
+ * partition themselves. Stateless.
  */
 public final class KeyPartition {
 

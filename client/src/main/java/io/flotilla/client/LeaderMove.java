@@ -3,7 +3,7 @@ package io.flotilla.client;
 import java.util.List;
 
 /**
- * What came of {@link Admin#moveLeader}.
+ * The result of {@link Admin#moveLeader}.
  *
  * @param leads the node leads now; false: it is the preferred leader, and leads as soon as it
  *     answers and has nearly everything

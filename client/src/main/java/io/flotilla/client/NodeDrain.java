@@ -3,7 +3,7 @@ package io.flotilla.client;
 import java.util.List;
 
 /**
- * What nodes that are drained still hold.
+ * The progress of a drain: what the drained nodes still hold.
  *
  * @param nodes their ids
  * @param groups Raft groups with replicas on them; 0: they can be taken away

@@ -1,8 +1,9 @@
 package io.flotilla.client;
 
 /**
- * Events that no reader can open, because whoever published them encoded them wrongly. Reading went
- * on behind them. Newer nodes refuse such batches when they are published. Immutable.
+ * Events that were skipped because their publisher encoded them wrongly, so that no reader can
+ * decode them. Reading continued after them. Newer nodes refuse such batches when they are
+ * published. Immutable.
  *
  * @param from the first offset that was passed over
  * @param to the offset at which reading went on

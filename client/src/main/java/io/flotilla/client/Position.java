@@ -1,7 +1,7 @@
 package io.flotilla.client;
 
 /**
- * Where an event went.
+ * The topic, partition and offset of a published event.
  *
  * @param topic its topic
  * @param partition its partition

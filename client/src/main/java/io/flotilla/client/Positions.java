@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * How far a subscriber has come, to go on from there another day: save both parts.
+ * A subscriber's read positions, to resume from later: save both parts.
  *
  * @param topicId the topic's id: a topic that is deleted and made again has another, and its
  *     offsets mean other events

@@ -5,7 +5,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a producer works. Immutable; {@link #defaults()} suits most.
+ * Options of a producer. Immutable; {@link #defaults()} suits most.
  *
  * @param name a name gives the producer a lasting identity: opening it again fences the earlier
  *     holder. Null: a new identity each time

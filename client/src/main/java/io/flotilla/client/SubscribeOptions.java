@@ -7,7 +7,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What to read. Immutable.
+ * Options of a subscriber: what to read. Immutable.
  *
  * @param topic the topic's name
  * @param partitions which ones; empty: all, and with untilEnd only those that there are

@@ -3,7 +3,7 @@ package io.flotilla.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What became of one of several topics that were to be created or deleted.
+ * The result for one topic of a call that creates or deletes several.
  *
  * @param topicId the id that it has, or had; 0 when it was refused or only checked
  * @param topic as it was created; null when it was refused, or is deleted

@@ -4,7 +4,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settings of a topic; null where one is not said. Begin with {@link #NONE}.
+ * Settings of a topic; null where one is not set. Begin with {@link #NONE}.
  *
  * @param retentionTime events are kept at least this long, 1 s to 100 years; {@link #FOR_EVER}
  * @param retentionBytes the oldest events of a partition go while at least so many bytes remain, 1

@@ -3,9 +3,9 @@ package io.flotilla.retry;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * The pause before the next attempt: doubles with each failure, up to a ceiling, and is between
- * half of that and all of it, by chance, so that not all come back at once (AWS Architecture Blog,
- * "Exponential Backoff And Jitter"). Immutable.
+ * Exponential backoff with jitter. The pause before the next attempt doubles with each failure, up
+ * to a ceiling. A random part of up to half is taken off, so that callers do not all retry at once
+ * (AWS Architecture Blog, "Exponential Backoff And Jitter"). Immutable.
  *
  * @param firstMs the longest pause after the first failure
  * @param lastMs the longest of all

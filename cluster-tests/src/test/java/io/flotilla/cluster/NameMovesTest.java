@@ -52,7 +52,7 @@ class NameMovesTest {
         SOON,
         () ->
             Files.readAllLines(cluster.node(3).log()).stream()
-                    .filter(line -> line.contains("waits until the name"))
+                    .filter(line -> line.contains("waiting until the listen address"))
                     .count()
                 >= 2);
     publish();

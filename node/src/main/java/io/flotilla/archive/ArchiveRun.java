@@ -33,10 +33,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * What a build runs once to learn which classes a node needs, for Java's class-data archive (JEP
- * 350), with which a node starts on less than half of the processor time: three nodes, in a folder
- * that is deleted again, and one event through them. One node alone would load nothing of
- * replication. Java writes the archive when this ends.
+ * The training run for a node's class-data archive (JEP 350), which halves the processor time of a
+ * start. It starts three nodes in a temporary folder and passes one event through them. One node
+ * alone would load nothing of replication. Java writes the archive when this ends.
  */
 public final class ArchiveRun {
 

@@ -28,10 +28,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What the start script runs once a build to learn which classes commands need, for Java's
- * class-data archive. Shows nothing, changes nothing, and needs no cluster: it asks a port where
- * nobody listens, and then one where a server says that there is a topic and knows of nothing else,
- * which is enough to learn how to connect and how to hear an answer.
+ * The training run for the class-data archive of the command line. The start script runs it once
+ * for each build. Shows nothing, changes nothing, and needs no cluster: it asks a port where nobody
+ * listens, and then one where a server says that there is a topic and knows of nothing else, which
+ * is enough to learn how to connect and how to hear an answer.
  */
 final class CommandArchiveRun {
 

@@ -107,7 +107,7 @@ final class FlotillaCommand {
             "login",
             "Keeps a token for a server, for further commands to it.",
             () -> new LoginCommand())
-        .with("logout", "Forgets such a token.", () -> new LogoutCommand())
+        .with("logout", "Deletes a saved login.", () -> new LogoutCommand())
         .with(
             "certs",
             "Makes what nodes need to be encrypted and to know their callers.",

@@ -1,10 +1,9 @@
 package io.flotilla.cli;
 
 /**
- * Completion of names that are in no script: topics, consumer groups and nodes, which only the
- * cluster knows, profiles, and reasons of errors, where a command wants one. A shell asks the
- * command line for them, the cluster for 300 ms at most, and keeps the answer for two seconds;
- * without a cluster nothing is offered. Stateless.
+ * Shell completion of names: topics, consumer groups and nodes from the cluster, profiles, and
+ * error reasons. A shell asks the command line for them, the cluster for 300 ms at most, and keeps
+ * the answer for two seconds; without a cluster nothing is offered. Stateless.
  */
 final class NameCompletion {
 

@@ -2,7 +2,7 @@ package io.flotilla.cli;
 
 import java.util.List;
 
-/** What {@code flotilla} alone says: ten lines to begin with. */
+/** The ten lines that {@code flotilla} prints without arguments. */
 final class Welcome {
 
   static final List<String> LINES =

@@ -142,7 +142,7 @@ public final class Console implements HttpHandler, AutoCloseable {
     try {
       handedOn = runOrRefuse(exchange, step);
     } catch (IOException e) {
-      LOG.debug("a browser is gone", e);
+      LOG.debug("browser disconnected", e);
     } finally {
       if (!handedOn) {
         exchange.close();

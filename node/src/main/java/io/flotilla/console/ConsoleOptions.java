@@ -6,7 +6,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a console is told.
+ * Options of the console.
  *
  * @param node the node that serves it
  * @param version of its software

@@ -15,9 +15,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The users of a console whose cluster wants to know its callers. Browsers send a name and a token
- * with each request (RFC 7617); what they ask for is done by a client that is that user. The node
- * checks the login first, so strangers get no client. Thread-safe.
+ * The console's logged-in users, in a secured cluster. Browsers send a name and a token with each
+ * request (RFC 7617); what they ask for is done by a client that is that user. The node checks the
+ * login first, so strangers get no client. Thread-safe.
  */
 final class Sessions implements AutoCloseable {
 

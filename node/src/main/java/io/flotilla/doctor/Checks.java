@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** All that is looked at. Pure, stateless. */
+/** The list of all health checks. Pure, stateless. */
 public final class Checks {
 
   private Checks() {}

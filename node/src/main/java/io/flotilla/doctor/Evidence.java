@@ -8,7 +8,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that was asked for, once, before it is judged. Immutable.
+ * The data that the checks examine, collected once. Immutable.
  *
  * @param servers how the connection to each server that was given came out, by {@code host:port};
  *     null: it answers

@@ -10,8 +10,8 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which consumer groups nobody reads as, though events wait, and which are far behind and do not
- * catch up: as the alert has it. Pure.
+ * Finds consumer groups that have events waiting but no members, and those that lag and do not
+ * catch up, as the alert does. Pure.
  */
 final class GroupCheck {
 

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** What is wrong with nodes, judged from what they tell of themselves. Pure. */
+/** Health checks of nodes, based on what they report about themselves. Pure. */
 public final class NodeChecks {
 
   /** Clocks that differ by less are as good as equal: asking takes as long. */

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What is wrong with partitions, judged from what the nodes tell of their replicas. Pure. */
+/** Health checks of partitions, based on what nodes report about their replicas. Pure. */
 public final class ReplicaChecks {
 
   /** Events that a follower may be behind while much is published. */

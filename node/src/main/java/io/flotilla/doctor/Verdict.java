@@ -2,7 +2,7 @@ package io.flotilla.doctor;
 
 import java.util.Locale;
 
-/** How a check came out, worse from one to the next. */
+/** The result of a check, by increasing severity. */
 public enum Verdict {
   /** As it should be. */
   OK,

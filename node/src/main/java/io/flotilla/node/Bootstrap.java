@@ -29,10 +29,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a node asks the others before it serves. At each start: whether another process has its node
- * id, and whether the metadata was recovered from another node's copy meanwhile. At the first start
- * also who the others are: when all have answered, each node computes the same founders and the
- * same cluster id from the answers, and writes them down. Blocks the starting thread.
+ * The checks that a starting node makes with the other nodes before it serves. At each start:
+ * whether another process has its node id, and whether the metadata was recovered from another
+ * node's copy meanwhile. At the first start also who the others are: when all have answered, each
+ * node computes the same founders and the same cluster id from the answers, and writes them down.
+ * Blocks the starting thread.
  *
  * <p>A node whose disk is new, in a cluster that was formed without this disk, joins it under its
  * new incarnation, without a vote until it is let in. Most of the others must say so: one stray

@@ -5,8 +5,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes parts one after the other, the rest also when one fails: what lies on disk is flushed by
- * the last ones. For one thread.
+ * Closes components in order, and continues when one fails, since the last ones flush to disk. For
+ * one thread.
  */
 final class Closing {
   private static final Logger LOG = LoggerFactory.getLogger(Closing.class);
@@ -17,7 +17,7 @@ final class Closing {
     try {
       part.run();
     } catch (RuntimeException e) {
-      LOG.error("a part did not close; the others are closed all the same", e);
+      LOG.error("could not close a component; closing the others", e);
       if (failure == null) {
         failure = e;
       } else {

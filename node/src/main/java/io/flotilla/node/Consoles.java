@@ -18,7 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Makes a node's console as its configuration wants it. Stateless. */
+/** Creates a node's console from its configuration. Stateless. */
 final class Consoles {
 
   private static final String EVERY_ADDRESS = "0.0.0.0";

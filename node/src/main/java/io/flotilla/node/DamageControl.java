@@ -30,11 +30,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens the store, and looks through the Raft logs before anything votes with them. A node whose
- * disk lost what it had confirmed takes another name, under which it has no vote, puts aside what
- * is damaged, and is let in again by the groups, which give it what it lacks; what is whole it
- * keeps. Refuses to start when nobody could give it back. Runs on the starting thread, and waits
- * for most other nodes before it changes anything.
+ * Opens the store, and checks the Raft logs for damage before any replica votes. A node whose disk
+ * lost what it had confirmed takes another name, under which it has no vote, puts aside what is
+ * damaged, and is let in again by the groups, which give it what it lacks; what is whole it keeps.
+ * Refuses to start when nobody could give it back. Runs on the starting thread, and waits for most
+ * other nodes before it changes anything.
  *
  * <p>The name comes first and what marks the damage goes last, so a crash between two steps has
  * everything done again at the next start.
@@ -183,7 +183,7 @@ final class DamageControl {
       requireOthers(known, what);
       return known;
     } catch (CorruptStoreException | RocksFault e) {
-      LOG.warn("what groups the damaged store held cannot be read any more", e);
+      LOG.warn("could not read the list of Raft groups from the damaged store", e);
       MetadataImage known = copy.orNewer(MetadataImage.EMPTY);
       requireOthers(known, what);
       return known;
@@ -211,7 +211,7 @@ final class DamageControl {
     String before = identity.peerId();
     identity = identity.withIncarnation(IdentityFile.newIncarnation());
     identityFile.write(identity);
-    LOG.warn("node goes on as a new member peer={} was={}", identity.peerId(), before);
+    LOG.warn("node continues as a new member peer={} was={}", identity.peerId(), before);
   }
 
   private void require(long group, int members, String what) {

@@ -34,8 +34,8 @@ import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.model.TrustedTime;
 import io.flotilla.node.observe.LeaderChanges;
-import io.flotilla.node.observe.Observatory;
-import io.flotilla.node.observe.Observed;
+import io.flotilla.node.observe.MetricSources;
+import io.flotilla.node.observe.MetricsSetup;
 import io.flotilla.node.partition.LeaderBalancer;
 import io.flotilla.node.partition.LogCleaner;
 import io.flotilla.node.partition.PartitionSet;
@@ -110,7 +110,7 @@ public final class FlotillaNode implements AutoCloseable {
   private final GrpcServer grpc;
   private final LeaderChanges leaderChanges = new LeaderChanges(Time.SYSTEM);
   private final NodeMeters meters;
-  private final Observatory observatory;
+  private final MetricsSetup observatory;
   private final Web web;
   private final NodeSecurity security;
   private final Traces traces;
@@ -166,7 +166,7 @@ public final class FlotillaNode implements AutoCloseable {
     TrustedTime trusted = new TrustedTime(config.id(), Time.SYSTEM, peers::clocks);
     GroupTime time = new GroupTime(trusted, Time.SYSTEM);
     coordinators = new CoordinatorSet(raft, images::get, config.groups().offsetRetention(), time);
-    coordinators.measureBy(Observatory.rebalanceTimes(meters));
+    coordinators.measureBy(MetricsSetup.rebalanceTimes(meters));
     partitions.refuseBy(disks);
     partitions.measureBy(traffic);
     balancer =
@@ -222,10 +222,10 @@ public final class FlotillaNode implements AutoCloseable {
             health,
             security);
     observatory =
-        new Observatory(
+        new MetricsSetup(
             meters,
             traffic,
-            new Observed(
+            new MetricSources(
                 config,
                 images::get,
                 diskGuard::status,

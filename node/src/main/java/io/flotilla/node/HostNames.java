@@ -47,7 +47,7 @@ final class HostNames {
   private static void await(String key, String host) throws InterruptedException {
     for (long waitedMs = 0; address(host) == null; waitedMs += LOOK_EVERY_MS) {
       if (waitedMs % SAY_EVERY_MS == 0) {
-        LOG.warn("waits until the name {} is known here, where it is to listen ({})", host, key);
+        LOG.warn("waiting until the listen address {} can be resolved ({})", host, key);
       }
       TimeUnit.MILLISECONDS.sleep(LOOK_EVERY_MS);
     }
@@ -80,7 +80,7 @@ final class HostNames {
     try {
       return InetAddress.getByName(host);
     } catch (UnknownHostException e) {
-      LOG.debug("name {} is not known", host, e);
+      LOG.debug("could not resolve {}", host, e);
       return null;
     }
   }

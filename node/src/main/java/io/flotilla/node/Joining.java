@@ -75,7 +75,7 @@ public final class Joining {
       JoinResponse answer = ask(known, channels);
       for (int asked = 1; answer == null && !known.formed(); asked++) {
         if (asked % SAY_EVERY == 1) {
-          LOG.info("waits until the cluster lets it join: {}", refusal);
+          LOG.info("waiting to join the cluster: {}", refusal);
         }
         TimeUnit.MILLISECONDS.sleep(PAUSE.afterMs(asked));
         answer = ask(known, channels);
@@ -122,7 +122,7 @@ public final class Joining {
               + "_PORT",
           e);
     } catch (IOException e) {
-      LOG.debug("the start will wait until {} is known", host, e);
+      LOG.debug("could not resolve {}; the start will wait for it", host, e);
     }
   }
 
@@ -188,7 +188,7 @@ public final class Joining {
       try {
         return hostTowards(address(server));
       } catch (IOException | UncheckedIOException | IllegalArgumentException e) {
-        LOG.debug("there is no way to {}", server, e);
+        LOG.debug("no route to {}", server, e);
       }
     }
     try {

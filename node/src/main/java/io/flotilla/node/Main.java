@@ -92,7 +92,7 @@ public final class Main {
       Runtime.getRuntime().halt(0); // Or whoever starts what has failed would do so for ever.
     } catch (Exception e) {
       if (removed) {
-        LOG.debug("the start ends, for the node was removed", e);
+        LOG.debug("start aborted: the node was removed", e);
         return;
       }
       LOG.error("node cannot start: {}", e.getMessage(), e);

@@ -22,7 +22,7 @@ final class NativeHeap {
 
   /** Trims once a minute, for as long as the process runs. */
   static void keepTrimmed() {
-    new TaskThread("flotilla-native-heap", "freed memory was not returned")
+    new TaskThread("flotilla-native-heap", "could not trim the native heap")
         .repeat(EVERY, EVERY, NativeHeap::trim);
   }
 

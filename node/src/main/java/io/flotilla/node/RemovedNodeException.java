@@ -1,6 +1,6 @@
 package io.flotilla.node;
 
-/** This node was removed from its cluster: it has nothing to do, and no fault. */
+/** This node was removed from its cluster, so it exits without an error. */
 final class RemovedNodeException extends IllegalStateException {
 
   private static final long serialVersionUID = 1;

@@ -3,7 +3,7 @@ package io.flotilla.node;
 import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.router.Router;
 
-/** What a node does before and after it serves, as {@code /ready} says it. */
+/** A node's lifecycle stage before and after it serves, as {@code /ready} reports it. */
 enum Stage {
   FORMING("starting: asks the other nodes; the log says what it waits for"),
   OPENING("starting: opens its Raft groups, "),

@@ -12,8 +12,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node answers over HTTP: health, metrics and the console. The console is on the same port
- * where nobody has to log in, and else on an encrypted one. Thread-safe.
+ * A node's HTTP endpoints: health, metrics and the console. The console is on the same port where
+ * nobody has to log in, and else on an encrypted one. Thread-safe.
  */
 final class Web implements AutoCloseable {
 

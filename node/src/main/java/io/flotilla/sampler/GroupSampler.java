@@ -70,7 +70,7 @@ public final class GroupSampler {
         sample(admin, name, Duration.ZERO);
       } catch (FlotillaClientException e) {
         // Gone meanwhile, or its coordinator is between two leaders: the next time tries again.
-        LOG.debug("a consumer group is not sampled consumerGroup={}", name, e);
+        LOG.debug("could not sample a consumer group consumerGroup={}", name, e);
       }
     }
     return count;

@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition as its replicas told.
+ * A sample of a partition, as its replicas reported it.
  *
  * @param partition its number
  * @param replicas by node; one whose node did not answer has no role

@@ -1,7 +1,7 @@
 package io.flotilla.sampler;
 
 /**
- * Numbers of one moment.
+ * One point of a time series.
  *
  * @param atMs when, in milliseconds since 1970
  * @param published events a second

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * What keeps this process from writing to a place, said with whose it is and what to run.
+ * Explains why this process may not write to a path: its owner, and the command that fixes it.
  * Stateless; changes nothing.
  */
 public final class Permission {

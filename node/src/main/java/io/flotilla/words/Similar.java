@@ -4,7 +4,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
-/** Finds what somebody may have meant who wrote something else. Stateless. */
+/** Finds the nearest name to a misspelled one. Stateless. */
 public final class Similar {
 
   /** One letter in so many may be wrong, and no more than a few. */

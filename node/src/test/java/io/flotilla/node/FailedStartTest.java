@@ -84,7 +84,7 @@ class FailedStartTest {
             "-Djdk.net.hosts.file=" + hosts,
             "-Dsun.net.inetaddr.negative.ttl=0");
     try {
-      awaitLog(node, "waits until the name node-1.test is known here");
+      awaitLog(node, "waiting until the listen address node-1.test can be resolved");
 
       Files.writeString(hosts, "127.0.0.1 localhost node-1.test\n");
       awaitLog(node, "node serves");

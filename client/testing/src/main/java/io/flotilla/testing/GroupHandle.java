@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** A consumer group that one test has for itself: how far it is. Every call blocks. Thread-safe. */
+/**
+ * A consumer group that one test has for itself, with its committed offsets. Every call blocks.
+ * Thread-safe.
+ */
 public final class GroupHandle {
 
   /** Leaders may be on their way to another node. */

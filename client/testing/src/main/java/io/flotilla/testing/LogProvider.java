@@ -4,10 +4,7 @@ import java.util.ServiceLoader;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.SLF4JServiceProvider;
 
-/**
- * Whoever prints what nodes log: the SLF4J provider of the tests, if they have one; none comes with
- * this library. Safe.
- */
+/** Finds the SLF4J provider of the tests, if they have one. None comes with this library. Safe. */
 final class LogProvider {
 
   private static final String VERBOSITY = "slf4j.internal.verbosity";

@@ -21,8 +21,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How nodes are set in tests: the defaults, but small in memory, quick to elect, and content with a
- * disk that is nearly full. Pure, but for the choice of ports.
+ * Settings of nodes in tests: the defaults, but with little memory, short election timeouts, and
+ * tolerance for a nearly full disk. Pure, but for the choice of ports.
  */
 final class NodeSettings {
 

@@ -4,8 +4,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Names of a test's own, for topics and groups that it makes itself: tests that share a cluster
- * never meet. Pure.
+ * Unique names for the topics and groups that a test creates, so that tests can share a cluster.
+ * Pure.
  */
 public final class TestNames {
 

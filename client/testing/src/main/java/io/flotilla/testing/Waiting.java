@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Waits for what other threads and nodes bring about, by looking again. Pure. */
+/** Waits for a condition by polling. Pure. */
 final class Waiting {
 
   private static final long LOOK_EVERY_MS = 20;

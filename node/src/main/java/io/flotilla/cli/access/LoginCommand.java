@@ -4,8 +4,8 @@ import io.flotilla.certs.NodeTrust;
 import io.flotilla.certs.ServerAuthority;
 import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
+import io.flotilla.cli.command.LibraryLogs;
 import io.flotilla.cli.command.ServerOptions;
-import io.flotilla.cli.command.Silence;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Doc;
@@ -112,7 +112,7 @@ public final class LoginCommand extends Action {
 
   @Override
   protected ExitCode run(Printer printer) throws IOException {
-    Silence.logs();
+    LibraryLogs.turnOff();
     if (certificate == null ? key != null : tokenFile != null) {
       throw CliException.usage(
           "cannot log in to " + server,

@@ -2,7 +2,7 @@ package io.flotilla.cli.bench;
 
 import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
-import io.flotilla.cli.command.Silence;
+import io.flotilla.cli.command.LibraryLogs;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.error.Failures;
@@ -33,8 +33,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code flotilla bench failover}: a cluster of its own in a temporary folder, because nobody's
- * nodes are killed for a figure.
+ * {@code flotilla bench failover}: kills nodes of a temporary cluster of its own, never the user's.
  */
 @Command
 @Examples(
@@ -83,7 +82,7 @@ public final class BenchFailoverCommand extends Action {
           "--kills is at least 1, --nodes 3 or 5, --rate 20 to 10000",
           "use for example --kills 5 --nodes 3");
     }
-    Silence.logs();
+    LibraryLogs.turnOff();
     Path temporary = Files.createTempDirectory("flotilla-bench-");
     ClusterFolder folder = ClusterFolder.create(temporary, nodes, 0);
     List<KillFigures> figures;

@@ -3,7 +3,7 @@ package io.flotilla.cli.bench;
 import io.flotilla.cli.output.Doc;
 import java.util.Locale;
 
-/** What processes took while something was measured. */
+/** The resources that processes used during a measurement. */
 @Doc("What processes took while it was measured.")
 public record Cost(
     @Doc("Processes that were looked at.") int processes,

@@ -16,8 +16,8 @@ import org.HdrHistogram.Recorder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a topic live and records how late each event of this run is: events carry in a header when
- * they were due, by this process's own System.nanoTime. Thread-safe.
+ * Reads a topic live and records each event's delivery latency. A header of the event says when it
+ * was due, by this process's System.nanoTime. Thread-safe.
  */
 final class DueReader implements AutoCloseable {
 

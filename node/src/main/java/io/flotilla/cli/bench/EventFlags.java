@@ -8,7 +8,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** What the events of a measurement are like. Filled by the parser, then only read. */
+/** Options for the events of a measurement. Filled by the parser, then only read. */
 final class EventFlags {
 
   private static final int SIZE_MAX = 900_000;
@@ -54,7 +54,9 @@ final class EventFlags {
   @Option(
       names = "--batch",
       paramLabel = "BYTES",
-      description = "Bytes that a batch is to have when it is sent. Default: 131072.")
+      description =
+          "Bytes that a batch is to have when it is sent; four times as many while earlier ones"
+              + " wait. Default: 131072.")
   int batch = ProducerOptions.defaults().batchBytes();
 
   void check() {

@@ -11,7 +11,7 @@ import java.util.Locale;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
-/** Watches a load: warms up, then measures windows, and says meanwhile how it goes. Confined. */
+/** Measures a load: warms up, then measures in windows, and shows progress. Confined. */
 public final class Measurement {
 
   private static final int WINDOWS = 5;

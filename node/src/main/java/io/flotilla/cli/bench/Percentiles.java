@@ -4,7 +4,7 @@ import io.flotilla.cli.output.Doc;
 import java.util.Locale;
 import org.HdrHistogram.Histogram;
 
-/** How times are spread. */
+/** Percentiles of latencies. */
 @Doc("How times are spread, in milliseconds.")
 public record Percentiles(
     @Doc("Half are at most this.") double p50Ms,

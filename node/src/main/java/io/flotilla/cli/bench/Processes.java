@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Processes on this machine and what they take, from Linux's /proc (proc(5)). Elsewhere, and for
+ * The resource usage of processes on this machine, from Linux's /proc (proc(5)). Elsewhere, and for
  * nodes on other machines, there is nothing to tell. Immutable.
  */
 public final class Processes {

@@ -4,7 +4,7 @@ import io.flotilla.cli.output.Doc;
 import java.util.List;
 import java.util.Locale;
 
-/** How much a second, over the windows of a measurement. */
+/** Events and bytes per second, over the windows of a measurement. */
 @Doc("How much a second: the median of the windows of one run. MB are 1,000,000 bytes of values.")
 public record Throughput(
     @Doc("Events a second, median.") double eventsPerSecond,

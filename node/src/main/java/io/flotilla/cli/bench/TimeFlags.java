@@ -5,7 +5,7 @@ import io.flotilla.cli.error.CliException;
 import java.time.Duration;
 import picocli.CommandLine.Option;
 
-/** How long is measured. Filled by the parser, then only read. */
+/** Options for the duration of a measurement. Filled by the parser, then only read. */
 final class TimeFlags {
 
   private static final Duration SHORTEST = Duration.ofMillis(500);

@@ -7,7 +7,7 @@ import io.flotilla.client.TopicDescription;
 import io.flotilla.proto.types.v1.ErrorReason;
 import picocli.CommandLine.Option;
 
-/** Which topic is measured. Filled by the parser, then only read. */
+/** Options for the topic of a measurement. Filled by the parser, then only read. */
 final class TopicFlags {
 
   @Option(

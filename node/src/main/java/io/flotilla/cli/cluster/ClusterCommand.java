@@ -31,7 +31,7 @@ public final class ClusterCommand {
             () -> new ClusterUpgradeCommand())
         .with(
             "recover",
-            "Goes on with the last copies when most replicas are lost for good.",
+            "Recovers from the surviving replicas when a majority is lost for good.",
             () -> new RecoverCommand());
   }
 }

@@ -8,7 +8,7 @@ import io.flotilla.client.NodeDrain;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Waits until nodes that are drained hold nothing, and says how far they are. Stateless. */
+/** Waits until drained nodes hold no replica, and shows progress. Stateless. */
 final class DrainWait {
 
   private DrainWait() {}

@@ -5,8 +5,8 @@ import io.flotilla.cli.output.Text;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Says how far moves are while a command waits for them: in one line on a terminal, and in a line
- * for each change elsewhere. Confined to the main thread.
+ * Shows the progress of replica moves: in one line on a terminal, and in a line for each change
+ * elsewhere. Confined to the main thread.
  */
 final class Progress implements AutoCloseable {
 

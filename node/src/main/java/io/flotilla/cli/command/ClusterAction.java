@@ -71,7 +71,7 @@ public abstract class ClusterAction extends Action {
   }
 
   private FlotillaClient connect(String servers, Printer printer) {
-    Silence.logs();
+    LibraryLogs.turnOff();
     try {
       return client(servers, printer)
           .clientName("flotilla-cli")

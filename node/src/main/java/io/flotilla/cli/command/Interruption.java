@@ -5,9 +5,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Ctrl-C, or SIGTERM, for a command that has something to bring to its end: its thread looks
- * whether it {@link #came}, finishes, and closes this; the process waits for that, but not for
- * ever, since the thread may hang on somebody who does not read. Its exit code is 130, or 143.
+ * Handles Ctrl-C and SIGTERM for a command that has to clean up. Its thread checks {@link #came},
+ * finishes, and closes this. The process waits for that with a timeout, since the thread may be
+ * blocked on a pipe. Its exit code is 130, or 143.
  */
 public final class Interruption implements AutoCloseable {
 

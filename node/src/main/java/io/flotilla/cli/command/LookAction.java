@@ -7,9 +7,8 @@ import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Option;
 
 /**
- * A command that looks at something and can go on looking: with {@code --watch} it answers again
- * and again, drawn over itself on a terminal, and as a line of JSON each time elsewhere. Confined
- * to the main thread.
+ * A read-only command that supports {@code --watch}. Then it repeats its answer: redrawn on a
+ * terminal, and as a line of JSON each time elsewhere. Confined to the main thread.
  */
 public abstract class LookAction extends ClusterAction {
 

@@ -6,8 +6,8 @@ import io.flotilla.client.FlotillaClientException.Kind;
 import java.util.Set;
 
 /**
- * For commands that look again and again: once they have seen the cluster, they go on when it does
- * not answer for a while, as when a node is restarted, and say when that begins and ends. Confined.
+ * Lets polling commands continue through a temporary outage, such as a node's restart, once they
+ * have reached the cluster. Reports when the outage begins and ends. Confined.
  */
 public final class Outage {
 

@@ -5,8 +5,7 @@ import io.flotilla.cli.output.Terminal;
 import java.io.IOException;
 
 /**
- * Makes sure that something dangerous is meant: the name of what it is done to has to be typed, or
- * how many there are.
+ * Confirms a destructive command: the user has to type the target's name, or the number of targets.
  *
  * @param what it is done to, such as {@code topic "orders"}
  * @param typed what has to be typed

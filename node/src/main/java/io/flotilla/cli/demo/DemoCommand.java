@@ -2,7 +2,7 @@ package io.flotilla.cli.demo;
 
 import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
-import io.flotilla.cli.command.Silence;
+import io.flotilla.cli.command.LibraryLogs;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.local.ClusterFolder;
 import io.flotilla.cli.local.LocalCluster;
@@ -15,8 +15,8 @@ import java.time.Duration;
 import picocli.CommandLine.Command;
 
 /**
- * {@code flotilla demo}: a cluster in a temporary folder, the story, and its judgement. The folder
- * goes when all went well and stays otherwise; processes go in any case.
+ * {@code flotilla demo}: starts a cluster in a temporary folder, runs the demo, and checks its
+ * result. The folder goes when all went well and stays otherwise; processes go in any case.
  */
 @Command
 @Examples(
@@ -34,7 +34,7 @@ public final class DemoCommand extends Action {
 
   @Override
   protected ExitCode run(Printer printer) throws Exception {
-    Silence.logs();
+    LibraryLogs.turnOff();
     Path temporary = Files.createTempDirectory("flotilla-demo-");
     ClusterFolder folder = ClusterFolder.create(temporary, NODES, 0);
     DemoAnswer answer;

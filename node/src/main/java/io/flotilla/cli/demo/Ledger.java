@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The demo's judge: remembers, by number, what was acknowledged and where, and what was received
- * and where. Thread-safe: told by the producer's, the reader's and the client's threads. It never
- * forgives: an acknowledged event that came at another place than promised counts as lost.
+ * Checks the demo: records for each event's number where it was acknowledged and where it was
+ * received. Thread-safe: told by the producer's, the reader's and the client's threads. An
+ * acknowledged event that is received at another offset counts as lost.
  */
 final class Ledger {
 

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Follows the topic on a thread of its own and writes everything down in the ledger. */
+/** Follows the topic on a thread of its own and records each event in the ledger. */
 final class LiveReader {
 
   private static final Duration POLL = Duration.ofMillis(200);

@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The acts of the demo, in order. Runs on the command's thread; publisher and reader have their
+ * The steps of the demo, in order. Runs on the command's thread; publisher and reader have their
  * own. It shows what happens as it happens, in few lines.
  */
 final class Play {

@@ -10,7 +10,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes the story at a steady rate, on a thread of its own, whatever happens to the cluster.
+ * Publishes the demo's events at a steady rate, on a thread of its own, whatever happens to the
+ * cluster.
  */
 final class SteadyPublisher implements AutoCloseable {
 

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Asks for everything that is to be judged; blocks. For one thread. */
+/** Collects the data for the doctor's checks; blocks. For one thread. */
 final class Examination {
 
   /** Each is a call, which asks all leaders of its partitions. */

@@ -23,7 +23,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Says why a consumer group is behind, from two looks at it. Pure; for one thread. */
+/** Explains why a consumer group lags, from two samples of it. Pure; for one thread. */
 final class GroupJudge {
 
   private final GroupDescription group;

@@ -28,8 +28,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges one partition by what the doctor checks of all, and says whether it can be written to.
- * Pure; for one thread.
+ * Applies the doctor's checks to one partition, and says whether it can be written to. Pure; for
+ * one thread.
  */
 final class PartitionJudge {
 

@@ -9,7 +9,7 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lag of a consumer group in one partition, judged from two looks a short time apart. Pure.
+ * The lag of a consumer group in one partition, from two samples a short time apart. Pure.
  *
  * @param now how it was at the second look
  * @param owner the member that has it; null: none

@@ -6,7 +6,7 @@ import io.flotilla.doctor.Check;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Why something is not well, in the words that errors use, too. Immutable. */
+/** The cause of a problem, in the same form as an error. Immutable. */
 @Doc("Something that is wrong.")
 record Reason(
     @Doc("Its name; that of the doctor's check, where it has one.") String cause,

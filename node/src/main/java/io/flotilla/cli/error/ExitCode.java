@@ -1,6 +1,9 @@
 package io.flotilla.cli.error;
 
-/** What scripts can trust. The same for every command; {@code --help} lists them. */
+/**
+ * The exit codes of commands, on which scripts can rely. The same for every command; {@code --help}
+ * lists them.
+ */
 public enum ExitCode {
   DONE(0, "done"),
   NO(1, "the answer is no: not found, refused, unhealthy"),

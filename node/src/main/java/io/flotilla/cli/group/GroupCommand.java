@@ -22,7 +22,7 @@ public final class GroupCommand {
             () -> new GroupDescribeCommand())
         .with(
             "reset",
-            "Moves a consumer group without members to another place in a topic.",
+            "Moves a consumer group without members to another offset in a topic.",
             () -> new GroupResetCommand())
         .with(
             "delete",

@@ -12,7 +12,7 @@ import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** What is said about a group in words. Stateless. */
+/** Sentences that describe a consumer group. Stateless. */
 public final class GroupText {
 
   private GroupText() {}

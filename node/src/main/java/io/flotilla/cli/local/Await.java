@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** Waits for what a local cluster is about to do, with a limit, and for time. Stateless. */
+/** Waits for a condition of a local cluster, with a timeout, or for a duration. Stateless. */
 public final class Await {
 
   private static final long LOOK_AGAIN_NANOS = 100_000_000L;

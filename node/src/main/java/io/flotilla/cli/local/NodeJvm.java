@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How the Java of a node is started. The flags stand in {@code node.jvm}, which the start script
+ * The Java options of a node's process. The flags stand in {@code node.jvm}, which the start script
  * reads, too; FLOTILLA_JAVA_OPTS comes after them and wins. Stateless.
  */
 final class NodeJvm {

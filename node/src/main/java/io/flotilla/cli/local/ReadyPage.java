@@ -8,8 +8,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * Asks a node here for {@code /ready}, by hand: a client of the cluster takes longer to load than a
- * node takes to start. Stateless.
+ * Requests {@code /ready} of a local node without the Java client, which takes longer to load than
+ * a node takes to start. Stateless.
  */
 final class ReadyPage {
 

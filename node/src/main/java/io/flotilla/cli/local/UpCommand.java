@@ -2,7 +2,7 @@ package io.flotilla.cli.local;
 
 import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
-import io.flotilla.cli.command.Silence;
+import io.flotilla.cli.command.LibraryLogs;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.local.UpAnswer.Started;
@@ -241,7 +241,7 @@ public final class UpCommand extends Action {
   private static void awaitReady(
       LocalCluster cluster, ClusterFolder folder, List<NodeAddresses> places, Terminal terminal)
       throws InterruptedException {
-    Silence.logs();
+    LibraryLogs.turnOff();
     try (FlotillaClient client =
         new Logins(terminal.environment())
             .client(folder.servers())

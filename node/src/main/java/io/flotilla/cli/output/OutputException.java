@@ -3,7 +3,7 @@ package io.flotilla.cli.output;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/** Standard output takes no more, though somebody wants it: a full disk, for example. */
+/** Standard output cannot be written though it is open, as on a full disk. */
 public final class OutputException extends UncheckedIOException {
 
   private static final long serialVersionUID = 1L;

@@ -6,9 +6,9 @@ import java.io.IOException;
 import java.lang.reflect.Method;
 
 /**
- * Whoever reads standard output, where that is a pipe: is it still there, and what has it not taken
- * yet? Writing tells neither, for a pipe holds 64 KiB and most commands write nothing for a while.
- * The start script says that there is a pipe and opens the method of the JDK that is used here.
+ * Finds out whether the reader of standard output's pipe is alive, and how much it has not read.
+ * Writing tells neither, since a pipe holds 64 KiB and most commands write nothing for a while. The
+ * start script says that there is a pipe and opens the method of the JDK that is used here.
  * Stateless.
  */
 interface PipeReader {

@@ -24,7 +24,7 @@ public final class ProfileCommand {
         .with("remove", "Removes a profile.", () -> new ProfileRemoveCommand())
         .with(
             "show",
-            "Shows a profile, or what holds in all and who said so.",
+            "Shows a profile, or the effective settings and their sources.",
             () -> new ProfileShowCommand());
   }
 }

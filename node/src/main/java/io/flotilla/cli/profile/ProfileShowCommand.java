@@ -41,8 +41,8 @@ final class ProfileShowCommand extends ProfileAction {
   @Option(
       names = "--effective",
       description =
-          "What holds for commands without flags, from the environment, the profile and the"
-              + " defaults, and who said so.")
+          "The settings of commands without flags, from the environment, the profile and the"
+              + " defaults, and the source of each value.")
   boolean effective;
 
   @Override

@@ -115,7 +115,7 @@ public final class PublishCommand extends ClusterAction {
   @Option(
       names = "--producer",
       paramLabel = "NAME",
-      description = "A lasting name; opening it again fences whoever holds it.")
+      description = "A stable producer name; a new producer with it fences the old one.")
   @Nullable String producerName;
 
   @Option(

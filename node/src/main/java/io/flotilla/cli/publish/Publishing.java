@@ -13,8 +13,8 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of {@code publish}: hands events to the producer, which holds it back when its buffer is
- * full, and keeps count. Confined to the command's thread; {@link Tally} hears the answers.
+ * One run of {@code publish}: hands events to the producer, which blocks when its buffer is full,
+ * and counts them. Confined to the command's thread; {@link Tally} hears the answers.
  */
 final class Publishing {
 

@@ -20,7 +20,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this user needs to talk to secured clusters. For each server a folder {@code
+ * This user's saved credentials for secured clusters. For each server a folder {@code
  * flotilla/logins/HOST_PORT} beside the profiles ({@link SavedLogin}), whose files the user alone
  * can read: {@code ca.pem} and {@code token}. Files that others renew, of a CA, a token or a
  * certificate, are kept as links. {@code flotilla up} adds a copy of {@code cluster.pem}, so that

@@ -9,8 +9,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What holds for a command: a flag before the environment before the profile before the default.
- * The file of profiles is read when something is first asked. Confined to the command's thread.
+ * A command's effective settings: a flag overrides the environment, which overrides the profile,
+ * which overrides the default. The file of profiles is read when something is first asked. Confined
+ * to the command's thread.
  */
 public final class Settings {
 
@@ -23,7 +24,7 @@ public final class Settings {
   public static final String BY_DEFAULT = "default";
 
   /**
-   * A value and who said so.
+   * A value and its source.
    *
    * @param origin such as {@code --server}, {@code FLOTILLA_SERVER}, {@code profile "staging"}, or
    *     {@link #BY_DEFAULT}

@@ -11,9 +11,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hears single keys, for which the terminal is told by {@code stty} to hand them over at once; it
- * is put back when this is closed, and by a hook when the process is interrupted. Without a
- * terminal, or without stty, it hears nothing. Confined to the command's thread, but for the hook.
+ * Reads single keys, after {@code stty} has turned off the terminal's line buffering. The terminal
+ * is restored on close, and by a hook when the process is interrupted. Without a terminal, or
+ * without stty, it hears nothing. Confined to the command's thread, but for the hook.
  */
 final class Keyboard implements AutoCloseable {
 

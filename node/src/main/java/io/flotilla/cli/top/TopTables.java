@@ -11,7 +11,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A sample for people.
+ * The tables that {@code top} shows.
  *
  * @param utc times in UTC
  * @param wide all columns

@@ -205,10 +205,10 @@ public final class ClusterMonitor implements AutoCloseable {
       sampleGroups();
       remember(before, sample);
     } catch (FlotillaClientException e) {
-      LOG.debug("the cluster is not told", e);
+      LOG.debug("could not sample the cluster", e);
       fault = e;
     } catch (RuntimeException e) {
-      LOG.warn("the console cannot look at the cluster", e);
+      LOG.warn("the console could not sample the cluster", e);
       fault = e;
     }
     lock.lock();
@@ -252,7 +252,7 @@ public final class ClusterMonitor implements AutoCloseable {
       groupsProblem = null;
     } catch (FlotillaClientException e) {
       // A coordinator is between two leaders: known groups are sampled all the same.
-      LOG.debug("consumer groups are not listed", e);
+      LOG.debug("could not list consumer groups", e);
       groupsProblem = e.getMessage();
     }
   }

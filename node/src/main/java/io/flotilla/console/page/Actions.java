@@ -32,8 +32,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a page may change, by the same calls as everybody's; answers with a sentence that says what
- * is true now. Thread-safe.
+ * The changes that the console can make, by the same calls as any client. Each answers with a
+ * sentence about the new state. Thread-safe.
  */
 public final class Actions {
 

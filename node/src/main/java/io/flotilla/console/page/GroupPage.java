@@ -15,7 +15,10 @@ import java.util.Map;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** A group: how far it is on the whole, in each partition, and who has what. */
+/**
+ * The page of a consumer group: its lag in total and in each partition, and its members'
+ * assignments.
+ */
 record GroupPage(
     String name,
     String state,

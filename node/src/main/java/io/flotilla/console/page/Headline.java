@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * How the cluster is, in a sentence: the worst that the doctor's checks found.
+ * The cluster's health in one sentence: the worst finding of the doctor's checks.
  *
  * @param level how bad it is
  * @param sentence what is the matter first, or that nothing is

@@ -4,7 +4,7 @@ import io.flotilla.console.web.Params;
 import java.util.List;
 
 /**
- * A page of a longer list, cut on this side.
+ * One page of a longer list, cut on the server.
  *
  * @param rows those of the page
  * @param page its number, from 0

@@ -11,7 +11,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the replicas of a node are, on the whole.
+ * A summary of a node's replicas.
  *
  * @param elections that they stood in since the node's process began; null: it did not tell
  * @param leaderships how often one of them became the leader since then; null: it did not tell

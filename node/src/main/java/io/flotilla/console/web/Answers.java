@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
-/** Sends whole answers, all with the headers that keep strange sites out. Stateless. */
+/** Sends complete HTTP responses, all with the security headers. Stateless. */
 public final class Answers {
 
   public static final ObjectMapper JSON = new ObjectMapper();

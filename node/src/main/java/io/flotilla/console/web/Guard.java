@@ -12,9 +12,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps strange sites out, which a browser that reaches this node would let in: a name that they
- * had pointed here (by {@code Host}), and requests that they make it send (by {@code Origin},
- * {@code Sec-Fetch-Site} and the type of the content). Immutable.
+ * Protects against DNS rebinding (by {@code Host}) and cross-site request forgery (by {@code
+ * Origin}, {@code Sec-Fetch-Site} and the content type). Immutable.
  */
 public final class Guard {
 

@@ -7,7 +7,7 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The parameters of a request's address, checked on the way out. Immutable. */
+/** The query parameters of a request, validated when they are read. Immutable. */
 public final class Params {
 
   private static final int CHARS_MAX = 100_000;

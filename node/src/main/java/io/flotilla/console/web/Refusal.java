@@ -1,9 +1,6 @@
 package io.flotilla.console.web;
 
-/**
- * Why a request of a browser is not answered as it wished, with the HTTP status that says so.
- * Immutable.
- */
+/** A rejected request of a browser, with its HTTP status. Immutable. */
 public final class Refusal extends RuntimeException {
 
   private static final long serialVersionUID = 1L;

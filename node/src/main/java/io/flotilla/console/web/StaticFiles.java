@@ -12,8 +12,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files that the build made, from the jar, packed once when first asked for. Those with a hash
- * in their name never change; the others are asked for again each time, by ETag. Thread-safe.
+ * The console's static files from the jar, compressed once at first use. Those with a hash in their
+ * name never change; the others are asked for again each time, by ETag. Thread-safe.
  */
 public final class StaticFiles {
 

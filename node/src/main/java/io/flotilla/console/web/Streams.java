@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The open streams of the console, which follow or search events: so many, a thread {@code
- * flotilla-console-stream} each; a browser that takes nothing for half a minute is given up.
- * Thread-safe.
+ * The console's open streams, which follow or search events. Their number is limited, and each has
+ * a thread {@code flotilla-console-stream}. A browser that reads nothing for half a minute is
+ * disconnected. Thread-safe.
  */
 public final class Streams implements AutoCloseable {
 
@@ -83,7 +83,7 @@ public final class Streams implements AutoCloseable {
         open.remove(stream);
       }
     } catch (IOException e) {
-      LOG.debug("a browser is gone", e);
+      LOG.debug("browser disconnected", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException e) {

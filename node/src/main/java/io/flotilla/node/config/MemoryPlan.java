@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Who gets how much of a node's memory, open files and threads: what was configured, and the rest
- * derived from the machine. Pure.
+ * The division of a node's memory, open files and threads: as configured, or else derived from the
+ * machine. Pure.
  *
  * @param store block cache and write buffers, bytes outside the heap
  * @param writeBuffers the part of it for unflushed writes

@@ -40,9 +40,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Decides, on the leader of the metadata, what the metadata machine then obeys: where replicas go.
- * Checks what can be checked before Raft is asked; the machine checks again. Proposes, never
- * mutates. Thread-safe; futures complete on Raft's threads.
+ * Decides where replicas go. It runs on the metadata's leader, and the metadata's state machine
+ * applies its decisions. Checks what can be checked before Raft is asked; the machine checks again.
+ * Proposes, never mutates. Thread-safe; futures complete on Raft's threads.
  */
 public final class Controller {
 

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How much of its room on disk each node uses. The room is what its replicas have stored and what
- * the disk still takes. So a large disk that others have mostly filled counts as a small, empty
- * one. Confined.
+ * The share of its disk space that each node uses. The room is what its replicas have stored and
+ * what the disk still takes. So a large disk that others have mostly filled counts as a small,
+ * empty one. Confined.
  */
 final class DiskRoom {
 

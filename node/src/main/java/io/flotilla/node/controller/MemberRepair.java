@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the members of each group that is led here, the metadata's included, those that the
- * metadata names. A node that came back with a new disk, and so registered under another
+ * Changes the members of each Raft group that is led here, the metadata's included, until they
+ * match the metadata. A node that came back with a new disk, and so registered under another
  * incarnation, takes the place that it had; after a recovery from a single copy the others are
  * added again; a group that is to move gets one member after the other on its new nodes. Compares
  * again and again, so it does not matter who leads when, nor which attempt fails. One change of a
@@ -52,7 +52,7 @@ public final class MemberRepair implements AutoCloseable {
   private final Map<String, Long> failedAt = new ConcurrentHashMap<>();
 
   private final TaskThread thread =
-      new TaskThread("flotilla-members", "members could not be compared; it is tried again");
+      new TaskThread("flotilla-members", "could not check the members of Raft groups; retrying");
 
   /**
    * @param metadata proposes a command wherever the metadata's leader is
@@ -167,7 +167,7 @@ public final class MemberRepair implements AutoCloseable {
       var unused = replica.handOver(); // Whoever is yet to be let in may be down.
     } else if (!gone.isEmpty() && !adds) {
       if (!whole && replica.isCaughtUp(gone)) {
-        LOG.debug("nobody leaves before those that stay are whole group={}", group);
+        LOG.debug("removal of a member waits until the others have caught up group={}", group);
       } else if (replaces) {
         change(group, missing, raft.members().replace(group, gone, missing));
       } else {
@@ -178,7 +178,7 @@ public final class MemberRepair implements AutoCloseable {
         && 2 * caughtUp <= members.size() + 1
         && isSomebodyAwaited(replica, members)) {
       // Should the new one die before it serves, there would be no majority.
-      LOG.debug("nobody is let in while so many members are down group={}", group);
+      LOG.debug("not adding a member: too many members are down group={}", group);
     } else if (adds) {
       change(group, missing, raft.members().add(group, missing));
     } else if (leaving.contains(self)) {
@@ -208,7 +208,7 @@ public final class MemberRepair implements AutoCloseable {
         metadata
             .apply(MetadataCommand.newBuilder().setReportMembers(report).build())
             .orTimeout(ANSWER_MAX.toMillis(), TimeUnit.MILLISECONDS),
-        fault -> LOG.debug("members are reported later group={}", group, fault));
+        fault -> LOG.debug("could not report members; retrying group={}", group, fault));
   }
 
   private void change(long group, String member, CompletableFuture<Void> change) {
@@ -223,7 +223,7 @@ public final class MemberRepair implements AutoCloseable {
             // Another one that is missing has its turn next: this one may be down.
             failedAt.put(member, System.nanoTime() - started);
             LOG.info(
-                "members could not be changed yet; it is tried again group={} member={}: {}",
+                "could not change members; retrying group={} member={}: {}",
                 group,
                 member,
                 fault.toString());

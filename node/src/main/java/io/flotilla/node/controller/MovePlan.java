@@ -23,7 +23,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Which Raft groups are to have replicas on other nodes now, and why some cannot that should.
+ * Plans which Raft groups move replicas to other nodes now, and says why a needed move is blocked.
  *
  * <ol>
  *   <li>Replicas leave nodes that are drained, and nodes that have been silent for too long.

@@ -13,8 +13,8 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which nodes answer the leader of the metadata, which this node is, and since when it has seen
- * that. A new leader begins anew. Thread-safe.
+ * Tracks on the metadata's leader which nodes answer, and since when. A new leader begins anew.
+ * Thread-safe.
  */
 public final class NodeWatch {
 

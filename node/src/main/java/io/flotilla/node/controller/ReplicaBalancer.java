@@ -83,7 +83,7 @@ public final class ReplicaBalancer implements AutoCloseable {
   private volatile int stuckGroups;
   private volatile long pausedUntilNanos = System.nanoTime();
   private final TaskThread thread =
-      new TaskThread("flotilla-moves", "moves of replicas could not be planned; it is tried again");
+      new TaskThread("flotilla-moves", "could not plan replica moves; retrying");
 
   ReplicaBalancer(
       RaftHost raft,
@@ -126,7 +126,7 @@ public final class ReplicaBalancer implements AutoCloseable {
     stuckGroups = plan.obstacles().size();
     if (!plan.moves().isEmpty()) {
       for (GroupMove move : plan.moves()) {
-        LOG.info("replicas are to move group={} to={}", move.getGroup(), move.getTargetList());
+        LOG.info("replica move planned group={} to={}", move.getGroup(), move.getTargetList());
       }
       await(command(plan));
     }
@@ -204,7 +204,7 @@ public final class ReplicaBalancer implements AutoCloseable {
     try {
       proposer.propose(command.build()).get(ANSWER_MAX.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      LOG.debug("moves were not taken; they are planned again", e);
+      LOG.debug("replica moves were rejected; planning again", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

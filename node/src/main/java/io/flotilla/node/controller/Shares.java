@@ -1,8 +1,8 @@
 package io.flotilla.node.controller;
 
 /**
- * How much of all that a cluster holds a node or a Raft group has: of its partitions, of the bytes
- * that are stored, and of those that are written. Immutable.
+ * The share that a node or a Raft group has of the cluster's partitions, stored bytes and written
+ * bytes. Immutable.
  */
 record Shares(double partitions, double stored, double written) {
 

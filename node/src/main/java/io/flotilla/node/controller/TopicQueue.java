@@ -16,9 +16,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creations and deletions of topics on their way into the metadata, one command at a time, so that
- * each is decided by all that came before. What comes meanwhile waits, and goes together.
- * Thread-safe; futures complete on the JDK's common pool.
+ * Queues creations and deletions of topics, and proposes one command at a time, so that each sees
+ * the result of all earlier ones. What comes meanwhile waits, and goes together. Thread-safe;
+ * futures complete on the JDK's common pool.
  */
 final class TopicQueue {
 

@@ -13,7 +13,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
-/** What members have, as it is told to them. Stateless. */
+/** Builds the assignment messages for members. Stateless. */
 final class Assignments {
 
   private Assignments() {}

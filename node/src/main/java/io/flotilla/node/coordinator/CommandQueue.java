@@ -20,7 +20,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands on their way into a coordinator's Raft log. One entry is in flight at a time; what comes
+ * Queues commands for a coordinator's Raft log. One entry is in flight at a time; what comes
  * meanwhile goes together in the next one, so a thousand members that join at once cost a few
  * entries, and few rebalances. Nothing waits when nothing is in flight. Confined to
  * flotilla-coordinator, on which futures complete, too.

@@ -100,7 +100,8 @@ final class Coordinator {
         }
       }
     }
-    LOG.info("coordinator led here group={} consumerGroups={}", group, groups().size());
+    LOG.info(
+        "became the leader of a coordinator group={} consumerGroups={}", group, groups().size());
     refreshTopics();
   }
 
@@ -294,7 +295,10 @@ final class Coordinator {
               GroupImage image = groups().get(name);
               MemberState member = member(name, memberId);
               if (fault != null && leads && image != null && member != null) {
-                LOG.info("member is removed later member={}: {}", memberId, fault.toString());
+                LOG.info(
+                    "could not remove a member; retrying member={}: {}",
+                    memberId,
+                    fault.toString());
                 expireAfter(image, member, TRY_AGAIN.toMillis());
               }
             });
@@ -350,7 +354,7 @@ final class Coordinator {
                     (outcome, fault) -> {
                       updating.remove(entry.getKey());
                       if (fault != null) {
-                        LOG.info("topics are updated later: {}", fault.toString());
+                        LOG.info("could not update topics; retrying: {}", fault.toString());
                       }
                     });
       }
@@ -364,7 +368,7 @@ final class Coordinator {
     }
     for (GroupImage image : groups().values()) {
       String name = image.state().getName();
-      ConsumerGroupCommand forget = Forgetting.command(image.state(), unusedSinceMs);
+      ConsumerGroupCommand forget = GroupExpiryRules.command(image.state(), unusedSinceMs);
       if (forget != null) {
         LOG.info("removing expired state consumerGroup={} what={}", name, forget.getCommandCase());
         propose(name, forget);

@@ -114,7 +114,7 @@ public final class CoordinatorSet implements AutoCloseable {
     try {
       task.run();
     } catch (RuntimeException e) {
-      LOG.error("a coordinator met a fault; what it was about is tried again", e);
+      LOG.error("coordinator task failed; retrying", e);
     }
   }
 

@@ -6,10 +6,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The time by which consumer groups are stamped and forgotten: what the cluster's nodes agree on,
- * going on by the monotonic clock until they are looked at again. A node that starts with a clock
- * that is wrong by weeks forgets nothing. Until they have agreed for the first time it is this
- * node's own clock, by which nothing may be forgotten. Thread-safe.
+ * The clock for timestamps and expiry of consumer groups: the time that the nodes agree on,
+ * advanced by the monotonic clock between two checks. A node that starts with a clock that is wrong
+ * by weeks forgets nothing. Until they have agreed for the first time it is this node's own clock,
+ * by which nothing may be forgotten. Thread-safe.
  */
 public final class GroupTime implements Time {
 

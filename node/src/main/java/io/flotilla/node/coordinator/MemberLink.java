@@ -4,7 +4,8 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.internal.v1.OpenSessionResponse;
 
 /**
- * The way to a member, through the node that serves it. Called on flotilla-coordinator: hand off.
+ * The connection to a member, through the node that serves it. Called on flotilla-coordinator: hand
+ * off.
  */
 public interface MemberLink {
 

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * For how long consumer groups have partitions on their way from one member to another, since
- * nobody reads those meanwhile. Confined to flotilla-coordinator.
+ * Measures how long partitions take to move from one member to another, since nobody reads them
+ * meanwhile. Confined to flotilla-coordinator.
  */
 final class RebalanceTimes {
 

@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** What members want to read, and what the metadata says of the topics. Stateless. */
+/** The topics that members subscribe to, resolved against the metadata. Stateless. */
 final class Subscriptions {
 
   private Subscriptions() {}

@@ -2,7 +2,7 @@ package io.flotilla.node.disk;
 
 import org.jspecify.annotations.Nullable;
 
-/** What an operator is to do after a write failed, told from its cause. Stateless. */
+/** Advice for the operator after a failed write, derived from its cause. Stateless. */
 public final class DiskFault {
 
   /** How the operating system says it, in Java's exceptions as in RocksDB's. */

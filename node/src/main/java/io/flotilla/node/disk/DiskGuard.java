@@ -32,7 +32,7 @@ public final class DiskGuard implements AutoCloseable {
   private final Map<Path, FileStore> disks = new HashMap<>();
   private final ReserveFile reserve;
   private final TaskThread thread =
-      new TaskThread("flotilla-disk", "the disk cannot be watched; its state stays as it was");
+      new TaskThread("flotilla-disk", "could not check disk space; keeping the last state");
   private volatile DiskStatus status;
 
   /**
@@ -109,8 +109,8 @@ public final class DiskGuard implements AutoCloseable {
       return;
     }
     switch (status.state()) {
-      case NORMAL -> LOG.info("disk is well again: {}", status);
-      case WARN -> LOG.warn("disk fills: {}", status);
+      case NORMAL -> LOG.info("disk usage is normal again: {}", status);
+      case WARN -> LOG.warn("disk usage is high: {}", status);
       case FULL ->
           LOG.error("disk is full: publishing is refused until space is freed: {}", status);
     }

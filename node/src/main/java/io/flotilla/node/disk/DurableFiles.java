@@ -13,8 +13,8 @@ import java.util.Objects;
 import java.util.function.BiConsumer;
 
 /**
- * Writes so that a power cut leaves the old or the new: a name belongs to its folder, and is as
- * durable as the folder is synced. Blocks until the disk has it; thread-safe.
+ * Writes files atomically and durably: a power cut leaves the old or the new content. The folder is
+ * synced, too, since it holds the file's name. Blocks until the disk has it; thread-safe.
  */
 public final class DurableFiles {
 

@@ -9,9 +9,9 @@ import java.nio.file.StandardOpenOption;
 import java.util.SplittableRandom;
 
 /**
- * A file of bytes that mean nothing, deleted when the disk is nearly full so that the node can
- * still do what frees space. It is written in pieces, so that a starting node does not wait for it,
- * and with bytes that no file system can compress away. Confined to one thread.
+ * A file that reserves disk space. It is deleted when the disk is nearly full, so that the node can
+ * still do the work that frees space. It is written in pieces, so that a starting node does not
+ * wait for it, and with bytes that no file system can compress away. Confined to one thread.
  */
 final class ReserveFile {
 

@@ -3,8 +3,7 @@ package io.flotilla.node.disk;
 import io.flotilla.node.config.DiskConfig;
 
 /**
- * From free space to a state, with a gap between the ways up and down, so that a disk at a limit
- * does not flap. Pure.
+ * Maps free disk space to a state, with hysteresis, so that a disk at a limit does not flap. Pure.
  */
 record Watermarks(DiskConfig config) {
 

@@ -302,7 +302,7 @@ public final class GrpcServer {
     server.shutdown();
     try {
       if (!server.awaitTermination(within.toMillis(), TimeUnit.MILLISECONDS)) {
-        LOG.warn("calls outlived the shutdown and are cut off after={}", within);
+        LOG.warn("cancelling calls that did not end during shutdown after={}", within);
         endNow();
       }
     } catch (InterruptedException e) {

@@ -3,8 +3,8 @@ package io.flotilla.node.metrics;
 import java.util.List;
 
 /**
- * What a metric is called and means. Each is declared once, by the class that registers it, and the
- * reference of all metrics is made from these. Immutable.
+ * The name and description of a metric. Each is declared once, by the class that registers it, and
+ * the reference of all metrics is made from these. Immutable.
  *
  * @param name as Prometheus has it: {@code flotilla_<noun>_<unit>}, counters with {@code _total}
  * @param help what it means, in a sentence or two

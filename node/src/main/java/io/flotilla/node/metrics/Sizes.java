@@ -1,6 +1,6 @@
 package io.flotilla.node.metrics;
 
-/** Takes how many there were. Thread-safe, and cheap enough for each batch. */
+/** Records a distribution of counts. Thread-safe, and cheap enough for each batch. */
 @FunctionalInterface
 public interface Sizes {
 

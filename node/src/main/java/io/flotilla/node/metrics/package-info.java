@@ -1,5 +1,6 @@
 /**
- * What a node measures of itself, for Prometheus; the only door to the metrics library. Layer 0.
+ * What a node measures of itself, for Prometheus; the only package that uses the metrics library.
+ * Layer 0.
  */
 @NullMarked
 package io.flotilla.node.metrics;

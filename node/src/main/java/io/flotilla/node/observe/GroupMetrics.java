@@ -55,7 +55,7 @@ final class GroupMetrics {
       List.of(LAG_EVENTS, LAG_SECONDS, MEMBERS, REBALANCES, REBALANCE_TIME);
 
   private final int groupsMax;
-  private final LagLook look;
+  private final LagSampler look;
   private final Supplier<Collection<GroupImage>> groups;
   private final Time time;
   private final SeriesByLabel lagEvents;
@@ -70,7 +70,7 @@ final class GroupMetrics {
   GroupMetrics(
       NodeMeters meters,
       int groupsMax,
-      LagLook look,
+      LagSampler look,
       Supplier<Collection<GroupImage>> groups,
       Time time) {
     this.groupsMax = groupsMax;
@@ -89,11 +89,11 @@ final class GroupMetrics {
     tellMembers(groups.get());
   }
 
-  private void tellLag(Map<String, LagLook.Lag> lags) {
+  private void tellLag(Map<String, LagSampler.Lag> lags) {
     long now = time.unixMs();
-    Map<String, LagLook.Lag> told = new HashMap<>();
-    Comparator<Map.Entry<String, LagLook.Lag>> worst =
-        Comparator.<Map.Entry<String, LagLook.Lag>>comparingDouble(
+    Map<String, LagSampler.Lag> told = new HashMap<>();
+    Comparator<Map.Entry<String, LagSampler.Lag>> worst =
+        Comparator.<Map.Entry<String, LagSampler.Lag>>comparingDouble(
                 one -> one.getValue().seconds(now))
             .thenComparingLong(one -> one.getValue().events())
             .reversed();
@@ -104,7 +104,7 @@ final class GroupMetrics {
                 told.merge(
                     told.size() < groupsMax ? one.getKey() : TrafficMeters.OTHER,
                     one.getValue(),
-                    LagLook.Lag::plus));
+                    LagSampler.Lag::plus));
     Map<String, Double> events = new HashMap<>();
     Map<String, Double> seconds = new HashMap<>();
     told.forEach(

@@ -42,13 +42,13 @@ final class NodeMetrics {
   private NodeMetrics() {}
 
   /** Those that form the cluster are expected before they have registered. */
-  private static int expected(Observed of) {
+  private static int expected(MetricSources of) {
     MetadataImage now = of.images().get();
     boolean whole = !of.config().join().isEmpty() || !now.removed().isEmpty();
     return whole ? now.nodes().size() : Math.max(now.nodes().size(), of.config().nodes().size());
   }
 
-  static void register(NodeMeters meters, Observed of) {
+  static void register(NodeMeters meters, MetricSources of) {
     meters.gauge(EXPECTED, () -> expected(of));
     meters.gauge(DISK_FREE, () -> of.disk().get().freeBytes());
     meters.gauge(DISK_SIZE, () -> of.disk().get().totalBytes());

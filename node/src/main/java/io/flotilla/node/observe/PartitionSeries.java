@@ -12,8 +12,9 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicas on this node one by one, six series each, as {@code /metrics/partitions}: for who
- * asks for them. Written straight, so that a thousand partitions leave nothing behind. Thread-safe.
+ * Metrics for each replica on this node, six series each, served on request as {@code
+ * /metrics/partitions}. Written straight, so that a thousand partitions leave nothing behind.
+ * Thread-safe.
  */
 final class PartitionSeries {
 
@@ -50,9 +51,9 @@ final class PartitionSeries {
 
   static final List<Metric> METRICS = COLUMNS.stream().map(Column::metric).toList();
 
-  private final Observed of;
+  private final MetricSources of;
 
-  PartitionSeries(Observed of) {
+  PartitionSeries(MetricSources of) {
     this.of = of;
   }
 

@@ -84,9 +84,9 @@ final class ReplicaMetrics {
 
   private ReplicaMetrics() {}
 
-  static void register(NodeMeters meters, Observed of) {
-    ReplicaLook look = new ReplicaLook(of, Time.SYSTEM);
-    Supplier<ReplicaLook.Numbers> now =
+  static void register(NodeMeters meters, MetricSources of) {
+    ReplicaSampler look = new ReplicaSampler(of, Time.SYSTEM);
+    Supplier<ReplicaSampler.Numbers> now =
         Suppliers.memoizeWithExpiration(look::numbers, 1, TimeUnit.SECONDS);
     meters.gauge(REPLICAS, () -> now.get().replicas());
     meters.gauge(LEADING, () -> now.get().leading());

@@ -6,7 +6,7 @@ import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import java.util.Map;
 
-/** Why the log did not take a batch, for its producer. Stateless. */
+/** The error for a producer whose batch the log rejected. Stateless. */
 final class AppendRefusal {
 
   private AppendRefusal() {}

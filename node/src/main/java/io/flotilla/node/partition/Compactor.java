@@ -11,10 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the partitions that this node leads compacted, when it is worth it: proposes step after step,
- * the next one when the last was applied, until nothing is left to do. Rounds of several partitions
- * go on side by side. Thread-safe; a round that breaks off with the leadership is gone on with by
- * the next leader.
+ * Compacts the partitions that this node leads, when it is worth it. It proposes one step at a
+ * time, until nothing is left to do. Rounds of several partitions go on side by side. Thread-safe;
+ * after a change of leader, the next one resumes the round.
  */
 final class Compactor {
 
@@ -78,7 +77,7 @@ final class Compactor {
                         (System.nanoTime() - startedNanos) / 1_000_000);
                   } else {
                     LOG.info(
-                        "compaction breaks off, and is gone on with later partition={} because={}",
+                        "compaction interrupted; will resume partition={} because={}",
                         round.partition.id(),
                         fault.toString());
                   }

@@ -1,6 +1,6 @@
 package io.flotilla.node.partition;
 
-import io.flotilla.node.core.log.Carried;
+import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.model.PartitionId;
@@ -55,7 +55,7 @@ final class DroppedPartitions {
 
   /** One look at all that has rows. */
   void look(MetadataImage image) {
-    Carried.all(store)
+    CarriedPartitions.all(store)
         .forEach(
             (group, partitions) -> {
               Replica replica = raft.replica(group);
@@ -83,7 +83,7 @@ final class DroppedPartitions {
                   if (fault == null) {
                     LOG.info("partition dropped partition={} group={}", id, replica.group());
                   } else {
-                    LOG.debug("partition {} is dropped later", id, fault);
+                    LOG.debug("could not drop partition {}; retrying", id, fault);
                   }
                 });
   }

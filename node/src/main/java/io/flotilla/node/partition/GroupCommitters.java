@@ -12,10 +12,7 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One group commit for each Raft group, whenever its partitions come. Confined to the thread that
- * reconciles.
- */
+/** Holds one {@link GroupCommitter} for each Raft group. Confined to the thread that reconciles. */
 final class GroupCommitters {
 
   private record Known(Replica replica, GroupCommitter committer) {}

@@ -47,7 +47,7 @@ public final class LeaderBalancer implements AutoCloseable {
   private final LeaderTransfers requested = new LeaderTransfers();
 
   private final TaskThread thread =
-      new TaskThread("flotilla-balance", "balancing leaders failed; it is tried again");
+      new TaskThread("flotilla-balance", "balancing leaders failed; retrying");
 
   public LeaderBalancer(
       String peerId,

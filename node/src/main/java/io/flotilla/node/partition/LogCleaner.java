@@ -18,10 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the partitions that this node leads cleaned up as their topics' settings say, again and
- * again: trimmed as far as retention goes, and compacted when it is worth it. It decides by the
- * settings and the time of the moment and proposes what to do; Raft makes it the same on every
- * replica. One thread.
+ * Periodically applies retention and compaction to the partitions that this node leads, by their
+ * topics' settings. It decides by the settings and the time of the moment and proposes what to do;
+ * Raft makes it the same on every replica. One thread.
  */
 public final class LogCleaner implements AutoCloseable {
 
@@ -43,7 +42,7 @@ public final class LogCleaner implements AutoCloseable {
   private final TrustedTime time;
   private final Compactor compactor;
   private final TaskThread thread =
-      new TaskThread("flotilla-cleanup", "old events could not be looked for; it is tried again");
+      new TaskThread("flotilla-cleanup", "retention check failed; retrying");
 
   /**
    * @param defaults for what topics do not set; every setting is present
@@ -69,7 +68,9 @@ public final class LogCleaner implements AutoCloseable {
     for (Led one : led()) {
       OptionalLong now = time.now(one.nodes);
       if (now.isEmpty()) {
-        LOG.debug("too few clocks answer for retention partition={}", one.partition.id());
+        LOG.debug(
+            "retention skipped: too few nodes reported their time partition={}",
+            one.partition.id());
       }
       RetentionLimits limits =
           now.isPresent()

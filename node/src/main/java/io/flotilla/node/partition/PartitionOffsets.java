@@ -17,7 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far consumer groups are in a partition as this node hosts it. Thread-safe. Commands are
+ * The committed offsets of consumer groups in a partition on this node. Thread-safe. Commands are
  * proposed here when this replica leads; what is read is what it has applied.
  */
 public final class PartitionOffsets {

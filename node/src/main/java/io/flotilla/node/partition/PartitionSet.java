@@ -71,7 +71,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
   private MetadataImage before = MetadataImage.EMPTY;
 
   private final TaskThread loop =
-      new TaskThread("flotilla-reconcile", "reconciling failed; it is tried again");
+      new TaskThread("flotilla-reconcile", "reconciling failed; retrying");
   private volatile boolean closed;
   private FullDisks disks = FullDisks.NONE;
   private TrafficMeters traffic = TrafficMeters.untold();

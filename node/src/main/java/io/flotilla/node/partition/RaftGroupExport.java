@@ -3,7 +3,7 @@ package io.flotilla.node.partition;
 import com.google.protobuf.UnsafeByteOperations;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.group.GroupKeys;
-import io.flotilla.node.core.log.Carried;
+import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.LogPlace;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
@@ -22,9 +22,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All rows of a group as they were at one moment, given out in chunks; may go on behind a chunk
- * that was given out a short while ago. Safe by its lock: one stream reads it at a time, the last
- * one that came. Blocks on the disk.
+ * A snapshot of a Raft group's rows, served in chunks. It can resume after a recent chunk. Safe by
+ * its lock: one stream reads it at a time, the last one that came. Blocks on the disk.
  */
 public final class RaftGroupExport {
 
@@ -102,8 +101,14 @@ public final class RaftGroupExport {
   /** Those that the group's log has commands of, whatever the metadata here say by now. */
   static RaftGroupExport ofPartitions(long token, long group, Applied at, Snapshot snapshot) {
     List<Range> ranges = new ArrayList<>();
-    ranges.add(new Range(Table.CARRIED, 0, Carried.from(group), Carried.to(group), Long.BYTES));
-    for (PartitionId id : Carried.by(group, snapshot)) {
+    ranges.add(
+        new Range(
+            Table.CARRIED,
+            0,
+            CarriedPartitions.from(group),
+            CarriedPartitions.to(group),
+            Long.BYTES));
+    for (PartitionId id : CarriedPartitions.by(group, snapshot)) {
       LogPlace place = LogPlace.of(snapshot, id);
       for (Table table : LogPlace.TABLES) {
         ranges.add(new Range(table, id.toLong(), place.from(), place.to(), Long.BYTES));

@@ -23,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Groups that are being given to other nodes, which rebuild their replicas from them. A few at a
- * time; one whose stream broke waits a while to be gone on with. While one is open, and shortly
- * behind, the group's log is kept from there on. Thread-safe.
+ * The running exports of Raft groups to other nodes, which rebuild their replicas from them. A few
+ * at a time; one whose stream broke can be resumed for a while. While one is open, and shortly
+ * after, the group's log is kept from there on. Thread-safe.
  */
 public final class RaftGroupExports implements AutoCloseable {
 

@@ -1,6 +1,6 @@
 package io.flotilla.node.partition;
 
-/** What a replica is at the moment. */
+/** The current state of a replica. */
 public enum ReplicaState {
   LEADER,
   FOLLOWER,

@@ -1,6 +1,6 @@
 package io.flotilla.node.partition;
 
-/** A registration that may be taken back. */
+/** A registration that can be cancelled. */
 @FunctionalInterface
 public interface Waiter {
   /** Forgets the signal; it may be in flight already. */

@@ -15,7 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Running replicas whose rows turned out to be wrong. Their Raft logs are whole, so they go on
+ * Running replicas whose rows were found to be corrupt. Their Raft logs are whole, so they go on
  * voting and applying; they serve no reader, give up leading, and have their rows pulled from a
  * peer, again and again until that has worked. Thread-safe; never blocks.
  */

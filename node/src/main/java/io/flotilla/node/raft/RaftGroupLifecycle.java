@@ -106,7 +106,7 @@ final class RaftGroupLifecycle implements RebuildSwitch.Divisions {
   /** What was to be done had been done before: fine. */
   private static void accept(GroupManagementRequest request, @Nullable Throwable fault) {
     if (fault instanceof AlreadyExistsException || fault instanceof GroupMismatchException) {
-      LOG.debug("{}: done before", request, fault);
+      LOG.debug("{}: already done", request, fault);
       return;
     }
     throw new IllegalStateException("raft refused " + request, fault);

@@ -8,7 +8,7 @@ import io.flotilla.node.model.RaftGroupTotals;
 import io.flotilla.node.raft.group.RebuildSource;
 import io.flotilla.node.raft.group.RebuildSource.RebuildSourceException;
 import io.flotilla.node.store.Table;
-import io.flotilla.node.work.Pace;
+import io.flotilla.node.work.ByteRateLimiter;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -33,7 +33,7 @@ final class Rebuild implements RebuildSource.Sink {
   private final long group;
   private final long minIndex;
   private final Staging staging;
-  private final Pace pace;
+  private final ByteRateLimiter pace;
   private final long started = System.nanoTime();
   private long token;
   private Applied at = Applied.NONE;
@@ -44,7 +44,7 @@ final class Rebuild implements RebuildSource.Sink {
   /**
    * @param minIndex the rows must hold the effects of this entry
    */
-  Rebuild(long group, long minIndex, Staging staging, Pace pace) {
+  Rebuild(long group, long minIndex, Staging staging, ByteRateLimiter pace) {
     this.group = group;
     this.minIndex = minIndex;
     this.staging = staging;
@@ -80,7 +80,7 @@ final class Rebuild implements RebuildSource.Sink {
         }
       } catch (FlotillaException e) {
         LOG.warn(
-            "rebuild starts over: what came is damaged group={} peer={} chunks={} why={}",
+            "rebuild restarts: the received data is damaged group={} peer={} chunks={} " + "why={}",
             group,
             peer,
             totals.chunks(),
@@ -133,7 +133,7 @@ final class Rebuild implements RebuildSource.Sink {
     totals = totals.plus(chunk);
     if (System.nanoTime() - toldNanos >= PROGRESS_NANOS) {
       toldNanos = System.nanoTime();
-      LOG.info("rebuild goes on {}", progress());
+      LOG.info("rebuild progress {}", progress());
     }
   }
 

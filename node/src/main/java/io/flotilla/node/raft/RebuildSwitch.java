@@ -10,7 +10,7 @@ import io.flotilla.node.store.WriteBatch;
 import java.nio.file.Path;
 
 /**
- * Puts staged rows in the place of a group's own and has Ratis begin behind them. The group is
+ * Replaces a group's rows with the staged ones, and restarts its Raft log after them. The group is
  * closed meanwhile and opened again, as after a crash, which it must stand anyway.
  *
  * <ol>

@@ -10,7 +10,7 @@ import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RebuildSource;
 import io.flotilla.node.store.Store;
-import io.flotilla.node.work.Pace;
+import io.flotilla.node.work.ByteRateLimiter;
 import io.flotilla.node.work.TaskThread;
 import io.flotilla.retry.GrowingPause;
 import java.time.Duration;
@@ -44,7 +44,7 @@ final class Rebuilds implements AutoCloseable {
   private final Store store;
   private final RebuildSwitch rebuildSwitch;
   private final CountDownLatch closed = new CountDownLatch(1);
-  private final Pace pace;
+  private final ByteRateLimiter pace;
   private final ExecutorService threads;
   private final Map<Long, CompletableFuture<Applied>> running = new ConcurrentHashMap<>();
   private final Set<Thread> pulling = new HashSet<>(); // guarded by itself
@@ -55,7 +55,7 @@ final class Rebuilds implements AutoCloseable {
   Rebuilds(RaftConfig config, Store store, RebuildSwitch rebuildSwitch) {
     this.store = store;
     this.rebuildSwitch = rebuildSwitch;
-    this.pace = new Pace(config.rebuildBytesPerSecond(), closed);
+    this.pace = new ByteRateLimiter(config.rebuildBytesPerSecond(), closed);
     this.threads =
         Executors.newFixedThreadPool(config.rebuildsMax(), TaskThread.daemons("flotilla-rebuild"));
   }
@@ -109,7 +109,7 @@ final class Rebuilds implements AutoCloseable {
       failures.remove(group);
     } catch (RuntimeException | InterruptedException e) {
       failures.merge(group, 1, Integer::sum);
-      LOG.warn("rebuild failed; it is tried again group={}", group, e);
+      LOG.warn("rebuild failed; retrying group={}", group, e);
     } finally {
       outdated.remove(group);
       running.remove(group);

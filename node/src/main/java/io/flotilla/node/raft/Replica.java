@@ -375,7 +375,7 @@ public final class Replica {
             .whenComplete(
                 (reply, fault) -> {
                   if (fault != null) {
-                    LOG.debug("purge of group {} was put off", group, fault);
+                    LOG.debug("purge of group {} was postponed", group, fault);
                   }
                 });
   }

@@ -7,7 +7,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives up replicas on this node whose groups went on elsewhere, and opens those again that Ratis
+ * Discards replicas on this node whose groups continue elsewhere, and reopens those that Ratis
  * closed by itself. Each under the lock of the rebuilds, which switch replicas, too. Thread-safe;
  * blocks.
  */
@@ -43,7 +43,7 @@ public final class ReplicaCopies {
       if (host.replica(group) != null && recoveries <= host.recoveries(group)) {
         return; // Done before.
       }
-      LOG.warn("the replica here is given up for the recovered one group={}", group);
+      LOG.warn("discarding the local replica in favour of the recovered one group={}", group);
       listener.rebuilding(group);
       try {
         giveUp(group);
@@ -65,7 +65,7 @@ public final class ReplicaCopies {
         listener.rebuilt(group);
       }
     }
-    LOG.info("replica is gone with the move of its group group={}", group);
+    LOG.info("replica removed: its Raft group has moved group={}", group);
   }
 
   void giveUp(long group) {

@@ -34,7 +34,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts a pure state machine under Ratis; written once for all machines. Applying runs on the
+ * Adapts a pure state machine to Ratis; the same class serves all machines. Applying runs on the
  * group's own Ratis thread, the only writer of the group's rows: each Raft entry is one atomic
  * write that also holds the applied index, then readers are shown it, then the proposer hears of
  * it. A command at or below the stored index is skipped, so replay after a crash is harmless. An

@@ -33,10 +33,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says hello to every other node each second, so that the two know where the other is, and this one
- * how the other is ({@link PeerReports}). Who does not answer where it was is looked for at all
- * addresses that it ever had. So a node that moved is found, and a cluster that moved finds itself
- * before it has a leader. Works on a thread of its own, which never waits.
+ * Exchanges addresses and status ({@link PeerReports}) with every other node each second. An
+ * unreachable node is tried at all addresses that it ever had. So a node that moved is found, and a
+ * cluster that moved finds itself before it has a leader. Works on a thread of its own, which never
+ * waits.
  */
 public final class AddressExchange implements AutoCloseable {
 
@@ -66,7 +66,7 @@ public final class AddressExchange implements AutoCloseable {
 
   private final TaskThread thread =
       new TaskThread(
-          "flotilla-addresses", "other nodes are not told where this one is; it is tried again");
+          "flotilla-addresses", "could not send this node's address to other nodes; retrying");
 
   /**
    * @param recovery told how many recoveries of the metadata others have followed; closed with this

@@ -29,7 +29,7 @@ public final class LeaderReports implements AutoCloseable {
   private final RaftHost raft;
   private final AtomicBoolean underWay = new AtomicBoolean();
   private final TaskThread thread =
-      new TaskThread("flotilla-report", "reporting leaders failed; it is tried again");
+      new TaskThread("flotilla-report", "reporting leaders failed; retrying");
 
   public LeaderReports(Router router, RaftHost raft) {
     this.router = router;
@@ -63,7 +63,7 @@ public final class LeaderReports implements AutoCloseable {
                   if (fault == null) {
                     rolesChanged(); // What changed while this report was in flight.
                   } else {
-                    LOG.debug("leaders could not be reported; it is tried again", fault);
+                    LOG.debug("could not report leaders; retrying", fault);
                   }
                 });
   }

@@ -68,7 +68,7 @@ public final class MetadataObserver implements AutoCloseable {
   private volatile MetadataCopy copy;
   private volatile FetchMetadataResponse heard = NOTHING;
   private final TaskThread thread =
-      new TaskThread("flotilla-observer", "the metadata could not be followed; it is tried again");
+      new TaskThread("flotilla-observer", "could not follow the metadata; retrying");
 
   /**
    * @param dir the node's data folder
@@ -199,7 +199,7 @@ public final class MetadataObserver implements AutoCloseable {
   }
 
   private FlotillaException noAnswer(int node, String why) {
-    LOG.debug("node {} does not give the metadata: {}", node, why);
+    LOG.debug("could not fetch the metadata from node {}: {}", node, why);
     if (node == heard.getLeader()) {
       failedLeader = node;
       heard = heard.toBuilder().clearLeader().build();

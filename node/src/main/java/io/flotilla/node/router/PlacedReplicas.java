@@ -8,7 +8,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** This node's replicas beside what the metadata wants here. Thread-safe. */
+/** Compares this node's replicas with those that the metadata places here. Thread-safe. */
 record PlacedReplicas(Router router, RaftHost raft) implements Readiness.Replicas {
 
   @Override

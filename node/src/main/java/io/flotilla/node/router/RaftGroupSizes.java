@@ -42,7 +42,7 @@ public record RaftGroupSizes(Router router, Recovery recovery)
                   .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
                   .describeGroups(DescribeGroupsRequest.getDefaultInstance()));
         } catch (FlotillaException e) {
-          LOG.debug("node {} cannot be asked what it has stored", node, e);
+          LOG.debug("could not get the stored bytes of node {}", node, e);
         }
       }
     }

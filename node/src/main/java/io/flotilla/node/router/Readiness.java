@@ -73,8 +73,7 @@ public final class Readiness implements AutoCloseable {
   private volatile String obstacle = NO_METADATA;
 
   private final TaskThread thread =
-      new TaskThread(
-          "flotilla-ready", "whether this node is whole could not be told; it is tried again");
+      new TaskThread("flotilla-ready", "readiness check failed; retrying");
 
   Readiness(Replicas replicas, Time time) {
     this.replicas = replicas;
@@ -119,7 +118,7 @@ public final class Readiness implements AutoCloseable {
     if (missing.isEmpty()) {
       whenReady.run();
       obstacle = "";
-      LOG.info("node is ready: its replicas are whole groups={}", all);
+      LOG.info("node is ready: its replicas have caught up groups={}", all);
       thread.finish();
     } else {
       obstacle =

@@ -18,10 +18,10 @@ import java.util.Comparator;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * This node's part when Raft groups go on from single copies: tells how complete its own copies
- * are, makes its copy of the metadata the only one when asked, and follows when another node's
- * became that. (What the metadata says of other groups is followed by {@link PartitionSet}.)
- * Thread-safe.
+ * This node's part in a forced recovery after the loss of a majority. It reports how complete its
+ * replicas are. It makes its copy of the metadata the only one when asked, or follows when another
+ * node's copy was chosen. (What the metadata says of other groups is followed by {@link
+ * PartitionSet}.) Thread-safe.
  */
 public final class Recovery implements AutoCloseable {
 
@@ -34,8 +34,7 @@ public final class Recovery implements AutoCloseable {
   private volatile boolean interrupted;
 
   private final TaskThread thread =
-      new TaskThread(
-          "flotilla-recovery", "the recovered metadata could not be joined; it is tried again");
+      new TaskThread("flotilla-recovery", "could not join the recovered metadata group; retrying");
 
   public Recovery(MetadataGroup metadata, PartitionSet partitions) {
     this.raft = metadata.raft();

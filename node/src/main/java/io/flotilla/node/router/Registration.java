@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the metadata who this node is and where, at each start, and waits until this node has heard
- * of it itself: then it knows the cluster and may serve, and looks whether it is whole.
+ * Registers this node and its address in the metadata at each start, and waits until its own
+ * metadata image shows that. Then the node may serve, and its readiness check begins.
  */
 public final class Registration implements AutoCloseable {
 
@@ -111,7 +111,7 @@ public final class Registration implements AutoCloseable {
         done.whenComplete(
             (outcome, fault) -> {
               if (fault != null && !closed) {
-                LOG.warn("this node is not registered yet; it is tried again: {}", fault + "");
+                LOG.warn("this node is not registered yet; retrying: {}", fault + "");
                 CompletableFuture.delayedExecutor(PAUSE.afterMs(attempt), TimeUnit.MILLISECONDS)
                     .execute(() -> register(attempt + 1));
               }

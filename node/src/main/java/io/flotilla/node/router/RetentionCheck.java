@@ -35,7 +35,8 @@ final class RetentionCheck {
     @Nullable String before = others.put(nodeId, other.isEmpty() ? own : other);
     if (!other.isEmpty() && !other.equals(own) && !other.equals(before)) {
       LOG.warn(
-          "node {} has {}, this one {}: what is kept depends on who leads; set them alike",
+          "node {} has {}, this one {}: retention depends on which node leads; use the "
+              + "same value on all",
           nodeId,
           other,
           own);

@@ -3,7 +3,7 @@ package io.flotilla.node.router;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Leader;
 
-/** Who answers for something. */
+/** The node that is responsible for a request. */
 public sealed interface Route {
   /** This node. */
   record Here() implements Route {}

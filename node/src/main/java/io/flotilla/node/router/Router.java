@@ -37,8 +37,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who answers for a partition or for the metadata: a replica here, or which other node. Knows what
- * Raft knows here first, then what the metadata says. Thread-safe.
+ * Finds the node that is responsible for a partition or for the metadata: this one, or another.
+ * Knows what Raft knows here first, then what the metadata says. Thread-safe.
  */
 public final class Router {
 
@@ -61,7 +61,7 @@ public final class Router {
   private final ProducerIds producerIds;
   private final AddressBook addresses;
   private final Readiness readiness;
-  private final Departure departure = new Departure(this);
+  private final ShutdownDelay departure = new ShutdownDelay(this);
   private final AtomicInteger guesses = new AtomicInteger();
   private final Semaphore refreshes = new Semaphore(REFRESHES_MAX);
   private volatile boolean caughtUp;
@@ -264,7 +264,7 @@ public final class Router {
   }
 
   /** How this node leaves. */
-  public Departure departure() {
+  public ShutdownDelay departure() {
     return departure;
   }
 

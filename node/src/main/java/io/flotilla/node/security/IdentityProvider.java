@@ -64,13 +64,14 @@ final class IdentityProvider implements AutoCloseable {
           JWSAlgorithm.ES512);
 
   /** Keys, and the tokens that they have verified, by hash: a signature takes a millisecond. */
-  private record Known(ProviderKeys keys, Cache<HashCode, Proof> verified) {}
+  private record Known(ProviderKeys keys, Cache<HashCode, AuthenticatedUser> verified) {}
 
   private final String url;
   private final Callable<ProviderKeys> source;
   private final String audience;
-  private final BiFunction<Map<String, Object>, Instant, Proof> user;
-  private final TaskThread thread = new TaskThread("flotilla-keys", "keys were not read");
+  private final BiFunction<Map<String, Object>, Instant, AuthenticatedUser> user;
+  private final TaskThread thread =
+      new TaskThread("flotilla-keys", "could not read the keys of an identity provider");
   private final AtomicLong askedNanos;
   private final Time time;
   private volatile @Nullable Known known;
@@ -93,7 +94,7 @@ final class IdentityProvider implements AutoCloseable {
       String url,
       Callable<ProviderKeys> source,
       String audience,
-      BiFunction<Map<String, Object>, Instant, Proof> user,
+      BiFunction<Map<String, Object>, Instant, AuthenticatedUser> user,
       Time time) {
     this.url = url;
     this.source = source;
@@ -139,10 +140,10 @@ final class IdentityProvider implements AutoCloseable {
   }
 
   /** Whose token it is; refuses one that is not valid. */
-  Proof verify(SignedJWT token) {
+  AuthenticatedUser verify(SignedJWT token) {
     HashCode hash = Hashing.sha256().hashUnencodedChars(token.getParsedString());
     Known now = keysFor(token.getHeader().getKeyID(), hash);
-    Proof proof = now.verified.getIfPresent(hash);
+    AuthenticatedUser proof = now.verified.getIfPresent(hash);
     if (proof == null || !Instant.ofEpochMilli(time.unixMs()).isBefore(proof.until())) {
       JWTClaimsSet claims = claims(token, now.keys);
       proof =
@@ -207,7 +208,7 @@ final class IdentityProvider implements AutoCloseable {
       return valid;
     } catch (BadJOSEException | JOSEException e) {
       // The reason may quote the token's header, which can be long.
-      throw Proof.refusal("the token is not valid: %.200s".formatted(e.getMessage()));
+      throw AuthenticatedUser.refusal("the token is not valid: %.200s".formatted(e.getMessage()));
     }
   }
 

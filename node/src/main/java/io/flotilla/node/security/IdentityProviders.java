@@ -15,9 +15,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Those who vouch for callers by tokens: a provider of OpenID Connect, and Kubernetes. Each puts
- * its own prefix before names and roles, so nobody from outside can become one of the cluster's own
- * users. Thread-safe.
+ * The identity providers whose tokens are accepted: one of OpenID Connect, and Kubernetes. Each
+ * puts its own prefix before names and roles, so nobody from outside can become one of the
+ * cluster's own users. Thread-safe.
  */
 public final class IdentityProviders implements AutoCloseable {
 
@@ -48,13 +48,14 @@ public final class IdentityProviders implements AutoCloseable {
     }
   }
 
-  private static Proof user(OidcConfig config, Map<String, Object> claims, Instant until) {
+  private static AuthenticatedUser user(
+      OidcConfig config, Map<String, Object> claims, Instant until) {
     if (!(claim(claims, config.nameClaim()) instanceof String name)) {
-      throw Proof.refusal("the token has no claim " + config.nameClaim());
+      throw AuthenticatedUser.refusal("the token has no claim " + config.nameClaim());
     }
     Object roles = config.rolesClaim().isEmpty() ? null : claim(claims, config.rolesClaim());
     Stream<?> each = roles instanceof List<?> list ? list.stream() : Stream.ofNullable(roles);
-    return new Proof(OIDC + name, each.map(role -> OIDC + role).toList(), "", until);
+    return new AuthenticatedUser(OIDC + name, each.map(role -> OIDC + role).toList(), "", until);
   }
 
   /** A name with dots is a claim of its own, as with Auth0, or a path, as with Keycloak. */
@@ -67,12 +68,13 @@ public final class IdentityProviders implements AutoCloseable {
         : claims.get(name);
   }
 
-  private static Proof account(Map<String, Object> claims, Instant until) {
+  private static AuthenticatedUser account(Map<String, Object> claims, Instant until) {
     Matcher account = ACCOUNT.matcher(String.valueOf(claims.get("sub")));
     if (!account.matches()) {
-      throw Proof.refusal("the token is not one of a service account");
+      throw AuthenticatedUser.refusal("the token is not one of a service account");
     }
-    return new Proof("k8s:" + account.group(1) + "/" + account.group(2), List.of(), "", until);
+    return new AuthenticatedUser(
+        "k8s:" + account.group(1) + "/" + account.group(2), List.of(), "", until);
   }
 
   void start() {
@@ -89,9 +91,9 @@ public final class IdentityProviders implements AutoCloseable {
   }
 
   /** Whose token it is; refuses one that is not valid. May wait two seconds for a new key. */
-  public Proof verify(String token) {
+  public AuthenticatedUser verify(String token) {
     if (providers.isEmpty()) {
-      throw Proof.refusal(
+      throw AuthenticatedUser.refusal(
           "this node takes no JWT: it has neither security.oidc.issuer nor"
               + " security.kubernetes-accounts");
     }
@@ -101,7 +103,7 @@ public final class IdentityProviders implements AutoCloseable {
       parsed = SignedJWT.parse(token);
       issuer = String.valueOf(parsed.getJWTClaimsSet().getIssuer());
     } catch (ParseException | RuntimeException e) {
-      throw Proof.refusal("the token is no signed JWT, or only a part of one");
+      throw AuthenticatedUser.refusal("the token is no signed JWT, or only a part of one");
     }
     return providers.stream()
         .filter(provider -> issuer.equals(provider.issuer()))
@@ -109,7 +111,7 @@ public final class IdentityProviders implements AutoCloseable {
         .or(() -> providers.stream().filter(provider -> provider.issuer() == null).findFirst())
         .orElseThrow(
             () ->
-                Proof.refusal(
+                AuthenticatedUser.refusal(
                     "the token is of an issuer that this node does not know: compare its iss with"
                         + " security.oidc.issuer"))
         .verify(parsed);

@@ -2,7 +2,7 @@ package io.flotilla.node.store;
 
 import org.jspecify.annotations.Nullable;
 
-/** What the disk gave back is not what was written: rows of a file cannot be read. */
+/** Data on disk is corrupt: rows of a file cannot be read. */
 public final class CorruptStoreException extends RuntimeException {
 
   public CorruptStoreException(String message, @Nullable Throwable cause) {

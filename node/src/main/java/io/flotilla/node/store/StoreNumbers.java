@@ -1,7 +1,7 @@
 package io.flotilla.node.store;
 
 /**
- * How a store is doing, at one moment.
+ * Statistics of a store, at one moment.
  *
  * @param stallMicros for how long writers were held back altogether, since it was opened
  * @param pendingCompactionBytes what compaction has still to rewrite, about

@@ -5,7 +5,8 @@ public enum Table {
   /** How far each Raft group has been applied: group number (8) → AppliedState. */
   RAFT,
   /**
-   * Raft group (8), partition id (8) → nothing: what its log has a command of (core.log.Carried).
+   * Raft group (8), partition id (8) → nothing: what its log has a command of
+   * (core.log.CarriedPartitions).
    */
   CARRIED,
   /** Partition id (8) → its place (8), if that is not the first one (core.log.LogPlace). */

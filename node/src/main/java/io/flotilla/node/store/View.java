@@ -3,8 +3,8 @@ package io.flotilla.node.store;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What may be read. Safe beside the one writer: a reader sees whole write batches or nothing of
- * them. Reading damaged files fails with {@link CorruptStoreException}.
+ * A read-only view of a store. Safe beside the one writer: a reader sees whole write batches or
+ * nothing of them. Reading damaged files fails with {@link CorruptStoreException}.
  */
 public interface View {
 

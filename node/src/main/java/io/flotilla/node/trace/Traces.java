@@ -4,8 +4,8 @@ import io.flotilla.node.config.TracingConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a node tells of its part in traces. It begins none of its own: it goes on with those that
- * clients have and record, so what it costs is what they sample. Thread-safe; never blocks.
+ * Records a node's spans. It begins none of its own: it goes on with those that clients have and
+ * record, so what it costs is what they sample. Thread-safe; never blocks.
  */
 public interface Traces extends AutoCloseable {
 

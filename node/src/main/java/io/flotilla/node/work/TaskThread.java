@@ -132,7 +132,7 @@ public final class TaskThread implements Executor, AutoCloseable {
   public static void end(ExecutorService threads, String name, Duration max) {
     try {
       if (!threads.awaitTermination(max.toMillis(), TimeUnit.MILLISECONDS)) {
-        LOG.warn("{} still runs after {} s; closing goes on", name, max.toSeconds());
+        LOG.warn("{} still runs after {} s; closing continues", name, max.toSeconds());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -2,7 +2,7 @@ package io.flotilla.node.observe;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.node.observe.LagLook.Lag;
+import io.flotilla.node.observe.LagSampler.Lag;
 import org.junit.jupiter.api.Test;
 
 /** The lag of a group: events add up over partitions, the age is that of the oldest. */

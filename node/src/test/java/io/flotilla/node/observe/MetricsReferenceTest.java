@@ -51,23 +51,23 @@ class MetricsReferenceTest {
         "docker/monitoring/METRICS.md",
         "Metrics",
         getClass(),
-        HEAD + table(Observatory.METRICS) + TAIL + table(Observatory.PARTITION_METRICS));
+        HEAD + table(MetricsSetup.METRICS) + TAIL + table(MetricsSetup.PARTITION_METRICS));
   }
 
   @Test
   void eachMetricIsDeclaredOnce() {
     assertThat(
-            Stream.concat(Observatory.METRICS.stream(), Observatory.PARTITION_METRICS.stream())
+            Stream.concat(MetricsSetup.METRICS.stream(), MetricsSetup.PARTITION_METRICS.stream())
                 .map(Metric::name))
         .doesNotHaveDuplicates();
-    assertThat(Observatory.METRICS)
+    assertThat(MetricsSetup.METRICS)
         .allSatisfy(
             metric -> {
               assertThat(metric.help()).as(metric.name()).endsWith(".").doesNotContain("|");
               assertThat(metric.labels()).isSubsetOf("topic", "group", "rpc", "reason");
               assertThat(metric.bounds()).hasSizeLessThanOrEqualTo(12).isSorted();
             });
-    assertThat(Observatory.PARTITION_METRICS).hasSize(6);
+    assertThat(MetricsSetup.PARTITION_METRICS).hasSize(6);
   }
 
   private static String table(List<Metric> metrics) {

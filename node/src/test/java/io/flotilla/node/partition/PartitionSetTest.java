@@ -11,7 +11,7 @@ import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.StoreRows;
-import io.flotilla.node.core.log.Carried;
+import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.LogListener;
 import io.flotilla.node.core.log.PartitionGroupMachine;
 import io.flotilla.node.core.metadata.MetadataImage;
@@ -298,7 +298,7 @@ class PartitionSetTest {
 
     publishMetadata(topic(false));
 
-    await().atMost(SOON).until(() -> Carried.all(store).isEmpty());
+    await().atMost(SOON).until(() -> CarriedPartitions.all(store).isEmpty());
     assertThat(orders.closed()).isTrue();
     assertThat(partitions.get(ORDERS)).isNull();
     await().atMost(SOON).until(() -> raft.groups().isEmpty());
@@ -312,7 +312,7 @@ class PartitionSetTest {
     image = topic(false);
     restart();
 
-    await().atMost(SOON).until(() -> Carried.all(store).isEmpty());
+    await().atMost(SOON).until(() -> CarriedPartitions.all(store).isEmpty());
     await().atMost(SOON).until(() -> raft.groups().isEmpty());
     for (Table table :
         List.of(Table.EVENTS, Table.TIMES, Table.MARKS, Table.PRODUCERS, Table.PARTITIONS)) {
@@ -329,7 +329,9 @@ class PartitionSetTest {
     assertThat(led(other).append(batch("b"))).succeedsWithin(SOON);
 
     publishMetadata(sharing(3, 2));
-    await().atMost(SOON).until(() -> Carried.all(store).get(1000L), List.of(other)::equals);
+    await()
+        .atMost(SOON)
+        .until(() -> CarriedPartitions.all(store).get(1000L), List.of(other)::equals);
     assertThat(orders.closed()).isTrue();
 
     image = sharing(2, 1, 2); // As a node sees it whose metadata have not caught up.
@@ -337,7 +339,7 @@ class PartitionSetTest {
     assertThat(led(other).read(0, 1).nextOffset()).isEqualTo(1);
     publishMetadata(sharing(3, 2));
     await().atMost(SOON).until(() -> partitions.get(ORDERS) == null);
-    assertThat(Carried.all(store).get(1000L)).containsExactly(other);
+    assertThat(CarriedPartitions.all(store).get(1000L)).containsExactly(other);
     assertThat(led(other).append(batch("c"))).succeedsWithin(SOON);
   }
 

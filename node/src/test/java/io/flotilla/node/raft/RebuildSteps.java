@@ -6,7 +6,7 @@ import io.flotilla.node.raft.disk.AppliedRow;
 import io.flotilla.node.raft.group.RebuildSource;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.WriteBatch;
-import io.flotilla.node.work.Pace;
+import io.flotilla.node.work.ByteRateLimiter;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -29,7 +29,7 @@ public final class RebuildSteps {
 
   /** Pulls a group's rows from a peer into the staging. */
   public static Applied pull(long group, long minIndex, Staging staging, RebuildSource source) {
-    Pace pace = new Pace(0, new CountDownLatch(1));
+    ByteRateLimiter pace = new ByteRateLimiter(0, new CountDownLatch(1));
     return new Rebuild(group, minIndex, staging, pace).pull(source, List.of("peer"));
   }
 

@@ -3,7 +3,7 @@ package io.flotilla.node.simulation;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.core.log.BatchRows;
-import io.flotilla.node.core.log.Carried;
+import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.LogListener;
 import io.flotilla.node.core.log.LogPlace;
 import io.flotilla.node.core.log.LogReader;
@@ -49,7 +49,7 @@ final class Replica implements LogListener {
     this.applied = applied;
     this.received = applied.index();
     this.purged = applied.index();
-    for (PartitionId id : Carried.by(group, store)) {
+    for (PartitionId id : CarriedPartitions.by(group, store)) {
       PartitionState state = new LogReader(store, id).state();
       shown.put(id, new Shown(state.getLogStartOffset(), state.getNextOffset()));
     }

@@ -2,7 +2,7 @@ package io.flotilla.node.simulation;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
-import io.flotilla.node.core.log.Carried;
+import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.Machine;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.PartitionId;
@@ -139,7 +139,7 @@ final class SimCluster {
     if (!node.isReached()) {
       return;
     }
-    Carried.all(node.store())
+    CarriedPartitions.all(node.store())
         .forEach(
             (group, partitions) -> {
               if (leader(group) == node) {

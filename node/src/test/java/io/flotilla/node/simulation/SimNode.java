@@ -5,7 +5,7 @@ import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.core.group.GroupMachine;
-import io.flotilla.node.core.log.Carried;
+import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.LogPlace;
 import io.flotilla.node.core.log.LogStaging;
 import io.flotilla.node.core.log.PartitionGroupMachine;
@@ -175,7 +175,7 @@ final class SimNode {
         logs.remove(group);
       }
     }
-    for (long group : Carried.all(store()).keySet()) {
+    for (long group : CarriedPartitions.all(store()).keySet()) {
       if (!replicas.containsKey(group) && group < image.nextGroup() && !isThere(group)) {
         try (WriteBatch batch = store().newBatch()) {
           RaftGroupRows.drop(group, batch);
@@ -213,7 +213,7 @@ final class SimNode {
       return disk.sum(RowSums.METADATA);
     }
     long sum = disk.sum(replica.group);
-    for (PartitionId partition : Carried.by(replica.group, store())) {
+    for (PartitionId partition : CarriedPartitions.by(replica.group, store())) {
       sum = RowSums.mix(sum, disk.sum(LogPlace.of(store(), partition).number()));
     }
     return sum;

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/** What {@link AdminCalls} does about consumer groups. Thread-safe. */
+/** The part of {@link AdminCalls} that is about consumer groups. Thread-safe. */
 final class GroupAdminCalls {
 
   private static final int PAGE_SIZE = 1_000;

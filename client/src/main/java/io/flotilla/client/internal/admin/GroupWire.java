@@ -20,7 +20,7 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Between the protocol's messages about groups and the records that callers see. Pure. */
+/** Converts between the protocol's messages about consumer groups and the public records. Pure. */
 final class GroupWire {
 
   private GroupWire() {}

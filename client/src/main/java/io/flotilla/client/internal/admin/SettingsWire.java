@@ -5,7 +5,7 @@ import io.flotilla.client.TopicSettings;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** A topic's settings between the client's words and the protocol's. Pure. */
+/** Converts a topic's settings between the public record and the protocol. Pure. */
 final class SettingsWire {
 
   private SettingsWire() {}

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/** Topics to create, and what became of many, between the API and the protocol. Stateless. */
+/** Converts new topics and their results between the public records and the protocol. Stateless. */
 final class TopicWire {
 
   private TopicWire() {}

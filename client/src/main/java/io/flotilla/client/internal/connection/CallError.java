@@ -13,8 +13,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a call, a stream or one item of a stream was not answered as asked, in one form wherever it
- * came from. Immutable; built by {@link CallErrors} only.
+ * The error of a call, a stream or one item of a stream, in one form for all sources. Immutable;
+ * built by {@link CallErrors} only.
  *
  * @param reason from the catalogue; UNSPECIFIED when none came
  * @param retry what may be done about it

@@ -17,7 +17,7 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whom a client trusts, and who it is. Immutable.
+ * A client's trusted CAs, and its token or certificate. Immutable.
  *
  * @param trust recognises the nodes; null: connections are not encrypted
  * @param keys the certificate that the client shows; null: none

@@ -10,9 +10,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The nodes that any call may go to: those given at the beginning, which are for the first contact,
- * and all that the cluster has named since. One that could not be reached is avoided for a while.
- * Thread-safe.
+ * The nodes that a call may go to: the bootstrap servers, and all that the cluster has named since.
+ * One that could not be reached is avoided for a while. Thread-safe.
  */
 final class Servers {
 

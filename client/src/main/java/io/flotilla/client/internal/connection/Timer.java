@@ -33,7 +33,7 @@ public final class Timer implements AutoCloseable {
     try {
       var unused = executor.schedule(() -> run(task), ms, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
-      LOG.debug("a task came after the client was closed");
+      LOG.debug("task dropped: the client is closed");
     }
   }
 

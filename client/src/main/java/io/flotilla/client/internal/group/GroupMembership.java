@@ -83,7 +83,7 @@ final class GroupMembership {
   private void checkJoined(GroupStream late) {
     synchronized (monitor) {
       if (stream == late && !late.joined && !closed) {
-        LOG.debug("no answer to a join group={} server={}", options.group(), late.route());
+        LOG.debug("no answer to a join consumerGroup={} server={}", options.group(), late.route());
         cluster.topology().avoid(late.route());
         stream = null;
         late.cancel();
@@ -132,7 +132,7 @@ final class GroupMembership {
             .toList();
     if (!begins.isEmpty()) {
       LOG.info(
-          "nothing is committed, or it was forgotten: begins at {} group={} partitions={}",
+          "no committed offset; starting at {} consumerGroup={} partitions={}",
           options.from(),
           options.group(),
           begins);
@@ -144,7 +144,7 @@ final class GroupMembership {
     missing.addAll(topics);
     for (MissingTopic one : topics) {
       LOG.warn(
-          "there is no topic {} yet{}; waiting group={}",
+          "there is no topic {} yet{}; waiting consumerGroup={}",
           one.getTopic(),
           one.getSimilar().isEmpty() ? "" : "; did you mean " + one.getSimilar() + "?",
           options.group());
@@ -212,7 +212,7 @@ final class GroupMembership {
   }
 
   private void reconnect(GroupStream ended, CallError error) {
-    LOG.debug("consume stream lost group={} why={}", options.group(), error.message());
+    LOG.debug("consume stream lost consumerGroup={} why={}", options.group(), error.message());
     failures++;
     if (error.is(ErrorReason.ERROR_REASON_MEMBER_FENCED)) {
       token = "";

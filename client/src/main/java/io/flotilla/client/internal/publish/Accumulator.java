@@ -22,7 +22,7 @@ final class Accumulator {
 
   private final ProducerOptions options;
   private final Sender sender;
-  private final BatchRoom room = new BatchRoom();
+  private final BatchSizeEstimator room = new BatchSizeEstimator();
   private final ArrayDeque<Batch> sealed = new ArrayDeque<>();
   private List<Batch> uncompressed = new ArrayList<>();
   private @Nullable Batch open;

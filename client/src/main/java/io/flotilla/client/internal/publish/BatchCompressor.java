@@ -60,7 +60,7 @@ final class BatchCompressor {
           return batch;
         }
       } catch (RuntimeException | OutOfMemoryError e) {
-        LOG.warn("a batch of {} bytes is sent as it is: compressing it failed", length, e);
+        LOG.warn("a batch of {} bytes is sent uncompressed: compression failed", length, e);
       }
     }
     return BatchCodec.encode(events, length, count, maxTimestamp, Compression.COMPRESSION_NONE);

@@ -7,10 +7,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
 
-/**
- * Says who should have which partition. A pure function of its arguments: the same on every
- * replica.
- */
+/** Assigns partitions to members. A pure function of its arguments: the same on every replica. */
 interface PartitionAssignor {
 
   /** As flotilla.v1.Assignor. */

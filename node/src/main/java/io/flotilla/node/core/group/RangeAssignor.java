@@ -11,8 +11,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Topic by topic, a run of neighbours to each member, in the order of their ids; so equal numbers
- * of topics with as many partitions meet in one member (Kafka's RangeAssignor). Stateless.
+ * Assigns to each member a contiguous range of each topic's partitions, in the order of the
+ * members' ids. So partitions with the same number in topics of equal size go to the same member
+ * (Kafka's RangeAssignor). Stateless.
  */
 final class RangeAssignor implements PartitionAssignor {
 

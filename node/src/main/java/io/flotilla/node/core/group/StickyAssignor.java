@@ -17,11 +17,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evenly over all topics, and nothing moves that need not: who should have had a partition keeps it
- * while it wants it; what nobody has goes to who has least; then the fullest gives to the emptiest
- * who wants it, while that makes them more even. With racks, what nobody has, or moves, goes to who
- * has a replica in its rack, up to a fair share: evenness first, then racks (Kafka's KIP-881), and
- * nothing moves for a rack alone. Stateless; no order depends on hashing.
+ * Balances partitions over all topics, and moves as few as possible. A member keeps its partitions
+ * while it subscribes to them. Unassigned ones go to the member with the fewest. Then the fullest
+ * member gives to the emptiest subscriber, while that improves the balance. With racks, what nobody
+ * has, or moves, goes to who has a replica in its rack, up to a fair share: evenness first, then
+ * racks (Kafka's KIP-881), and nothing moves for a rack alone. Stateless; no order depends on
+ * hashing.
  */
 final class StickyAssignor implements PartitionAssignor {
 

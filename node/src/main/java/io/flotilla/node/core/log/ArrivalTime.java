@@ -3,8 +3,8 @@ package io.flotilla.node.core.log;
 import io.flotilla.proto.state.v1.PartitionState;
 
 /**
- * When events arrived, although a leader's clock was ahead once: those that it stamped arrived no
- * later than this was noticed. Pure.
+ * Corrects append times after a leader's clock was ahead: its events arrived no later than the
+ * moment when that was noticed. Pure.
  */
 public final class ArrivalTime {
 

@@ -16,10 +16,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far consumer groups are in a partition: a cache of table COMMITTED_OFFSETS. Confined to the
- * thread that applies. Whoever speaks with a lower generation than the committed offset's is
- * refused, so a member whose partition went to another one can undo nothing. A refusal writes
- * nothing.
+ * The committed offsets of consumer groups in a partition: a cache of table COMMITTED_OFFSETS.
+ * Confined to the thread that applies. Whoever speaks with a lower generation than the committed
+ * offset's is refused, so a member whose partition went to another one can undo nothing. A refusal
+ * writes nothing.
  */
 final class CommittedOffsets {
 

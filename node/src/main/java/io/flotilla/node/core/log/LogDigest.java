@@ -3,7 +3,7 @@ package io.flotilla.node.core.log;
 import com.google.protobuf.ByteString;
 
 /**
- * What a piece of a replica's log holds.
+ * A digest of a range of a replica's log.
  *
  * @param reachedOffset behind its last batch; where it begins, when it has none
  * @param batches how many

@@ -12,7 +12,7 @@ import io.flotilla.node.store.View;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.security.MessageDigest;
 
-/** Reads a piece of a log, checks each batch, and sums it up. Confined to one thread. */
+/** Reads a range of a log, checks each batch, and computes its digest. Confined to one thread. */
 final class LogDigester {
 
   private final View view;

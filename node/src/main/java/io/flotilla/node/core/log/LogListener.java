@@ -4,7 +4,10 @@ import io.flotilla.node.model.PartitionId;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Hears, on the thread that applies, what readers may now see. Must not block. */
+/**
+ * Is notified, on the thread that applies, when more events become visible to readers. Must not
+ * block.
+ */
 @FunctionalInterface
 public interface LogListener {
   /** Rows of batches that were appended, in order; before readers are shown them. May be kept. */

@@ -112,13 +112,13 @@ public final class LogStaging implements Staging {
   /** Partitions that only the old rows have were dropped meanwhile, by an entry not seen here. */
   @Override
   public void moveIn(WriteBatch batch) {
-    for (PartitionId id : Carried.by(group, store)) {
+    for (PartitionId id : CarriedPartitions.by(group, store)) {
       if (!staged.containsKey(id)) {
         LogReader.dropPartition(id, batch);
       }
     }
-    batch.deleteRange(Table.CARRIED, Carried.from(group), Carried.to(group));
-    carried.forEach(id -> Carried.add(group, id, batch));
+    batch.deleteRange(Table.CARRIED, CarriedPartitions.from(group), CarriedPartitions.to(group));
+    carried.forEach(id -> CarriedPartitions.add(group, id, batch));
     staged.forEach(
         (id, place) -> {
           LogPlace.of(store, id).clear(batch);

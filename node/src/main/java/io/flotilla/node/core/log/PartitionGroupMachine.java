@@ -92,7 +92,7 @@ public final class PartitionGroupMachine implements StateMachine {
   private void drop(PartitionId partition, WriteBatch batch) {
     long bytes = new LogReader(batch, partition).state().getStoredBytes();
     dropped.merge(LogPlace.of(batch, partition), bytes, Long::sum);
-    Carried.drop(group, partition, batch);
+    CarriedPartitions.drop(group, partition, batch);
     logs.remove(partition);
     changed.remove(partition);
     compacted.remove(partition);
@@ -114,7 +114,7 @@ public final class PartitionGroupMachine implements StateMachine {
     if (log == null) {
       log = EventLog.open(batch, partition);
       logs.put(partition, log);
-      Carried.add(group, partition, batch);
+      CarriedPartitions.add(group, partition, batch);
     }
     return log;
   }

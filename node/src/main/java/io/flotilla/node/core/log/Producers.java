@@ -14,9 +14,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The producers that a partition remembers: a cache of table PRODUCERS, with the order in which
- * they fall out. Confined to the thread that applies. Time is the log's own, which no leader's
- * clock can make leap: whoever is forgotten could repeat a batch, and it would be stored twice.
+ * The producer state of a partition: a cache of table PRODUCERS, with its eviction order. Confined
+ * to the thread that applies. Time is the log's own, which no leader's clock can make leap: whoever
+ * is forgotten could repeat a batch, and it would be stored twice.
  *
  * <p>The order is that of each producer's last append, by its offset, which no two share; so a
  * reopened partition forgets the same producers as one that lived on.
@@ -32,7 +32,7 @@ final class Producers {
   /** More producers than this are not remembered: the longest idle goes. */
   static final int COUNT_MAX = 10_000;
 
-  /** Forgetting is spread over appends, so that none takes long. */
+  /** Eviction is spread over appends, so that none takes long. */
   static final int EXPIRED_PER_APPEND_MAX = 16;
 
   private final LogPlace place;

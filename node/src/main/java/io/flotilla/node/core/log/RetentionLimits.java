@@ -1,7 +1,7 @@
 package io.flotilla.node.core.log;
 
 /**
- * What a partition keeps.
+ * A partition's retention limits.
  *
  * @param timeMs events at least this long, in milliseconds; -1 = for ever
  * @param bytes at least so many stored bytes; -1 = all

@@ -17,9 +17,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Events that a newer one has superseded: remembered by batch in table SUPERSEDED, so that a batch
- * is written once for all that goes from it, and then taken out. Confined to the thread that
- * applies; used for one command.
+ * Events that a newer one has superseded. They are collected by batch in table SUPERSEDED, so that
+ * compaction rewrites each batch only once. Confined to the thread that applies; used for one
+ * command.
  */
 final class SupersededRows {
 

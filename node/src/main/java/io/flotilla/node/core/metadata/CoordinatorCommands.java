@@ -8,7 +8,10 @@ import io.flotilla.proto.state.v1.CreateCoordinators;
 import io.flotilla.proto.state.v1.GroupState;
 import java.util.List;
 
-/** Coordinator groups come; they stay for good. Confined to the thread that applies. */
+/**
+ * Applies commands that create coordinator groups, which are never removed. Confined to the thread
+ * that applies.
+ */
 record CoordinatorCommands(MetadataState state) {
 
   void create(CreateCoordinators command, WriteBatch batch) {

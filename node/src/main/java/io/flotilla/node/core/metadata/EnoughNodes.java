@@ -6,8 +6,8 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * No topic has more replicas than there are nodes that are not drained. Checked when a command is
- * applied, for two that contradict each other may both have been proposed. Pure.
+ * Checks that no topic has more replicas than there are nodes that are not drained. Checked when a
+ * command is applied, for two that contradict each other may both have been proposed. Pure.
  */
 public final class EnoughNodes {
 

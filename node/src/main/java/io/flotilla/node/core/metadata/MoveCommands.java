@@ -13,9 +13,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Replicas of groups move to other nodes. What is to be is a target in the metadata; the group's
- * leader changes its members until they match, and reports each step. Confined to the thread that
- * applies.
+ * Applies commands that move replicas to other nodes. What is to be is a target in the metadata;
+ * the group's leader changes its members until they match, and reports each step. Confined to the
+ * thread that applies.
  */
 record MoveCommands(MetadataState state) {
 

@@ -19,8 +19,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Nodes register, are drained and removed, and tell what they lead. Confined to the thread that
- * applies.
+ * Applies commands that register, drain and remove nodes, and their reports of what they lead.
+ * Confined to the thread that applies.
  */
 record NodeCommands(MetadataState state) {
 

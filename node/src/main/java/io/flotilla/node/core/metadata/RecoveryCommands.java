@@ -8,7 +8,10 @@ import io.flotilla.proto.state.v1.MetadataCounters;
 import io.flotilla.proto.state.v1.RecoverGroups;
 import java.util.List;
 
-/** Groups go on from one copy each. Confined to the thread that applies. */
+/**
+ * Applies commands that recover Raft groups from a single replica each. Confined to the thread that
+ * applies.
+ */
 record RecoveryCommands(MetadataState state) {
 
   /** More than a cluster gives out of these within the moments that a copy may lack. */

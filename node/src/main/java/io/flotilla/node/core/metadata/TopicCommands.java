@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.IntSupplier;
 
-/** Topics come, change and go. Confined to the thread that applies. */
+/** Applies commands that create, alter and delete topics. Confined to the thread that applies. */
 record TopicCommands(MetadataState state) {
 
   /** Of one topic of several: its id, or a refusal, which changes nothing. */

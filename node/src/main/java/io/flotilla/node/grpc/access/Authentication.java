@@ -8,10 +8,10 @@ import io.flotilla.node.grpc.call.Caller;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.router.Router;
+import io.flotilla.node.security.AuthenticatedUser;
 import io.flotilla.node.security.IdentityProviders;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.security.Observations;
-import io.flotilla.node.security.Proof;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.AccessToken;
 import io.flotilla.proto.v1.AccessServiceGrpc;
@@ -121,17 +121,17 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
 
   private Caller caller(NodeTls tls, ServerCall<?, ?> call, @Nullable String header) {
     if (call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION) == null) {
-      throw Proof.refusal("the connection is not encrypted: use TLS, and send a token");
+      throw AuthenticatedUser.refusal("the connection is not encrypted: use TLS, and send a token");
     }
     if (header == null) {
       String certified = ClientCertificates.user(call);
       if (certified == null) {
-        throw Proof.refusal("the call has no header \"authorization: Bearer TOKEN\"");
+        throw AuthenticatedUser.refusal("the call has no header \"authorization: Bearer TOKEN\"");
       }
-      return user(call, external(new Proof(certified, List.of(), "", null)));
+      return user(call, external(new AuthenticatedUser(certified, List.of(), "", null)));
     }
     if (!header.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
-      throw Proof.refusal("the header authorization must be \"Bearer TOKEN\"");
+      throw AuthenticatedUser.refusal("the header authorization must be \"Bearer TOKEN\"");
     }
     String token = header.substring(BEARER.length()).strip();
     if (token.startsWith(NodeTls.KEY_HOLDER) && ClientCertificates.isNode(call)) {
@@ -148,7 +148,7 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
         proof -> Caller.user(proof, true, () -> router.image().access(), refusal -> {}, time));
   }
 
-  private Caller ofToken(NodeTls tls, String token, Function<Proof, Caller> user) {
+  private Caller ofToken(NodeTls tls, String token, Function<AuthenticatedUser, Caller> user) {
     if (token.startsWith(ClusterFile.ADMIN_TOKEN)) {
       return administrator(tls.cluster(), token);
     }
@@ -158,7 +158,7 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
             : local(token));
   }
 
-  private Caller user(ServerCall<?, ?> call, Proof proof) {
+  private Caller user(ServerCall<?, ?> call, AuthenticatedUser proof) {
     return Caller.user(
         proof, isEnforced(call), () -> router.image().access(), record(call, proof.name()), time);
   }
@@ -167,35 +167,36 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
     String name =
         cluster == null ? null : cluster.get().adminOf(token, Instant.ofEpochMilli(time.unixMs()));
     if (name == null) {
-      throw Proof.refusal(
+      throw AuthenticatedUser.refusal(
           "the administrator's token is older than ten minutes, or of another cluster; clocks may"
               + " differ by five minutes at most");
     }
     return Caller.administrator("file:" + name);
   }
 
-  private Proof external(Proof proof) {
+  private AuthenticatedUser external(AuthenticatedUser proof) {
     if (!AccessImage.isExternal(proof.name())) {
-      throw Proof.refusal(
+      throw AuthenticatedUser.refusal(
           "the name in a token or certificate must have 1 to 255 printable characters");
     }
     if (router.wholeImage().access().isLocked(proof.name())) {
-      throw Proof.refusal(proof.name() + " is locked out");
+      throw AuthenticatedUser.refusal(proof.name() + " is locked out");
     }
     return proof;
   }
 
-  private Proof local(String token) {
+  private AuthenticatedUser local(String token) {
     String id = UserTokens.id(token);
     if (id == null) {
-      throw Proof.refusal("this is no token of Flotilla, or only a part of one");
+      throw AuthenticatedUser.refusal("this is no token of Flotilla, or only a part of one");
     }
     AccessState user = bearer(id);
     AccessToken stored = user == null ? null : AccessImage.token(user, id);
     if (user == null || stored == null || !UserTokens.matches(stored, token)) {
-      throw Proof.refusal("the token is not valid: it was deleted, or its user is locked");
+      throw AuthenticatedUser.refusal(
+          "the token is not valid: it was deleted, or its user is locked");
     }
-    return new Proof(user.getWho(), List.of(), id, null);
+    return new AuthenticatedUser(user.getWho(), List.of(), id, null);
   }
 
   /** Whose token it is. Before this node has caught up, it may not know who was locked out. */

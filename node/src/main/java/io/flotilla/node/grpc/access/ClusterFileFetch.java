@@ -101,7 +101,9 @@ public final class ClusterFileFetch {
         } catch (IOException | StatusRuntimeException e) {
           if (round % SAY_EVERY == 0) {
             LOG.info(
-                "waits until {} answers as a node of a secured cluster: {}", server, e.toString());
+                "waiting until {} answers as a node of a secured cluster: {}",
+                server,
+                e.toString());
           }
         }
       }

@@ -4,7 +4,7 @@ import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import io.flotilla.node.grpc.call.Caller;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.security.Proof;
+import io.flotilla.node.security.AuthenticatedUser;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
 import java.util.List;
@@ -51,7 +51,7 @@ public final class ConsoleLogins {
       Caller caller = callers.ofToken(token.strip());
       user = caller.name();
       if (!user.equals(name)) {
-        throw Proof.refusal("this token belongs to another user");
+        throw AuthenticatedUser.refusal("this token belongs to another user");
       }
       demandRole(caller);
     } catch (FlotillaException refusal) {

@@ -12,8 +12,8 @@ import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.router.Router;
+import io.flotilla.node.security.AuthenticatedUser;
 import io.flotilla.node.security.NodeSecurity;
-import io.flotilla.node.security.Proof;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.ClaimJoinToken;
 import io.flotilla.proto.state.v1.JoinTokenState;
@@ -85,16 +85,19 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
     try {
       if (JoinTokens.fingerprint(token) == null
           || call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION) == null) {
-        throw Proof.refusal("this call needs TLS and a whole join token");
+        throw AuthenticatedUser.refusal("this call needs TLS and a whole join token");
       }
       JoinTokenState stored =
           find(token)
               .or(() -> findAnew(token))
               .filter(found -> found.getExpiresUnixMs() > time.unixMs())
               .orElseThrow(
-                  () -> Proof.refusal("the join token has expired, or is not of this cluster"));
+                  () ->
+                      AuthenticatedUser.refusal(
+                          "the join token has expired, or is not of this cluster"));
       if (!stored.getCreator().isEmpty() && !isAdministrator(stored.getCreator())) {
-        throw Proof.refusal("the user who made the join token is no administrator any more");
+        throw AuthenticatedUser.refusal(
+            "the user who made the join token is no administrator any more");
       }
       return Caller.administrator(stored.getName()); // For this one method.
     } catch (FlotillaException refusal) {

@@ -79,7 +79,7 @@ public record SecurityReport(NodeSecurity security, Router router, OpenStreams s
         .thenApply(DescribeProtectionResponse::getNode)
         .exceptionally(
             thrown -> {
-              LOG.debug("a node does not tell how it is secured node={}", node, thrown);
+              LOG.debug("node did not report its security status node={}", node, thrown);
               return NodeProtection.newBuilder().setNodeId(node).build();
             });
   }

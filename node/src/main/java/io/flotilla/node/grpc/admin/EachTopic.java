@@ -13,7 +13,7 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Changes many topics at once, of which each is done or refused for itself. Stateless. */
+/** Changes many topics at once; each succeeds or fails independently. Stateless. */
 final class EachTopic {
 
   private EachTopic() {}

@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One MoveLeader: the metadata's leader keeps who is preferred, which every node's balancer goes
- * by, and this node's metadata image tells when it has come true. Repeating it does no harm.
+ * One MoveLeader: stores the preferred leader in the metadata, which every node's balancer follows.
+ * Then it waits until this node's metadata image shows the new leader. Repeating it does no harm.
  */
 record MoveLeaderCall(
     Router router,

@@ -3,7 +3,7 @@ package io.flotilla.node.grpc.admin;
 import java.util.function.LongSupplier;
 
 /**
- * What a node tells of itself that other parts of it know. Thread-safe.
+ * Data from other components for a node's description of itself. Thread-safe.
  *
  * @param consoleAddress where its web console answers, as {@code host:port}; empty: it has none
  * @param elections elections that replicas here stood in, since the process began

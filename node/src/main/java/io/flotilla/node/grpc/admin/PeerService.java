@@ -13,7 +13,7 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.AddressExchange;
 import io.flotilla.node.router.Recovery;
 import io.flotilla.node.router.Router;
-import io.flotilla.node.security.Proof;
+import io.flotilla.node.security.AuthenticatedUser;
 import io.flotilla.proto.internal.v1.DescribeGroupsRequest;
 import io.flotilla.proto.internal.v1.DescribeGroupsResponse;
 import io.flotilla.proto.internal.v1.DescribeProtectionRequest;
@@ -179,7 +179,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
       throw FlotillaException.invalid("command is empty, or of a kind this node does not know");
     }
     if (command.hasAlterAccess() && CallScope.current().caller().isAnonymous()) {
-      throw Proof.refusal("only nodes with a certificate may change users and rules");
+      throw AuthenticatedUser.refusal("only nodes with a certificate may change users and rules");
     }
     if (command.hasRegisterNode() && command.getRegisterNode().getJoinsAbove() == 0) {
       addresses.demandMember(command.getRegisterNode().getNodeId());

@@ -93,7 +93,7 @@ record RecoverCall(
         .handle(
             (told, thrown) -> {
               if (thrown != null) {
-                LOG.info("a node does not tell its copies node={}: {}", node, thrown.toString());
+                LOG.info("node did not report its replicas node={}: {}", node, thrown.toString());
               }
               return Optional.ofNullable(told);
             });
@@ -112,7 +112,10 @@ record RecoverCall(
     if (plan.recoverable().isEmpty()) {
       return done(plan);
     }
-    LOG.warn("groups go on from single copies lost nodes={} plan={}", lost, plan.recoverable());
+    LOG.warn(
+        "recovering Raft groups from single replicas, lost nodes={} plan={}",
+        lost,
+        plan.recoverable());
     Loss metadata = plan.metadata();
     return recoverMetadata(metadata)
         .thenCompose(recovered -> router.propose(command(plan), scope.left()));

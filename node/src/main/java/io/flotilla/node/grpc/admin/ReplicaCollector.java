@@ -77,7 +77,7 @@ final class ReplicaCollector {
     return answer.handle(
         (told, thrown) -> {
           if (thrown != null) {
-            LOG.debug("a node does not tell its replicas node={}", node, thrown);
+            LOG.debug("node did not report its replicas node={}", node, thrown);
             return Optional.empty();
           }
           return Optional.of(new Told(told, ahead(told.getTimeUnixMs(), sentMs)));

@@ -12,8 +12,8 @@ import io.flotilla.proto.v1.ListTopicsResponse;
 import java.util.SortedMap;
 
 /**
- * Topics in pages. A token holds the last name of its page, so topics made or deleted in between
- * neither repeat nor hide others. Pure.
+ * Pagination of the topic list. A token holds the last name of its page, so topics made or deleted
+ * in between neither repeat nor hide others. Pure.
  */
 final class TopicPages {
 

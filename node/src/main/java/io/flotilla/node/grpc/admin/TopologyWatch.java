@@ -27,9 +27,9 @@ import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 
 /**
- * One WatchTopology: first everything, then what differs from the image last told. While the
- * transport is not ready images come and go unseen, so a slow watcher gets fewer, larger
- * differences and costs one image. Confined to its serial executor; images only signal.
+ * One WatchTopology: sends the full topology first, then the changes. While the transport is not
+ * ready images come and go unseen, so a slow watcher gets fewer, larger differences and costs one
+ * image. Confined to its serial executor; images only signal.
  */
 final class TopologyWatch {
 

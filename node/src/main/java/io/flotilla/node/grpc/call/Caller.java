@@ -4,8 +4,8 @@ import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.model.TopicName;
+import io.flotilla.node.security.AuthenticatedUser;
 import io.flotilla.node.security.Observations;
-import io.flotilla.node.security.Proof;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.types.v1.AccessRule;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -68,7 +68,7 @@ public final class Caller {
 
   private final String name;
   private final Kind kind;
-  private final Proof proof;
+  private final AuthenticatedUser proof;
   private final boolean enforced;
   private final Supplier<AccessImage> access;
   private final Consumer<FlotillaException> refused;
@@ -81,7 +81,7 @@ public final class Caller {
 
   private Caller(String name, Kind kind) {
     this(
-        new Proof(name, List.of(), "", null),
+        new AuthenticatedUser(name, List.of(), "", null),
         kind,
         true,
         () -> AccessImage.EMPTY,
@@ -90,7 +90,7 @@ public final class Caller {
   }
 
   private Caller(
-      Proof proof,
+      AuthenticatedUser proof,
       Kind kind,
       boolean enforced,
       Supplier<AccessImage> access,
@@ -118,7 +118,7 @@ public final class Caller {
    * @param refused told of each refusal, for the audit log
    */
   public static Caller user(
-      Proof proof,
+      AuthenticatedUser proof,
       boolean enforced,
       Supplier<AccessImage> access,
       Consumer<FlotillaException> refused,
@@ -136,7 +136,7 @@ public final class Caller {
             : Instant.ofEpochMilli(time.unixMs()).plus(ENDED_GRACE);
     Caller caller =
         new Caller(
-            new Proof(Observations.ANONYMOUS, List.of(), "", until),
+            new AuthenticatedUser(Observations.ANONYMOUS, List.of(), "", until),
             Kind.ANONYMOUS,
             false,
             () -> AccessImage.EMPTY,
@@ -212,7 +212,7 @@ public final class Caller {
   }
 
   private FlotillaException invalid() {
-    return Proof.refusal("the token of " + name + " is no longer valid");
+    return AuthenticatedUser.refusal("the token of " + name + " is no longer valid");
   }
 
   /** Why something is refused; null: it is allowed, which is remembered. */

@@ -4,7 +4,10 @@ import io.flotilla.node.model.FlotillaException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
-/** Pages of lists that are sorted by name: a token says behind which name one begins. Stateless. */
+/**
+ * The pagination token of lists that are sorted by name: it holds the name after which a page
+ * begins. Stateless.
+ */
 public final class PageToken {
 
   private static final int SIZE_MAX = 1_000;

@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets bytes that are no request reach the {@link FaultBarrier} as null, which refuses them with
+ * Passes unparseable requests to the {@link FaultBarrier} as null, which refuses them with
  * INVALID_ARGUMENT. By itself gRPC would end such a call as UNKNOWN, as if the node had failed.
  * Stateless.
  */
@@ -101,7 +101,7 @@ public final class Parsing {
       try {
         return marshaller.parse(limit.apply(stream));
       } catch (StatusRuntimeException e) {
-        LOG.debug("a request does not parse", e);
+        LOG.debug("could not parse a request", e);
         FAULT.set(e.getStatus());
         return null;
       }

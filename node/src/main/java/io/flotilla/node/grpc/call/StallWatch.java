@@ -6,7 +6,7 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices a reader that takes nothing for a long time though data waits for it. Confined to the
+ * Detects a reader that reads nothing for a long time though data waits for it. Confined to the
  * stream's serial executor, on which it also raises the alarm.
  */
 public final class StallWatch {

@@ -128,7 +128,7 @@ public final class StatusMapper {
       return fromPeer(cause);
     }
     String id = "%08x".formatted(ThreadLocalRandom.current().nextInt());
-    LOG.error("a call failed by a fault of this node fault={}", id, cause);
+    LOG.error("call failed with an internal error fault={}", id, cause);
     return new FlotillaException(
         ErrorReason.ERROR_REASON_INTERNAL,
         "the node met a fault of its own; its log has it as fault=" + id,

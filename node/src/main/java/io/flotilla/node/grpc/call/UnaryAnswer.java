@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
-/** Answers unary calls from futures, in time: what is not known by the deadline is answered so. */
+/** Answers unary calls from futures, with an error if the result is not known by the deadline. */
 public final class UnaryAnswer {
 
   private UnaryAnswer() {}

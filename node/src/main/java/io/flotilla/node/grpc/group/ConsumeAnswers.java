@@ -55,7 +55,7 @@ final class ConsumeAnswers {
         .build();
   }
 
-  static ConsumeResponse delivery(Holdings.Taken taken) {
+  static ConsumeResponse delivery(HeldPartitions.Taken taken) {
     return ConsumeResponse.newBuilder()
         .setDelivery(
             Delivery.newBuilder()

@@ -31,8 +31,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member's stream: hands what the member says to its session and its partitions, and what they
- * say to the member. Delivers while the transport is ready and the member acknowledges, so a slow
+ * A member's Consume stream: passes its requests to its session and its partitions, and their
+ * responses back. Delivers while the transport is ready and the member acknowledges, so a slow
  * member costs one read a partition and what it was granted. Told to go away, it delivers no more,
  * and ends when all that it delivered is acknowledged, or the grace is over. Everything runs on its
  * serial executor; it has no thread of its own.
@@ -254,7 +254,7 @@ final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartiti
     // Once full it is filled up again from half on, not event by event.
     full = mine.unacked() >= unackedMax || (full && mine.unacked() > unackedMax / 2);
     for (int i = 0; i < CHUNKS_A_TURN && writer.ready() && !full && throttle.allows(); i++) {
-      Holdings.Taken taken = mine.next(TopicReader.READ_BYTES, unackedMax - mine.unacked());
+      HeldPartitions.Taken taken = mine.next(TopicReader.READ_BYTES, unackedMax - mine.unacked());
       if (taken == null) {
         break;
       }
@@ -267,7 +267,7 @@ final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartiti
     }
   }
 
-  private void send(Holdings.Taken taken) {
+  private void send(HeldPartitions.Taken taken) {
     EventChunk chunk = taken.chunk();
     String group = join == null ? "" : join.getGroup();
     EventTraces.delivered(context.traces(), taken.from().topic().name(), group, chunk.events());

@@ -26,7 +26,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 
-/** Asks the leaders of coordinators, again while time is left. Thread-safe; no thread waits. */
+/**
+ * Calls the leaders of coordinators, with retries until the deadline. Thread-safe; no thread waits.
+ */
 public final class GroupCalls {
 
   private final Router router;

@@ -35,9 +35,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the leaders of partitions about committed offsets, here or with one call a node, again while
- * time is left: all commands may be repeated. What one of them is refused with fails no other.
- * Thread-safe; no thread waits.
+ * Calls the leaders of partitions about committed offsets, locally or with one call for each node.
+ * It retries until the deadline, since all commands are idempotent. What one of them is refused
+ * with fails no other. Thread-safe; no thread waits.
  */
 public final class GroupOffsets {
 

@@ -26,9 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves a consumer group that has no members; one that is not there yet begins so. First a new
- * generation begins, so that nothing that an old member still commits can undo it; every reset is
- * in the log of the node that did it and in the committed offset itself. Thread-safe.
+ * Resets the offsets of a consumer group that has no members. A group that does not exist is
+ * created. First a new generation begins, so that nothing that an old member still commits can undo
+ * it; every reset is in the log of the node that did it and in the committed offset itself.
+ * Thread-safe.
  */
 final class GroupResetCall {
 

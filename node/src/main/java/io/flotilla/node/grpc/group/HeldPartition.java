@@ -14,9 +14,8 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition that a member has, as the node keeps it that serves the member: where its events come
- * from, what was delivered and not acknowledged, what is being committed. Confined to the member's
- * serial executor.
+ * A partition assigned to a member, on the node that serves the member: its source of events, its
+ * unacknowledged events, and its pending commit. Confined to the member's serial executor.
  */
 final class HeldPartition {
 

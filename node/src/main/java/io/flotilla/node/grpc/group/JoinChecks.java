@@ -12,7 +12,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.regex.Pattern;
 
-/** What must hold of a join, and what it means. Throws INVALID_ARGUMENT. Stateless. */
+/** Validates and interprets a join request. Throws INVALID_ARGUMENT. Stateless. */
 final class JoinChecks {
 
   static final int UNACKED_EVENTS_DEFAULT = 1_000;

@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Claims the committed offsets of partitions that are a member's from now on. Confined to the
+ * Claims the committed offsets of partitions that were newly assigned to a member. Confined to the
  * member's serial executor.
  */
 final class MemberClaims {
@@ -46,7 +46,7 @@ final class MemberClaims {
     AppendOutcome outcome = result == null ? null : result.outcome();
     if (outcome == null) {
       LOG.info(
-          "partition is claimed later partition={}: {}",
+          "could not claim a partition; retrying partition={}: {}",
           one.id(),
           result == null ? "nobody was asked in time" : result.failure());
       return new Claimed(one, null);

@@ -25,9 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The partitions that a member has, followed from one assignment to the next: new ones are claimed
- * and delivered, revoked ones let go when everything delivered is acknowledged or their time is up.
- * Confined to the member's serial executor.
+ * Applies a member's assignments. New partitions are claimed and delivered. Revoked ones are
+ * released when all delivered events are acknowledged, or after a timeout. Confined to the member's
+ * serial executor.
  */
 final class MemberPartitions {
 
@@ -52,7 +52,7 @@ final class MemberPartitions {
   private final OffsetCommands commands;
   private final MemberClaims claims;
   private final MemberCommits commits;
-  private final Holdings held = new Holdings();
+  private final HeldPartitions held = new HeldPartitions();
   private final Map<PartitionId, Long> dead = new HashMap<>(); // lost here, by generation
   private SessionAssignment latest = SessionAssignment.getDefaultInstance();
   private boolean told;
@@ -140,7 +140,7 @@ final class MemberPartitions {
       fresh.add(one);
     } catch (FlotillaException e) {
       // Not heard of yet, or no more: then the coordinator will say so.
-      LOG.info("partition is taken later partition={}: {}", id, e.getMessage());
+      LOG.info("could not take over a partition; retrying partition={}: {}", id, e.getMessage());
       late = true;
     }
   }
@@ -200,7 +200,7 @@ final class MemberPartitions {
 
   private void deliver(HeldPartition one) {
     if (delivers() && !quiet && !closed) {
-      int aheadBytes = Holdings.readAheadBytes(latest.getPartitionsCount());
+      int aheadBytes = HeldPartitions.readAheadBytes(latest.getPartitionsCount());
       one.source(context.read(one, aheadBytes, why -> undeliverable(one, why)));
     }
   }
@@ -213,7 +213,8 @@ final class MemberPartitions {
       dead.put(one.id(), one.generation());
       lose(List.of(one), why);
     } else {
-      LOG.info("partition is delivered later partition={}: {}", one.id(), why.getMessage());
+      LOG.info(
+          "could not deliver a partition; retrying partition={}: {}", one.id(), why.getMessage());
       one.closeSource();
       again(
           () -> {
@@ -333,7 +334,7 @@ final class MemberPartitions {
   }
 
   /** The next events of the next partition that has some; null when none has. */
-  Holdings.@Nullable Taken next(int bytesMax, long eventsMax) {
+  HeldPartitions.@Nullable Taken next(int bytesMax, long eventsMax) {
     return held.next(bytesMax, eventsMax);
   }
 

@@ -14,7 +14,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
-/** What a member asks for and nobody has created, such as a name with a slip in it. Stateless. */
+/**
+ * Topics that a member subscribes to and that do not exist, such as a misspelled name. Stateless.
+ */
 final class MissingTopics {
 
   private static final int TOLD_MAX = 10;

@@ -30,7 +30,7 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits and tells offsets by unary calls. A member's commit needs the partition's leader only,
+ * Commits and fetches offsets by unary calls. A member's commit needs the partition's leader only,
  * which knows its generation; one without membership first has the coordinator say that the group
  * has no members. Thread-safe.
  */

@@ -29,11 +29,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes committed offsets that nobody will ask for again, of the partitions that are led here: of
- * consumer groups that are no more, and in topics that their group has forgotten. Compares again
- * and again, so deleting a group needs nothing else. What a coordinator does not answer for stays.
- * On the way partitions learn which groups do not read them now. Its thread waits for nothing but
- * the disk.
+ * Removes obsolete committed offsets from the partitions that are led here: those of deleted
+ * consumer groups, and of topics that have expired in their group. Compares again and again, so
+ * deleting a group needs nothing else. What a coordinator does not answer for stays. On the way
+ * partitions learn which groups do not read them now. Its thread waits for nothing but the disk.
  */
 public final class OffsetCleaner implements AutoCloseable {
 
@@ -53,8 +52,7 @@ public final class OffsetCleaner implements AutoCloseable {
   private final Duration retention;
   private final GroupTime time;
   private final TaskThread thread =
-      new TaskThread(
-          "flotilla-offsets", "committed offsets could not be cleaned up; it is tried again");
+      new TaskThread("flotilla-offsets", "could not clean up committed offsets; retrying");
 
   /**
    * @param time what they are forgotten by
@@ -112,7 +110,7 @@ public final class OffsetCleaner implements AutoCloseable {
               .whenCompleteAsync(
                   (snapshots, fault) -> {
                     if (fault != null) {
-                      LOG.debug("coordinator {} does not answer; later", coordinator, fault);
+                      LOG.debug("coordinator {} does not answer; retrying", coordinator, fault);
                     } else {
                       clean(some, snapshots, byGroup);
                     }
@@ -172,7 +170,8 @@ public final class OffsetCleaner implements AutoCloseable {
                 (outcome, fault) -> {
                   PartitionId id = found.partition().id();
                   if (fault != null) {
-                    LOG.debug("committed offset of {} in {} not removed; later", group, id, fault);
+                    LOG.debug(
+                        "committed offset of {} in {} not removed; retrying", group, id, fault);
                   } else if (!outcome.hasCommittedOffset()) {
                     found.partition().committedOffsets().setUnread(group, false);
                     long offset = found.committed().getOffset();

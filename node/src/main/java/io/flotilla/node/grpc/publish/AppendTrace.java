@@ -6,7 +6,7 @@ import io.flotilla.node.partition.Appended;
 import io.flotilla.node.trace.TraceSpan;
 import org.jspecify.annotations.Nullable;
 
-/** How an append ends, told to its span. Stateless. */
+/** Records the result of an append in its span. Stateless. */
 final class AppendTrace {
 
   private AppendTrace() {}

@@ -11,7 +11,7 @@ import io.flotilla.proto.v1.PublishBatch;
 import io.flotilla.proto.v1.PublishRequest;
 import java.util.List;
 
-/** What must hold of a publish before anything is done for it. Throws INVALID_ARGUMENT. Pure. */
+/** Validates a publish request. Throws INVALID_ARGUMENT. Pure. */
 final class PublishChecks {
 
   private PublishChecks() {}

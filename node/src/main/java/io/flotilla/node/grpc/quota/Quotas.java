@@ -26,9 +26,9 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
 /**
- * Holds users to their quotas, at the node that they call. A new call that is too much is refused
- * with QUOTA before its request is read. A stream that is open never fails here: its {@code
- * Throttle} delays it. Must be behind the fault barrier. Runs on flotilla-call; thread-safe.
+ * Enforces users' quotas, at the node that they call. A new call that is too much is refused with
+ * QUOTA before its request is read. A stream that is open never fails here: its {@code Throttle}
+ * delays it. Must be behind the fault barrier. Runs on flotilla-call; thread-safe.
  */
 public final class Quotas implements ServerInterceptor {
 

@@ -6,8 +6,8 @@ import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.List;
 
 /**
- * Counts what one reader is given. How long it took to him can only be said of what was appended
- * after he began: all else waited for him to come. Immutable.
+ * Counts the events and bytes delivered to one reader. Delivery latency is recorded only for events
+ * that were appended after the reader started. Immutable.
  */
 final class Delivery {
 

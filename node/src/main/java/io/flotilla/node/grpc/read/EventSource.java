@@ -1,6 +1,6 @@
 package io.flotilla.node.grpc.read;
 
-/** Events that are read as somebody has room for them. Confined to its reader's serial executor. */
+/** A source of events that is read on demand. Confined to its reader's serial executor. */
 public interface EventSource {
 
   /** The next events of one partition, about so many bytes; empty when none can be read now. */

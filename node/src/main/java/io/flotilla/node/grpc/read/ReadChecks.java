@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** What must hold of a request to read. Throws INVALID_ARGUMENT or PARTITION_NOT_FOUND. Pure. */
+/** Validates a read request. Throws INVALID_ARGUMENT or PARTITION_NOT_FOUND. Pure. */
 public final class ReadChecks {
 
   static final int FETCH_BYTES_MAX = 4 << 20;

@@ -6,9 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What follows from a comparison of a partition's replicas. A checksum that fails speaks for
- * itself; between replicas whose checksums hold, only most of all replicas are right, those that
- * could not be asked included.
+ * The findings of a comparison of a partition's replicas. A checksum that fails speaks for itself;
+ * between replicas whose checksums hold, only most of all replicas are right, those that could not
+ * be asked included.
  *
  * @param right nodes from which a replica may be rebuilt, the best one first
  * @param repairable replicas that are wrong, and to be rebuilt from those

@@ -7,7 +7,7 @@ import java.util.Collection;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Where a verification has its knowledge from: the nodes, asked all at once. */
+/** The source of a verification's data: the nodes, asked in parallel. */
 @FunctionalInterface
 interface ReplicaSource {
 

@@ -11,7 +11,7 @@ import io.flotilla.node.model.Time;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.PartitionSet;
 import io.flotilla.node.router.Router;
-import io.flotilla.node.work.Pace;
+import io.flotilla.node.work.ByteRateLimiter;
 import io.flotilla.node.work.TaskThread;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.internal.v1.RebuildReplicaRequest;
@@ -31,12 +31,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads all replicas of the partitions that this node leads, one partition after the other and at a
- * bounded pace, and compares them: what a disk has falsified unnoticed is found while others still
- * have it. A replica that is wrong is told to have itself rebuilt; who is right is decided by
- * checksums, and where those hold by the majority, so a leader that is wrong infects nobody. What a
- * reader has met is looked at at once, whoever leads, and at full speed. Two threads {@code
- * flotilla-scrub}: one goes round, one looks at what readers met.
+ * Reads and compares all replicas of the partitions that this node leads, one partition at a time
+ * and at a limited rate. So silent corruption is found while other replicas still have the data. A
+ * replica that is wrong is told to have itself rebuilt; who is right is decided by checksums, and
+ * where those hold by the majority, so a corrupt leader cannot spread its damage. What a reader has
+ * met is looked at at once, whoever leads, and at full speed. Two threads {@code flotilla-scrub}:
+ * one goes round, one looks at what readers met.
  */
 public final class Scrubber implements AutoCloseable {
 
@@ -57,7 +57,7 @@ public final class Scrubber implements AutoCloseable {
   private final PartitionSet partitions;
   private final Time time;
   private final ReplicaDigests digests;
-  private final Pace pace;
+  private final ByteRateLimiter pace;
 
   /** When a partition is due, by nanos. Confined to the thread that goes round. */
   private final Map<PartitionId, Long> due = new HashMap<>();
@@ -78,11 +78,11 @@ public final class Scrubber implements AutoCloseable {
     this.time = time;
     Executor here = Runnable::run; // The thread waits for its own disk as for the others'.
     this.digests = new ReplicaDigests(router, here);
-    this.pace = new Pace(config.scrubBytesPerSecond(), closed);
+    this.pace = new ByteRateLimiter(config.scrubBytesPerSecond(), closed);
   }
 
   private static TaskThread thread() {
-    return new TaskThread("flotilla-scrub", "replicas could not be scrubbed; it is tried again");
+    return new TaskThread("flotilla-scrub", "could not scrub replicas; retrying");
   }
 
   /** What each replica of the partitions led here has read for this, in bytes. */
@@ -164,9 +164,9 @@ public final class Scrubber implements AutoCloseable {
       found.hopeless().forEach(replica -> giveNotice(partition, replica));
       return found.sound();
     } catch (CancellationException e) {
-      LOG.debug("scrubbing ends with the node", e);
+      LOG.debug("scrubbing stopped: the node is closing", e);
     } catch (RuntimeException e) {
-      LOG.error("replicas could not be scrubbed; that is tried again partition={}", partition, e);
+      LOG.error("could not scrub replicas; retrying partition={}", partition, e);
     }
     return false;
   }

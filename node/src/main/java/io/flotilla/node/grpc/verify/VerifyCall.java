@@ -126,7 +126,7 @@ public final class VerifyCall {
             writer.complete();
           });
     } catch (CancellationException e) {
-      LOG.debug("a verification ended early: nobody listens partition={}", partition);
+      LOG.debug("verification cancelled by the caller partition={}", partition);
     } catch (RuntimeException e) {
       serial.execute(() -> fail(e));
     } finally {

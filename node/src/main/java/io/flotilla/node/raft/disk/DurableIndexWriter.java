@@ -30,7 +30,7 @@ public final class DurableIndexWriter implements AutoCloseable {
   private final TaskThread thread =
       new TaskThread(
           "flotilla-durable-index",
-          "how far the Raft logs are could not be written down; it is tried again");
+          "could not write the durable indexes of the Raft logs; retrying");
   private DurableIndexes written;
   private DurableIndexes synced;
   private long syncedAt = System.nanoTime();

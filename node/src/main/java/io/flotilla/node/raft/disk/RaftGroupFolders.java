@@ -25,9 +25,8 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * The groups' folders, before the Raft server opens them: which cannot be trusted, and how they are
- * put out of its way. Every file of every log is read once. Blocks; confined to the thread that
- * starts the node.
+ * Checks the groups' folders before the Raft server opens them, and moves damaged ones aside. Every
+ * file of every log is read once. Blocks; confined to the thread that starts the node.
  */
 public final class RaftGroupFolders {
 

@@ -6,7 +6,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Groups that are removed on purpose, until nothing durable tells of them any more. How far a group
+ * Tracks groups that were removed on purpose, until nothing on disk refers to them. How far a group
  * was applied stands in the store, which goes back to its last flush when the node is killed; found
  * without a log, such a group would count as damaged, and on all nodes at once, for a topic is
  * deleted on all of them. So that it is removed is durable first, and forgotten last. Thread-safe.

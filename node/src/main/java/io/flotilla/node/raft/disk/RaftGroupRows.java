@@ -1,7 +1,7 @@
 package io.flotilla.node.raft.disk;
 
 import io.flotilla.node.core.group.GroupKeys;
-import io.flotilla.node.core.log.Carried;
+import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.store.Keys;
@@ -24,6 +24,6 @@ public final class RaftGroupRows {
     if (Coordinators.isCoordinator(group)) {
       batch.deleteRange(Table.GROUPS, GroupKeys.from(group), GroupKeys.to(group));
     }
-    Carried.dropAll(group, batch);
+    CarriedPartitions.dropAll(group, batch);
   }
 }

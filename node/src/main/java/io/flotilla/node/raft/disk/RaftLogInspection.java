@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks through one group's folder before Ratis opens it: Ratis takes a log that is merely shorter
- * or gone for a good one, and would vote with it; and of a torn last write, which a crash leaves in
- * a healthy log, it makes a node that does not start. Confined.
+ * Checks one group's folder before Ratis opens it. Ratis would accept a shortened or missing log,
+ * and vote with it. It would also refuse to start after a torn last write, which a crash leaves in
+ * a healthy log. Confined.
  */
 final class RaftLogInspection {
 
@@ -141,7 +141,7 @@ final class RaftLogInspection {
   /** What was being written when the node stopped had been confirmed to nobody. */
   private void cut(SegmentFile segment, SegmentFile.Content content) throws IOException {
     LOG.warn(
-        "a torn last write is cut off group={} file={} behind entry={}: {}",
+        "truncating a torn last write group={} file={} after entry={}: {}",
         group,
         segment.path().getFileName(),
         content.last(),

@@ -67,7 +67,7 @@ public final class LeaderWatch implements AutoCloseable {
   private final TaskThread thread =
       new TaskThread(
           "flotilla-leader-watch",
-          "leaders that are gone may be replaced late, and peers reached late");
+          "the check of leaders failed; elections and reconnections may be late");
 
   private final AddressBook addresses;
   private final PreVote preVote = new PreVote();
@@ -244,7 +244,7 @@ public final class LeaderWatch implements AutoCloseable {
     } catch (ConnectException e) {
       return true;
     } catch (IOException e) {
-      LOG.debug("whether peer {} is gone cannot be told", peer.getId(), e);
+      LOG.debug("could not tell whether peer {} is down", peer.getId(), e);
       return false;
     }
   }
@@ -265,7 +265,7 @@ public final class LeaderWatch implements AutoCloseable {
                 .thenAccept(first -> decide(here, division, gone, first));
       }
     } catch (IOException | RuntimeException e) {
-      LOG.warn("no election was asked for group={}", RaftGroupIds.fromRatis(group), e);
+      LOG.warn("could not start an election group={}", RaftGroupIds.fromRatis(group), e);
     }
   }
 
@@ -289,7 +289,7 @@ public final class LeaderWatch implements AutoCloseable {
             standing);
       }
     } catch (IOException | RuntimeException e) {
-      LOG.warn("no election was asked for group={}", group, e);
+      LOG.warn("could not start an election group={}", group, e);
     }
   }
 

@@ -145,7 +145,7 @@ final class PreVote implements AutoCloseable {
     try {
       return here.getServerRpc().requestVote(question);
     } catch (IOException | RuntimeException e) {
-      LOG.debug("a follower does not say where its log ends", e);
+      LOG.debug("follower did not report its last log index", e);
       return null;
     }
   }

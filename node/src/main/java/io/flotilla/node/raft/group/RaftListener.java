@@ -1,6 +1,6 @@
 package io.flotilla.node.raft.group;
 
-/** Hears of this node's roles, on Ratis threads that must not be held: hand off. */
+/** Is notified of changes of this node's Raft roles, on Ratis threads that must not be blocked. */
 public interface RaftListener {
 
   /** This node leads the group and may serve: it has applied an entry of its own term. */

@@ -13,7 +13,7 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
-/** Refuses a call at the first message that is not taken, and hands on nothing after it. */
+/** Refuses a call at the first message that fails a check, and passes on nothing after it. */
 final class CheckedListener<Q, A> extends SimpleForwardingServerCallListener<Q> {
   private final ServerCall<Q, A> call;
   private final Function<Object, @Nullable Status> refusal;

@@ -26,7 +26,10 @@ import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.Nullable;
 
-/** Ratis' gRPC, with a leader that leaves no follower behind for ever. Ratis finds it by name. */
+/**
+ * Ratis' gRPC transport, with a patched log appender that lets every follower catch up. Ratis finds
+ * it by name.
+ */
 public final class FlotillaRpc implements RpcType {
 
   /** Under load the next entry comes sooner and brings the news along. */

@@ -36,7 +36,7 @@ public final class RaftTls implements AutoCloseable {
   private final GrpcServicesImpl.Builder builder = GrpcServicesImpl.newBuilder();
 
   private final TaskThread thread =
-      new TaskThread("flotilla-raft-tls", "Raft connections were not changed");
+      new TaskThread("flotilla-raft-tls", "could not switch the encryption of Raft connections");
   private boolean plain; // Confined to the thread, once it runs.
 
   public RaftTls(NodeSecurity security) {

@@ -40,7 +40,7 @@ public final class ServerShutdown {
           groupsClosed = System.nanoTime();
         }
         if (groupsClosed != 0 && System.nanoTime() - groupsClosed > CONNECTIONS_NANOS_MAX) {
-          LOG.info("connections to peers are left to end by themselves");
+          LOG.info("not waiting for connections to peers to close");
           return;
         }
       }

@@ -122,7 +122,7 @@ final class BlobCollector {
     }
     ended = true;
     LOG.info(
-        "space given back files={} garbage={} rewritten={} ms={}",
+        "space reclaimed files={} garbage={} rewritten={} ms={}",
         files.size(),
         files.stream().mapToLong(BlobFile::garbage).sum(),
         files.stream().mapToLong(BlobFile::live).sum(),
@@ -162,7 +162,7 @@ final class BlobCollector {
         LockSupport.parkNanos(System.nanoTime() - started);
       }
     } catch (NoSuchFileException e) {
-      LOG.debug("a file went by itself, with the last row that referred to it", e);
+      LOG.debug("blob file was already deleted", e);
     }
   }
 

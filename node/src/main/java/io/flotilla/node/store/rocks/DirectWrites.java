@@ -35,7 +35,10 @@ final class DirectWrites {
         return channel.write(aligned) == block;
       }
     } catch (IOException | UnsupportedOperationException | ReflectiveOperationException e) {
-      LOG.info("the store is written through the page cache, since {} takes no other", folder, e);
+      LOG.info(
+          "the store is written through the page cache, since {} does not support direct " + "I/O",
+          folder,
+          e);
       return false;
     }
   }

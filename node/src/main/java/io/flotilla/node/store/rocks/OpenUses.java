@@ -5,8 +5,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Counts who is inside the database, because closing it under a reader ends the process. A use may
- * end on another thread than it began on. Thread-safe.
+ * Counts the open uses of the database, because closing it under a reader crashes the process. A
+ * use may end on another thread than it began on. Thread-safe.
  */
 final class OpenUses {
 

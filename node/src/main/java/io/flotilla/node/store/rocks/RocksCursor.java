@@ -12,8 +12,8 @@ import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 
 /**
- * A walk over rows as they were when it was made. Confined to one thread; holds native memory until
- * closed.
+ * An iterator over the rows as they were when it was created. Confined to one thread; holds native
+ * memory until closed.
  */
 final class RocksCursor implements View.Cursor {
 

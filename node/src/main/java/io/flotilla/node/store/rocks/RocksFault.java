@@ -4,7 +4,7 @@ import io.flotilla.node.store.CorruptStoreException;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
-/** RocksDB failed: what was being done, and RocksDB's word on it. The replica must stop. */
+/** A failure of RocksDB: the operation, and RocksDB's message. The replica must stop. */
 public final class RocksFault extends RuntimeException {
 
   RocksFault(String doing, RocksDBException cause) {

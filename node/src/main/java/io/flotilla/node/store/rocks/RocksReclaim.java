@@ -25,9 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives the space of deleted ranges back to the disk: compacts them, so that RocksDB learns which
- * of its blob files hold nothing else and deletes those, and has {@link BlobCollector} free the
- * others. One thread of its own, which looks every few seconds. Asking never blocks.
+ * Reclaims the disk space of deleted ranges. It compacts them, so that RocksDB deletes the blob
+ * files that hold nothing else. {@link BlobCollector} frees the others. One thread of its own,
+ * which looks every few seconds. Asking never blocks.
  *
  * <p>Files are not dropped by their range, though RocksDB could: it would not count the blobs that
  * they name as garbage, and blob files shared with other partitions would stay for ever.
@@ -93,7 +93,7 @@ final class RocksReclaim {
   private final BlobCollector blobs;
   private final List<Range> waiting = new ArrayList<>(); // guarded by itself
   private final TaskThread thread =
-      new TaskThread("flotilla-reclaim", "space of deleted rows could not be given back");
+      new TaskThread("flotilla-reclaim", "could not reclaim the space of deleted rows");
   private boolean begun;
   private boolean more; // blob files to collect
   private volatile boolean closed;
@@ -249,9 +249,9 @@ final class RocksReclaim {
       work.run();
     } catch (RuntimeException e) {
       if (closed) {
-        LOG.debug("the store was closed before its space could be given back", e);
+        LOG.debug("the store was closed before its space was reclaimed", e);
       } else {
-        LOG.error("space of deleted rows could not be given back", e);
+        LOG.error("could not reclaim the space of deleted rows", e);
       }
     }
   }
@@ -261,9 +261,7 @@ final class RocksReclaim {
     try {
       database.compactRange(handles.apply(range.table), range.from, range.to, options);
       LOG.info(
-          "space given back table={} ms={}",
-          range.table,
-          (System.nanoTime() - started) / 1_000_000);
+          "space reclaimed table={} ms={}", range.table, (System.nanoTime() - started) / 1_000_000);
     } catch (RocksDBException e) {
       failed(range.table, e);
     }
@@ -302,7 +300,7 @@ final class RocksReclaim {
     Status status = e.getStatus();
     boolean cancelled = closed && status != null && status.getCode() == Status.Code.Incomplete;
     if (!cancelled) {
-      LOG.error("space of deleted rows could not be given back table={}", table, e);
+      LOG.error("could not reclaim the space of deleted rows table={}", table, e);
     }
   }
 

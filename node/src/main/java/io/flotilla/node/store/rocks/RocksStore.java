@@ -267,11 +267,11 @@ public final class RocksStore implements Store {
 
   @Override
   public void giveUp(String why) {
-    LOG.error("the store is given up: its files are damaged why={}", why);
+    LOG.error("the store is marked as corrupt: its files are damaged why={}", why);
     try {
       DurableFiles.replace(directory.resolve(GIVEN_UP), why.getBytes(StandardCharsets.UTF_8));
     } catch (IOException e) {
-      LOG.error("that the store is given up could not be written", e);
+      LOG.error("could not mark the store as corrupt", e);
     }
   }
 

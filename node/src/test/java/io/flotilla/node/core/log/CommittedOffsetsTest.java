@@ -214,9 +214,9 @@ class CommittedOffsetsTest {
         Machine.command(
             machine.timeMs, on(claim(1, 0)).toBuilder().setPartitionId(empty.toLong()).build()));
     apply(claim(1, 0));
-    assertThat(Carried.by(1000, machine.store)).containsExactlyInAnyOrder(P0, empty);
+    assertThat(CarriedPartitions.by(1000, machine.store)).containsExactlyInAnyOrder(P0, empty);
     try (WriteBatch batch = machine.store.newBatch()) {
-      Carried.dropAll(1000, batch);
+      CarriedPartitions.dropAll(1000, batch);
       machine.store.commit(batch);
     }
     assertThat(StoreRows.of(machine.store)).isEmpty();

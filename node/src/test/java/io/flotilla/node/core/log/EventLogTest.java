@@ -155,10 +155,10 @@ class EventLogTest {
     machine.append(P0, sent(9, 0, 0, 2));
     List<String> before = StoreRows.of(machine.store);
     machine.append(P1, sent(9, 0, 0, 2));
-    assertThat(Carried.by(1000, machine.store)).containsExactly(P0, P1);
+    assertThat(CarriedPartitions.by(1000, machine.store)).containsExactly(P0, P1);
     machine.drop(P1);
     assertThat(StoreRows.of(machine.store)).isEqualTo(before);
-    assertThat(Carried.by(1000, machine.store)).containsExactly(P0);
+    assertThat(CarriedPartitions.by(1000, machine.store)).containsExactly(P0);
     machine.drop(P1);
     assertThat(StoreRows.of(machine.store)).as("again").isEqualTo(before);
   }
@@ -168,7 +168,7 @@ class EventLogTest {
     machine.append(P1, sent(9, 0, 0, 2));
     machine.drop(P1);
     assertThat(machine.append(P1, sent(9, 0, 0, 1)).getFirstOffset()).isZero();
-    assertThat(Carried.by(1000, machine.store)).containsExactly(P1);
+    assertThat(CarriedPartitions.by(1000, machine.store)).containsExactly(P1);
 
     GroupCommand both =
         Machine.command(machine.timeMs, Machine.dropOf(P1), Machine.of(P1, sent(9, 0, 7, 1)));

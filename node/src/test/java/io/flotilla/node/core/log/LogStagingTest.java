@@ -107,7 +107,7 @@ class LogStagingTest {
 
     moveIn();
     assertThat(StoreRows.of(old.store, Table.EVENTS)).hasSize(4);
-    assertThat(Carried.by(1000, old.store)).containsExactly(P0);
+    assertThat(CarriedPartitions.by(1000, old.store)).containsExactly(P0);
     assertThat(StoreRows.of(old.store, Table.PARTITIONS)).hasSize(1);
   }
 

@@ -173,7 +173,7 @@ class MemberPartitionsTest {
   }
 
   private List<Long> delivered() {
-    Holdings.Taken taken = member.next(1_000, 1_000);
+    HeldPartitions.Taken taken = member.next(1_000, 1_000);
     return taken == null
         ? List.of()
         : taken.chunk().events().stream().map(ReceivedEvent::getOffset).toList();

@@ -4,15 +4,14 @@ import java.util.logging.Level;
 import java.util.logging.LogManager;
 
 /**
- * Keeps the logs of libraries off the terminal: the commands say themselves what went wrong. To be
- * called before the client is loaded; also spares the start of a logging library. Not for {@code
- * node}.
+ * Turns off the logs of libraries, since commands report errors themselves. To be called before the
+ * client is loaded; also spares the start of a logging library. Not for {@code node}.
  */
-public final class Silence {
+public final class LibraryLogs {
 
-  private Silence() {}
+  private LibraryLogs() {}
 
-  public static void logs() {
+  public static void turnOff() {
     System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
     System.setProperty("slf4j.internal.verbosity", "ERROR");
     LogManager.getLogManager().getLogger("").setLevel(Level.OFF);

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  * TrafficMeters}, {@link RequestMeters}) is made before the node's parts; all else is read from
  * them when somebody reads. Thread-safe.
  */
-public final class Observatory implements AutoCloseable {
+public final class MetricsSetup implements AutoCloseable {
 
   /** All metrics of Flotilla's own on {@code /metrics}, part by part. */
   public static final List<Metric> METRICS =
@@ -37,7 +37,7 @@ public final class Observatory implements AutoCloseable {
   private final RaftMetrics raft;
   private final PartitionSeries partitions;
 
-  public Observatory(NodeMeters meters, TrafficMeters traffic, Observed of) {
+  public MetricsSetup(NodeMeters meters, TrafficMeters traffic, MetricSources of) {
     meters.process();
     NodeMetrics.register(meters, of);
     ReplicaMetrics.register(meters, of);
@@ -49,7 +49,7 @@ public final class Observatory implements AutoCloseable {
         new GroupMetrics(
             meters,
             of.config().metrics().groupsMax(),
-            new LagLook(of.partitions()::partitions, Time.SYSTEM),
+            new LagSampler(of.partitions()::partitions, Time.SYSTEM),
             of.coordinators()::led,
             Time.SYSTEM);
     meters.beforeRead(

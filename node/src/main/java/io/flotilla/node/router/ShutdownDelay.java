@@ -23,15 +23,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds up a node that is asked to stop while others are not whole: one may be being rebuilt from
- * here, and without both their groups have no majority. So nodes that are restarted in turn, or all
- * at the same moment, stop one after the other, and publishing goes on. When all nodes are asked to
- * stop, none waits. Nor is a node awaited that has been silent for long. Blocks the thread that
- * stops the node, which serves meanwhile.
+ * Delays a graceful shutdown until the replicas of other nodes have caught up. One may be
+ * rebuilding from this node, and without both their groups have no majority. So nodes that are
+ * restarted in turn, or all at the same moment, stop one after the other, and publishing goes on.
+ * When all nodes are asked to stop, none waits. Nor is a node awaited that has been silent for
+ * long. Blocks the thread that stops the node, which serves meanwhile.
  */
-public final class Departure {
+public final class ShutdownDelay {
 
-  private static final Logger LOG = LoggerFactory.getLogger(Departure.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ShutdownDelay.class);
   private static final Duration ASK_EVERY = Duration.ofMillis(200);
 
   /** When all are being stopped they know it by then. */
@@ -54,7 +54,7 @@ public final class Departure {
   private volatile boolean begun;
   private volatile boolean decided;
 
-  Departure(Router router) {
+  ShutdownDelay(Router router) {
     this.router = router;
   }
 
@@ -84,15 +84,15 @@ public final class Departure {
       if (!told && now - begin > SAY_AFTER.toNanos()) {
         told = true;
         LOG.warn(
-            "node stops when the replicas of others are whole, in {} s at most nodes={}",
+            "node stops when the replicas of others have caught up, in {} s at most " + "nodes={}",
             atMost.toSeconds(),
             awaited);
       }
       ledAt = router.metadataLeader() instanceof Route.Nowhere ? ledAt : now;
       if (now - begin >= atMost.toNanos() || now - ledAt > LEADERLESS_MAX.toNanos()) {
         LOG.warn(
-            "node stops before the replicas of others are whole: partitions may have no majority"
-                + " until it is back nodes={}",
+            "node stops before the replicas of others have caught up: partitions may have "
+                + "no majority until it is back nodes={}",
             awaited);
         decided = true;
         return;
@@ -199,7 +199,7 @@ public final class Departure {
                   .withDeadlineAfter(ANSWER_MAX.toMillis(), TimeUnit.MILLISECONDS)
                   .hello(request));
         } catch (FlotillaException e) {
-          LOG.debug("node {} cannot be asked how it is", node, e);
+          LOG.debug("could not get the status of node {}", node, e);
         }
       }
     }

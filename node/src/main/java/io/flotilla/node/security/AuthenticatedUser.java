@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who a caller has proved to be. Immutable.
+ * The authenticated identity of a caller. Immutable.
  *
  * @param name of a user; one for whom others vouch begins with {@code oidc:}, {@code k8s:} or
  *     {@code cert:}
@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param tokenId of one of the cluster's own tokens; else empty
  * @param until when the proof ends; null: not by itself
  */
-public record Proof(String name, List<String> roles, String tokenId, @Nullable Instant until) {
+public record AuthenticatedUser(
+    String name, List<String> roles, String tokenId, @Nullable Instant until) {
 
   /** The caller is not known, or no longer. */
   public static FlotillaException refusal(String message) {

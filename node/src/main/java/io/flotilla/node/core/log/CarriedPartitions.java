@@ -11,15 +11,15 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Which partitions a Raft group carries, by its own log: a row for each that had a command since it
- * was last dropped. Unlike the metadata's list, which nodes hear of at different times, it is the
- * same on all replicas that applied as much. Stateless.
+ * The partitions of a Raft group according to its own log: a row for each that had a command since
+ * it was last dropped. Unlike the metadata's list, which nodes hear of at different times, it is
+ * the same on all replicas that applied as much. Stateless.
  */
-public final class Carried {
+public final class CarriedPartitions {
 
   private static final byte[] NOTHING = {};
 
-  private Carried() {}
+  private CarriedPartitions() {}
 
   public static List<PartitionId> by(long group, View view) {
     return read(view, from(group), to(group)).getOrDefault(group, List.of());

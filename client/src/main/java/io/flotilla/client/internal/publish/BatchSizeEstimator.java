@@ -3,11 +3,11 @@ package io.flotilla.client.internal.publish;
 import io.flotilla.proto.types.v1.EventBatch;
 
 /**
- * Estimates how many bytes of events fit into a batch, whose limit is one of compressed bytes: by
+ * Estimates how many bytes of events fit into a batch, whose limit counts compressed bytes. It uses
  * the compression ratio of the partition's latest batches. Under a backlog batches are larger.
  * Thread-safe.
  */
-final class BatchRoom {
+final class BatchSizeEstimator {
 
   /** Before compression a batch has this many times its limit at most: readers hold it open. */
   private static final int RATIO_MAX = 4;

@@ -9,7 +9,7 @@ import io.flotilla.proto.state.v1.GroupTopic;
 import org.junit.jupiter.api.Test;
 
 /** What is forgotten of a consumer group that was partly or wholly unused for long. */
-class ForgettingTest {
+class GroupExpiryRulesTest {
 
   private static final long NOW = 100;
 
@@ -23,15 +23,15 @@ class ForgettingTest {
 
   @Test
   void ofAGroupWithMembersOnlyTopicsThatNobodyHasReadForLong() {
-    ConsumerGroupCommand command = requireNonNull(Forgetting.command(group().build(), NOW));
+    ConsumerGroupCommand command = requireNonNull(GroupExpiryRules.command(group().build(), NOW));
     assertThat(command.getForgetTopics().getTopicIdsList()).containsExactly(2);
-    assertThat(Forgetting.command(group().build(), NOW - 1)).isNull();
+    assertThat(GroupExpiryRules.command(group().build(), NOW - 1)).isNull();
   }
 
   @Test
   void allOfAGroupThatHasHadNoMembersForLong() {
     ConsumerGroupCommand command =
-        requireNonNull(Forgetting.command(group().setIdleSinceUnixMs(NOW - 1).build(), NOW));
+        requireNonNull(GroupExpiryRules.command(group().setIdleSinceUnixMs(NOW - 1).build(), NOW));
     assertThat(command.hasDelete()).isTrue();
   }
 }

@@ -12,8 +12,8 @@ import io.flotilla.node.store.Store;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
-/** Everything of a node that has something to tell. Immutable. */
-public record Observed(
+/** The components of a node that have metrics. Immutable. */
+public record MetricSources(
     NodeConfig config,
     Supplier<MetadataImage> images,
     Supplier<DiskStatus> disk,

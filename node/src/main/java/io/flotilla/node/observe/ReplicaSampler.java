@@ -14,10 +14,10 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Looks at all replicas of this node once and sums up; a few microseconds a group. Remembers since
+ * Samples all replicas of this node once and sums up; a few microseconds a group. Remembers since
  * when followers lag. Used by one thread at a time.
  */
-final class ReplicaLook {
+final class ReplicaSampler {
 
   private static final double NANOS_A_SECOND = 1e9;
 
@@ -35,11 +35,11 @@ final class ReplicaLook {
 
   private record Key(long group, String peer) {}
 
-  private final Observed of;
+  private final MetricSources of;
   private final Time time;
   private Map<Key, Long> wellAt = new HashMap<>();
 
-  ReplicaLook(Observed of, Time time) {
+  ReplicaSampler(MetricSources of, Time time) {
     this.of = of;
     this.time = time;
   }

@@ -7,7 +7,7 @@ import java.util.concurrent.TimeUnit;
  * A rate limiter in bytes a second, shared by its callers. A caller takes bytes first, and then
  * waits until the rate allows them. Thread-safe.
  */
-public final class Pace {
+public final class ByteRateLimiter {
 
   private final long bytesPerSecond;
   private final CountDownLatch closed;
@@ -17,7 +17,7 @@ public final class Pace {
    * @param bytesPerSecond 0 = no bound
    * @param closed ends all waiting
    */
-  public Pace(long bytesPerSecond, CountDownLatch closed) {
+  public ByteRateLimiter(long bytesPerSecond, CountDownLatch closed) {
     this.bytesPerSecond = bytesPerSecond;
     this.closed = closed;
   }

@@ -9,10 +9,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The partitions that a member has here, whose events it gets in turn, and how many of those it has
- * not acknowledged. Confined to the member's serial executor.
+ * A member's assigned partitions on this node, served round-robin, and its count of unacknowledged
+ * events. Confined to the member's serial executor.
  */
-final class Holdings {
+final class HeldPartitions {
 
   /** Events and where they are from. */
   record Taken(HeldPartition from, EventChunk chunk) {}

@@ -9,12 +9,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is to be forgotten of a consumer group: all of it when it has had no members for long, else
- * the topics that its last reader left long ago. What members read is never forgotten. Stateless.
+ * The expiry rules of a consumer group. The whole group expires when it has had no members for
+ * long; a topic expires when its last reader left long ago. A topic that members read never
+ * expires. Stateless.
  */
-final class Forgetting {
+final class GroupExpiryRules {
 
-  private Forgetting() {}
+  private GroupExpiryRules() {}
 
   /**
    * The command that does it; null when there is nothing to forget.

@@ -15,13 +15,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lag of consumer groups in the partitions led here. Computed when it is read, at most once a
- * second and with at most 5 % of a processor. Reads one batch of each partition whose committed
- * offset changed, at most a thousand; the others are cached. Used by one thread at a time.
+ * Samples the lag of consumer groups in the partitions led here. Computed when it is read, at most
+ * once a second and with at most 5 % of a processor. Reads one batch of each partition whose
+ * committed offset changed, at most a thousand; the others are cached. Used by one thread at a
+ * time.
  */
-final class LagLook {
+final class LagSampler {
 
-  private static final Logger LOG = LoggerFactory.getLogger(LagLook.class);
+  private static final Logger LOG = LoggerFactory.getLogger(LagSampler.class);
   private static final long REST_NANOS_MIN = Duration.ofSeconds(1).toNanos();
   private static final int REST_TIMES = 20;
   private static final int READS_MAX = 1_000;
@@ -60,7 +61,7 @@ final class LagLook {
   private long nextLook;
   private int reads;
 
-  LagLook(Supplier<Collection<Partition>> partitions, Time time) {
+  LagSampler(Supplier<Collection<Partition>> partitions, Time time) {
     this.partitions = partitions;
     this.time = time;
     this.nextLook = time.nanos();

@@ -29,9 +29,9 @@ import java.util.Set;
 
 /**
  * The training run for the class-data archive of the command line. The start script runs it once
- * for each build. Shows nothing, changes nothing, and needs no cluster: it asks a port where nobody
- * listens, and then one where a server says that there is a topic and knows of nothing else, which
- * is enough to learn how to connect and how to hear an answer.
+ * for each build. It prints nothing, changes nothing, and needs no cluster. It calls a closed port,
+ * and then a small server of its own that knows one topic. That loads the classes for connecting
+ * and for reading a response.
  */
 final class CommandArchiveRun {
 

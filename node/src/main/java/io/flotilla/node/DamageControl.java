@@ -31,10 +31,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Opens the store, and checks the Raft logs for damage before any replica votes. A node whose disk
- * lost what it had confirmed takes another name, under which it has no vote, puts aside what is
- * damaged, and is let in again by the groups, which give it what it lacks; what is whole it keeps.
- * Refuses to start when nobody could give it back. Runs on the starting thread, and waits for most
- * other nodes before it changes anything.
+ * lost confirmed entries takes a new peer name, which has no vote. It moves damaged data aside and
+ * keeps the rest. The Raft groups then add it again and send it what it lacks. It refuses to start
+ * when no other node has that data. Runs on the starting thread, and waits for most other nodes
+ * before it changes anything.
  *
  * <p>The name comes first and what marks the damage goes last, so a crash between two steps has
  * everything done again at the next start.

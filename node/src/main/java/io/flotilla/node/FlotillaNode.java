@@ -110,7 +110,7 @@ public final class FlotillaNode implements AutoCloseable {
   private final GrpcServer grpc;
   private final LeaderChanges leaderChanges = new LeaderChanges(Time.SYSTEM);
   private final NodeMeters meters;
-  private final MetricsSetup observatory;
+  private final MetricsSetup metricsSetup;
   private final Web web;
   private final NodeSecurity security;
   private final Traces traces;
@@ -221,7 +221,7 @@ public final class FlotillaNode implements AutoCloseable {
             traces,
             health,
             security);
-    observatory =
+    metricsSetup =
         new MetricsSetup(
             meters,
             traffic,
@@ -244,7 +244,7 @@ public final class FlotillaNode implements AutoCloseable {
             grpc,
             () -> stage.obstacle(raft, router),
             meters::scrape,
-            observatory::partitions);
+            metricsSetup::partitions);
   }
 
   private StateMachine open(long group) {
@@ -338,7 +338,7 @@ public final class FlotillaNode implements AutoCloseable {
     closing.step(balancer::close);
     closing.step(cleaner::close);
     closing.step(web::close); // What is closed from here on has no numbers any more.
-    closing.step(observatory::close);
+    closing.step(metricsSetup::close);
     closing.step(meters::close);
     closing.step(traces::close);
     closing.step(security::close);

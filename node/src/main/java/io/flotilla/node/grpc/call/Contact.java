@@ -7,11 +7,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 
 /**
- * Tracks whether this node is in contact with the cluster. Once it has known no leader of the
- * metadata for three seconds it is probably cut off, while other nodes go on: what it cannot answer
- * by itself it refuses then instead of waiting, so that clients ask another node, and those who
- * watch here are sent there. What it leads and knows it goes on serving. Checks every 250 ms on
- * {@code flotilla-contact}; thread-safe.
+ * Tracks whether this node is in contact with the cluster. Without a known leader of the metadata
+ * for three seconds, it is probably cut off. It then refuses calls that need other nodes, so that
+ * clients ask another node. Watchers are sent to another node, too. It still serves what it leads
+ * and knows. Checks every 250 ms on {@code flotilla-contact}; thread-safe.
  */
 public final class Contact implements AutoCloseable {
   private static final Duration LOOK_EVERY = Duration.ofMillis(250);

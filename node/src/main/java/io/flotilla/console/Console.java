@@ -15,6 +15,7 @@ import io.flotilla.console.web.Refusal;
 import io.flotilla.console.web.StaticFiles;
 import io.flotilla.console.web.Streams;
 import io.flotilla.sampler.ClusterSample;
+import io.flotilla.work.TaskThread;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -80,7 +81,7 @@ public final class Console implements HttpHandler, AutoCloseable {
             1,
             TimeUnit.MINUTES,
             new LinkedBlockingQueue<>(WAITING_MAX),
-            task -> Streams.daemon(task, "flotilla-console"));
+            TaskThread.daemons("flotilla-console"));
     threads.allowCoreThreadTimeOut(true);
   }
 

@@ -1,6 +1,6 @@
 package io.flotilla.node;
 
-import io.flotilla.node.work.TaskThread;
+import io.flotilla.work.TaskThread;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import javax.management.JMException;

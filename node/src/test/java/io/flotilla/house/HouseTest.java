@@ -15,10 +15,11 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.flotilla.node.model.Time;
+import java.util.concurrent.ScheduledExecutorService;
 
 /**
- * The house: which package may see which. Think hard before you loosen a rule here: a library that
- * comes in by a second door, or a layer that looks up, costs every later change.
+ * The architecture rules: which package may depend on which. Think hard before you loosen one. A
+ * library used from a second package, or a dependency on a higher layer, makes changes harder.
  *
  * <pre>
  * 6  node (root)                          sees everything below
@@ -29,7 +30,8 @@ import io.flotilla.node.model.Time;
  * 2  raft                                 → raft.election, raft.disk → raft.ratis → raft.group
  * 2  raft and the packages in it          → core, store
  * 1  core.log | core.metadata | core.group → store, batch, model
- * 0  store, model, config, disk, metrics, security, trace, work; of the client: batch, certs, retry
+ * 0  store, model, config, disk, metrics, security, trace
+ * 0  io.flotilla.work; of the client: batch, certs, retry
  *
  * The Java client: internal → group → read | publish → admin → connection → common
  * </pre>
@@ -70,7 +72,7 @@ class HouseTest {
   private static final String HTTP = NODE + ".http..";
   private static final String TRACE = NODE + ".trace..";
   private static final String SECURITY = NODE + ".security..";
-  private static final String WORK = NODE + ".work..";
+  private static final String WORK = "io.flotilla.work..";
   private static final String CONSOLE = "io.flotilla.console..";
   private static final String CLIENT = "io.flotilla.client.internal";
   private static final String OBSERVE = NODE + ".observe..";
@@ -173,7 +175,7 @@ class HouseTest {
           .dependOnClassesThat(resideInAnyPackage(RAFT, STORE, NODE));
 
   @ArchTest
-  static final ArchRule nobodyKnowsThatHeIsObserved =
+  static final ArchRule onlyTheRootUsesObserve =
       noClasses()
           .that()
           .resideOutsideOfPackages(OBSERVE, NODE)
@@ -181,7 +183,7 @@ class HouseTest {
           .dependOnClassesThat(resideInAPackage(OBSERVE));
 
   @ArchTest
-  static final ArchRule ratisHasOneDoor =
+  static final ArchRule onlyRaftUsesRatis =
       noClasses()
           .that()
           .resideOutsideOfPackage(RAFT)
@@ -199,7 +201,7 @@ class HouseTest {
                   .and(not(nameMatching(".*\\.RatisMetrics(\\$.*)?"))));
 
   @ArchTest
-  static final ArchRule rocksDbHasOneDoor =
+  static final ArchRule onlyTheStoreUsesRocksDb =
       noClasses()
           .that()
           .resideOutsideOfPackage(NODE + ".store.rocks..")
@@ -207,7 +209,7 @@ class HouseTest {
           .dependOnClassesThat(resideInAPackage("org.rocksdb.."));
 
   @ArchTest
-  static final ArchRule tokensOfOthersHaveOneDoor =
+  static final ArchRule onlySecurityParsesOidcTokens =
       noClasses()
           .that()
           .resideOutsideOfPackage(SECURITY)
@@ -215,7 +217,7 @@ class HouseTest {
           .dependOnClassesThat(resideInAPackage("com.nimbusds.."));
 
   @ArchTest
-  static final ArchRule metricsHaveOneDoor =
+  static final ArchRule onlyMetricsUsesMicrometer =
       noClasses()
           .that()
           .resideOutsideOfPackage(METRICS)
@@ -223,7 +225,7 @@ class HouseTest {
           .dependOnClassesThat(resideInAnyPackage("io.micrometer..", "io.prometheus.."));
 
   @ArchTest
-  static final ArchRule tracingHasOneDoorOnEachSide =
+  static final ArchRule onlyTracingUsesOpenTelemetry =
       noClasses()
           .that()
           .resideOutsideOfPackages(TRACE, "io.flotilla.client.tracing..")
@@ -231,7 +233,7 @@ class HouseTest {
           .dependOnClassesThat(resideInAPackage("io.opentelemetry.."));
 
   @ArchTest
-  static final ArchRule compressionHasOneDoor =
+  static final ArchRule onlyBatchesAndCommandsUseCompression =
       noClasses()
           .that()
           .resideOutsideOfPackages(BATCH, "io.flotilla.cli..")
@@ -239,7 +241,7 @@ class HouseTest {
           .dependOnClassesThat(resideInAnyPackage("com.github.luben..", "net.jpountz.."));
 
   @ArchTest
-  static final ArchRule servedCallsHaveOneDoor =
+  static final ArchRule onlyGrpcServesCalls =
       noClasses()
           .that(resideInAPackage(NODE + ".."))
           .and()
@@ -346,9 +348,9 @@ class HouseTest {
                   "org.jspecify.."));
 
   @ArchTest
-  static final ArchRule whatCommandLineAndConsoleShareIsAClient =
+  static final ArchRule sharedPackagesDoNotDependOnTheirUsers =
       noClasses()
-          .that(resideInAnyPackage("io.flotilla.search", "io.flotilla.sampler"))
+          .that(resideInAnyPackage("io.flotilla.search", "io.flotilla.sampler", WORK))
           .should()
           .dependOnClassesThat(
               resideInAnyPackage(
@@ -366,6 +368,14 @@ class HouseTest {
           .should()
           .onlyDependOnClassesThat(
               resideInAnyPackage("io.flotilla.words", "java..", "org.jspecify.."));
+
+  @ArchTest
+  static final ArchRule periodicTasksRunOnTaskThreads =
+      noClasses()
+          .that(resideInAnyPackage(NODE + "..", CONSOLE))
+          .should()
+          .dependOnClassesThat()
+          .areAssignableTo(ScheduledExecutorService.class);
 
   @ArchTest
   static final ArchRule onlyTheRootKnowsTheConsole =

@@ -3,12 +3,12 @@ package io.flotilla.console.monitor;
 import io.flotilla.client.Admin;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.console.web.Refusal;
-import io.flotilla.console.web.Streams;
 import io.flotilla.sampler.ClusterSample;
 import io.flotilla.sampler.GroupSample;
 import io.flotilla.sampler.GroupSampler;
 import io.flotilla.sampler.History;
 import io.flotilla.sampler.Point;
+import io.flotilla.work.TaskThread;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -63,7 +63,7 @@ public final class ClusterMonitor implements AutoCloseable {
   private final Thread thread;
   private final AtomicBoolean sampling = new AtomicBoolean();
   private final ExecutorService groupThread =
-      Executors.newSingleThreadExecutor(task -> Streams.daemon(task, "flotilla-console-groups"));
+      Executors.newSingleThreadExecutor(TaskThread.daemons("flotilla-console-groups"));
   private volatile @Nullable String groupsProblem;
   private @Nullable ClusterSample latest;
   private @Nullable RuntimeException problem;
@@ -86,7 +86,7 @@ public final class ClusterMonitor implements AutoCloseable {
     pace = this.interval;
     // Due for whoever looks, and not yet while nobody does: a node that starts has more to do.
     sampledAt = System.nanoTime() - pace;
-    thread = Streams.daemon(this::run, "flotilla-console-look");
+    thread = TaskThread.daemons("flotilla-console-look").newThread(this::run);
     lookedAt = System.nanoTime() - LINGER.toNanos();
     thread.start();
   }

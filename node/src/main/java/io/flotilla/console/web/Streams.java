@@ -1,14 +1,12 @@
 package io.flotilla.console.web;
 
 import com.sun.net.httpserver.HttpExchange;
+import io.flotilla.work.TaskThread;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,9 +20,9 @@ public final class Streams implements AutoCloseable {
   private static final int OPEN_MAX = 8;
   private static final Logger LOG = LoggerFactory.getLogger(Streams.class);
   private static final Duration STALL_MAX = Duration.ofSeconds(30);
-  private static final long LOOK_SECONDS = 5;
+  private static final Duration CHECK_EVERY = Duration.ofSeconds(5);
 
-  /** What is written to a stream, until it returns or the browser is gone. */
+  /** Writes to a stream until it is done or the browser disconnects. */
   public interface Writer {
     void write(EventStream stream) throws IOException, InterruptedException;
   }
@@ -32,29 +30,17 @@ public final class Streams implements AutoCloseable {
   private final Semaphore permits = new Semaphore(OPEN_MAX);
   private final Set<EventStream> open = ConcurrentHashMap.newKeySet();
   private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
-  private final ScheduledExecutorService watch =
-      Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "flotilla-console-watch"));
+  private final TaskThread watch =
+      new TaskThread("flotilla-console-watch", "a stalled stream could not be closed");
 
   public Streams() {
-    var unused =
-        watch.scheduleWithFixedDelay(this::look, LOOK_SECONDS, LOOK_SECONDS, TimeUnit.SECONDS);
+    watch.repeat(CHECK_EVERY, CHECK_EVERY, this::closeStalled);
   }
 
-  /** A thread that does not keep the process. */
-  public static Thread daemon(Runnable task, String name) {
-    Thread thread = new Thread(task, name);
-    thread.setDaemon(true);
-    return thread;
-  }
-
-  private void look() {
+  private void closeStalled() {
     for (EventStream stream : open) {
-      try {
-        if (stream.stalled(STALL_MAX.toNanos())) {
-          stream.close();
-        }
-      } catch (RuntimeException e) { // It would cancel all later checks.
-        LOG.warn("a stalled stream of the console could not be closed", e);
+      if (stream.stalled(STALL_MAX.toNanos())) {
+        stream.close();
       }
     }
   }
@@ -68,7 +54,8 @@ public final class Streams implements AutoCloseable {
               + " searches and live views are open on this node already: close one, or ask"
               + " another");
     }
-    Thread thread = daemon(() -> run(exchange, writer), "flotilla-console-stream");
+    Thread thread =
+        TaskThread.daemons("flotilla-console-stream").newThread(() -> run(exchange, writer));
     threads.add(thread);
     thread.start();
   }
@@ -96,7 +83,7 @@ public final class Streams implements AutoCloseable {
 
   @Override
   public void close() {
-    watch.shutdownNow();
+    watch.close();
     open.forEach(EventStream::close);
     threads.forEach(Thread::interrupt);
   }

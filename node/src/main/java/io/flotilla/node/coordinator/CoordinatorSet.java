@@ -9,37 +9,30 @@ import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
-import io.flotilla.node.work.TaskThread;
 import io.flotilla.proto.internal.v1.GroupSnapshot;
 import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.internal.v1.SessionJoin;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.work.TaskThread;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The coordinators on this node. Thread-safe: everything is handed to one thread,
- * flotilla-coordinator, which never blocks.
+ * The coordinators on this node. Thread-safe: all work runs on one thread, flotilla-coordinator,
+ * which never blocks.
  */
 public final class CoordinatorSet implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(CoordinatorSet.class);
   private static final Duration LOOK_EVERY = Duration.ofSeconds(5);
 
   /** A look at all topics, for each consumer group; more often is too much while many come. */
@@ -53,7 +46,8 @@ public final class CoordinatorSet implements AutoCloseable {
   private final Duration retention;
   private final GroupTime time;
   private final Map<Long, Coordinator> coordinators = new ConcurrentHashMap<>();
-  private final ScheduledThreadPoolExecutor thread;
+  private final TaskThread thread =
+      new TaskThread("flotilla-coordinator", "coordinator task failed");
   private final AtomicBoolean topicsDue = new AtomicBoolean();
 
   /** Those of the last look, and when that was; confined to the thread. */
@@ -72,14 +66,6 @@ public final class CoordinatorSet implements AutoCloseable {
     this.metadata = metadata;
     this.retention = retention;
     this.time = time;
-    this.thread =
-        new ScheduledThreadPoolExecutor(
-            1,
-            TaskThread.daemons("flotilla-coordinator"),
-            // After close there is nobody left to tell.
-            new ThreadPoolExecutor.DiscardPolicy());
-    thread.setRemoveOnCancelPolicy(true);
-    thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 
   /** Tells there for how long partitions stood still. Before start. */
@@ -89,7 +75,7 @@ public final class CoordinatorSet implements AutoCloseable {
 
   public void start() {
     // Groups that were led before Raft had started to the end are asked again.
-    run(() -> coordinators.forEach(this::roleChanged));
+    thread.execute(() -> coordinators.forEach(this::roleChanged));
     repeat(AGREE_EVERY, () -> time.agree(metadata.get().nodes().keySet()));
     repeat(LOOK_EVERY, () -> coordinators.values().forEach(Coordinator::refreshTopics));
     repeat(
@@ -98,9 +84,7 @@ public final class CoordinatorSet implements AutoCloseable {
   }
 
   private void repeat(Duration every, Runnable task) {
-    var unused =
-        thread.scheduleWithFixedDelay(
-            () -> safely(task), 0, every.toMillis(), TimeUnit.MILLISECONDS);
+    thread.repeat(Duration.ZERO, every, task);
   }
 
   private void forgetUnused() {
@@ -110,21 +94,9 @@ public final class CoordinatorSet implements AutoCloseable {
     }
   }
 
-  private void safely(Runnable task) {
-    try {
-      task.run();
-    } catch (RuntimeException e) {
-      LOG.error("coordinator task failed; retrying", e);
-    }
-  }
-
-  private void run(Runnable task) {
-    thread.execute(() -> safely(task));
-  }
-
   /** A coordinator group was opened here, for the first time or again on other rows. */
   public void opened(long group, GroupMachine machine) {
-    run(
+    thread.execute(
         () -> {
           Coordinator before = coordinators.get(group);
           if (before != null) {
@@ -146,14 +118,13 @@ public final class CoordinatorSet implements AutoCloseable {
   }
 
   private Runnable after(long ms, Runnable task) {
-    Future<?> timer = thread.schedule(task, ms, TimeUnit.MILLISECONDS);
-    return () -> timer.cancel(false);
+    return thread.after(Duration.ofMillis(ms), task);
   }
 
   /** The group may have another leader. For any group. */
   public void rolesChanged(long group) {
     if (Coordinators.isCoordinator(group)) {
-      run(
+      thread.execute(
           () -> {
             Coordinator coordinator = coordinators.get(group);
             if (coordinator != null) {
@@ -174,7 +145,7 @@ public final class CoordinatorSet implements AutoCloseable {
 
   /** Consumer groups of a coordinator changed. */
   public void changed(long group, Collection<String> names) {
-    run(
+    thread.execute(
         () -> {
           Coordinator coordinator = coordinators.get(group);
           if (coordinator != null) {
@@ -195,14 +166,14 @@ public final class CoordinatorSet implements AutoCloseable {
   /** The metadata changed: topics may have come or gone. */
   public void metadataChanged() {
     if (topicsDue.compareAndSet(false, true)) {
-      run(this::lookAtTopics);
+      thread.execute(this::lookAtTopics);
     }
   }
 
   private void lookAtTopics() {
     long waitMs = (topicsNanos + TOPICS_EVERY_MIN.toNanos() - System.nanoTime()) / 1_000_000;
     if (waitMs > 0) {
-      var unused = after(waitMs, () -> safely(this::lookAtTopics));
+      after(waitMs, this::lookAtTopics);
       return;
     }
     topicsDue.set(false);
@@ -217,7 +188,7 @@ public final class CoordinatorSet implements AutoCloseable {
   /** Begins a member's session; the link hears how it goes. */
   public OpenSession open(SessionJoin join, MemberLink link) {
     OpenSession open = new OpenSession();
-    run(() -> open.begin(of(join.getGroup()), join, link));
+    thread.execute(() -> open.begin(of(join.getGroup()), join, link));
     return open;
   }
 
@@ -241,7 +212,7 @@ public final class CoordinatorSet implements AutoCloseable {
   private <T> CompletableFuture<T> on(
       long group, Function<Coordinator, CompletableFuture<T>> action) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    run(
+    thread.execute(
         () -> {
           Coordinator coordinator = coordinators.get(group);
           CompletableFuture<T> answer =
@@ -271,12 +242,11 @@ public final class CoordinatorSet implements AutoCloseable {
 
   @Override
   public void close() {
-    run(() -> coordinators.values().forEach(Coordinator::follow));
-    thread.shutdown();
-    TaskThread.end(thread, "flotilla-coordinator");
+    thread.execute(() -> coordinators.values().forEach(Coordinator::follow));
+    thread.finish();
   }
 
-  /** A member's session that was begun; for any thread. */
+  /** The handle of a member's session. Thread-safe. */
   public final class OpenSession {
 
     // Confined to the thread.
@@ -294,7 +264,7 @@ public final class CoordinatorSet implements AutoCloseable {
 
     /** Partitions were let go, by model.PartitionId. */
     public void release(List<Long> partitionIds) {
-      run(
+      thread.execute(
           () -> {
             if (coordinator != null && session != null && !session.over()) {
               coordinator.release(session, partitionIds);
@@ -304,7 +274,7 @@ public final class CoordinatorSet implements AutoCloseable {
 
     /** The member leaves for good; its link hears of the end when the group has let it go. */
     public void leave() {
-      run(
+      thread.execute(
           () -> {
             if (coordinator != null && session != null) {
               coordinator.leave(session);
@@ -314,7 +284,7 @@ public final class CoordinatorSet implements AutoCloseable {
 
     /** Its stream has ended. */
     public void close() {
-      run(
+      thread.execute(
           () -> {
             if (coordinator != null && session != null) {
               coordinator.closed(session);

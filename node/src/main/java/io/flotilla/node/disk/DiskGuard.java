@@ -1,7 +1,7 @@
 package io.flotilla.node.disk;
 
 import io.flotilla.node.config.DiskConfig;
-import io.flotilla.node.work.TaskThread;
+import io.flotilla.work.TaskThread;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileStore;

@@ -6,7 +6,7 @@ import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
 import io.flotilla.certs.NodeTls;
 import io.flotilla.node.config.HttpConfig;
-import io.flotilla.node.work.TaskThread;
+import io.flotilla.work.TaskThread;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;

@@ -5,7 +5,7 @@ import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import io.flotilla.node.config.HttpConfig;
 import io.flotilla.node.security.NodeSecurity;
-import io.flotilla.node.work.TaskThread;
+import io.flotilla.work.TaskThread;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;

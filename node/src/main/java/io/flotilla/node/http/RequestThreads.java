@@ -1,6 +1,6 @@
 package io.flotilla.node.http;
 
-import io.flotilla.node.work.TaskThread;
+import io.flotilla.work.TaskThread;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;

@@ -4,7 +4,7 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.raft.Replica;
-import io.flotilla.node.work.TaskThread;
+import io.flotilla.work.TaskThread;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -16,7 +16,7 @@ import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.store.Store;
-import io.flotilla.node.work.TaskThread;
+import io.flotilla.work.TaskThread;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashSet;

@@ -4,7 +4,7 @@ import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.raft.disk.RaftGroupRemovals;
 import io.flotilla.node.store.Store;
-import io.flotilla.node.work.TaskThread;
+import io.flotilla.work.TaskThread;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;

@@ -2,7 +2,7 @@ package io.flotilla.node.router;
 
 import io.flotilla.node.model.Time;
 import io.flotilla.node.raft.group.RaftMemberState;
-import io.flotilla.node.work.TaskThread;
+import io.flotilla.work.TaskThread;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -9,11 +9,11 @@ import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.CopyState;
 import io.flotilla.node.raft.group.RaftGroupIds;
-import io.flotilla.node.work.TaskThread;
 import io.flotilla.proto.internal.v1.DescribeGroupsResponse;
 import io.flotilla.proto.internal.v1.GroupCopy;
 import io.flotilla.proto.internal.v1.PartitionCopy;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.work.TaskThread;
 import java.util.Comparator;
 import java.util.concurrent.atomic.AtomicBoolean;
 

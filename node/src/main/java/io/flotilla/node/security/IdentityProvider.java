@@ -18,7 +18,7 @@ import com.nimbusds.jwt.proc.DefaultJWTClaimsVerifier;
 import com.nimbusds.jwt.proc.DefaultJWTProcessor;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Time;
-import io.flotilla.node.work.TaskThread;
+import io.flotilla.work.TaskThread;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;

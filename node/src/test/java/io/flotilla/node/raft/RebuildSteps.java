@@ -6,7 +6,7 @@ import io.flotilla.node.raft.disk.AppliedRow;
 import io.flotilla.node.raft.group.RebuildSource;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.WriteBatch;
-import io.flotilla.node.work.ByteRateLimiter;
+import io.flotilla.work.ByteRateLimiter;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;

@@ -2,7 +2,7 @@ package io.flotilla.node.grpc.call;
 
 import com.google.common.util.concurrent.MoreExecutors;
 import io.flotilla.node.config.GrpcConfig;
-import io.flotilla.node.work.TaskThread;
+import io.flotilla.work.TaskThread;
 import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;

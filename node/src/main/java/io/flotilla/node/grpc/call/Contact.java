@@ -1,6 +1,6 @@
 package io.flotilla.node.grpc.call;
 
-import io.flotilla.node.work.TaskThread;
+import io.flotilla.work.TaskThread;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,9 +1,9 @@
 package io.flotilla.node.grpc.call;
 
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.work.RetryLoop;
 import io.flotilla.proto.types.v1.Retry;
 import io.flotilla.retry.GrowingPause;
+import io.flotilla.work.RetryLoop;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;

@@ -2,7 +2,7 @@ package io.flotilla.node.raft.disk;
 
 import io.flotilla.node.raft.disk.DurableIndexes.DurableIndex;
 import io.flotilla.node.raft.group.RaftGroupUuids;
-import io.flotilla.node.work.TaskThread;
+import io.flotilla.work.TaskThread;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

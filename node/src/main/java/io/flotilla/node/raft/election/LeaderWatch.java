@@ -4,7 +4,7 @@ import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.node.raft.group.PeerNameResolver;
 import io.flotilla.node.raft.group.RaftGroupIds;
-import io.flotilla.node.work.TaskThread;
+import io.flotilla.work.TaskThread;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;

@@ -1,7 +1,7 @@
 package io.flotilla.node.raft.election;
 
 import io.flotilla.node.raft.group.RaftGroupIds;
-import io.flotilla.node.work.TaskThread;
+import io.flotilla.work.TaskThread;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -3,7 +3,7 @@ package io.flotilla.node.raft.ratis;
 import io.flotilla.certs.NodeTls;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.security.PeerModes;
-import io.flotilla.node.work.TaskThread;
+import io.flotilla.work.TaskThread;
 import java.time.Duration;
 import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.grpc.GrpcUtil;

@@ -1,7 +1,7 @@
 package io.flotilla.node.store.rocks;
 
 import io.flotilla.node.store.Table;
-import io.flotilla.node.work.TaskThread;
+import io.flotilla.work.TaskThread;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package io.flotilla.node.work;
+package io.flotilla.work;
 
 import java.util.ArrayList;
 import java.util.List;

@@ -1,4 +1,4 @@
-package io.flotilla.node.work;
+package io.flotilla.work;
 
 import io.flotilla.retry.GrowingPause;
 import java.util.concurrent.CompletableFuture;

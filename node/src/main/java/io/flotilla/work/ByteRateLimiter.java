@@ -1,4 +1,4 @@
-package io.flotilla.node.work;
+package io.flotilla.work;
 
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;

@@ -1,4 +1,4 @@
-package io.flotilla.node.work;
+package io.flotilla.work;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** A thread that looks after something, from its first look to its end. */
+/** Periodic and one-off tasks: their failures, their cancellation, and the end of the thread. */
 class TaskThreadTest {
 
   private static final Duration OFTEN = Duration.ofMillis(1);
@@ -76,6 +76,26 @@ class TaskThreadTest {
     thread.execute(looks::incrementAndGet);
     thread.after(OFTEN, looks::incrementAndGet);
     await().until(() -> looks.get() == 2);
+  }
+
+  @Test
+  void aCancelledTaskDoesNotRun() {
+    AtomicBoolean ran = new AtomicBoolean();
+    thread.execute(
+        () -> {
+          thread.after(OFTEN, () -> ran.set(true)).run();
+          thread.after(OFTEN, looks::incrementAndGet);
+        });
+    await().until(() -> looks.get() == 1);
+    assertThat(ran).isFalse();
+  }
+
+  @Test
+  void finishingDoesNotWaitForATaskThatIsNotDue() {
+    thread.after(NEVER, looks::incrementAndGet);
+    thread.finish();
+    assertThat(looks).hasValue(0);
+    assertThat(errors()).as("warnings that the thread still runs").isZero();
   }
 
   @Test

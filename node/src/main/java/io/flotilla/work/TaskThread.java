@@ -1,8 +1,9 @@
-package io.flotilla.node.work;
+package io.flotilla.work;
 
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -13,8 +14,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A daemon thread that runs periodic and one-off tasks, one at a time. An exception is logged and
- * the thread goes on; one that repeats is logged once a minute. After the thread has ended, tasks
- * are dropped. Thread-safe.
+ * the thread continues. An exception that repeats is logged once a minute. After the thread has
+ * ended, tasks are dropped. Thread-safe.
  */
 public final class TaskThread implements Executor, AutoCloseable {
 
@@ -50,10 +51,12 @@ public final class TaskThread implements Executor, AutoCloseable {
               return begun;
             },
             new ThreadPoolExecutor.DiscardPolicy());
+    pool.setRemoveOnCancelPolicy(true);
+    pool.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 
   /**
-   * Runs the task until the end.
+   * Runs the task periodically until the thread ends.
    *
    * @param pause between the end of one run and the next
    */
@@ -63,9 +66,14 @@ public final class TaskThread implements Executor, AutoCloseable {
             () -> run(task), first.toNanos(), pause.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** Runs the task once, after so long. */
-  public void after(Duration wait, Runnable task) {
-    var unused = pool.schedule(() -> run(task), wait.toNanos(), TimeUnit.NANOSECONDS);
+  /**
+   * Runs the task once, after the delay.
+   *
+   * @return an action that cancels the task, unless it has started
+   */
+  public Runnable after(Duration delay, Runnable task) {
+    Future<?> timer = pool.schedule(() -> run(task), delay.toNanos(), TimeUnit.NANOSECONDS);
+    return () -> timer.cancel(false);
   }
 
   /** Runs the task once, as soon as those before it are done. */
@@ -100,8 +108,8 @@ public final class TaskThread implements Executor, AutoCloseable {
   }
 
   /**
-   * Runs what is to run once, interrupts nothing, and waits for the end, for 30 s at most: for
-   * tasks that write files.
+   * Runs the one-off tasks that are due, drops the others, and waits up to 30 s for the thread to
+   * end. Interrupts nothing, so it suits tasks that write files.
    */
   public void finish() {
     pool.shutdown();
@@ -123,12 +131,12 @@ public final class TaskThread implements Executor, AutoCloseable {
     };
   }
 
-  /** Waits until threads that were shut down have ended, for 10 s at most; then says so. */
+  /** Waits up to 10 s for a pool that was shut down. Logs a warning if it still runs. */
   public static void end(ExecutorService threads, String name) {
     end(threads, name, END_MAX);
   }
 
-  /** The same, for so long at most. */
+  /** The same, with another timeout. */
   public static void end(ExecutorService threads, String name, Duration max) {
     try {
       if (!threads.awaitTermination(max.toMillis(), TimeUnit.MILLISECONDS)) {

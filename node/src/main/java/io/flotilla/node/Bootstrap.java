@@ -13,6 +13,7 @@ import io.flotilla.proto.internal.v1.HelloRequest;
 import io.flotilla.proto.internal.v1.HelloResponse;
 import io.flotilla.proto.internal.v1.NodeAddress;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
+import io.flotilla.retry.GrowingPause;
 import io.grpc.Status;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -43,7 +44,7 @@ final class Bootstrap {
 
   private static final Logger LOG = LoggerFactory.getLogger(Bootstrap.class);
   private static final long ASK_TIMEOUT_MS = 1_000;
-  private static final long ASK_EVERY_MS = 200;
+  private static final GrowingPause PAUSE = new GrowingPause(100, 250);
   private static final long SAY_EVERY_MS = 10_000;
 
   private final NodeIdentity self;
@@ -52,6 +53,7 @@ final class Bootstrap {
   private final PeerChannels channels;
   private long saidAt = System.nanoTime();
   private int recoveries;
+  private int retries;
 
   Bootstrap(
       NodeIdentity self, List<ClusterNode> nodes, AddressBook addresses, PeerChannels channels) {
@@ -134,7 +136,7 @@ final class Bootstrap {
   private void awaitOwnId(long process) throws InterruptedException {
     Map<ClusterNode, HelloResponse> answers = askAll(false);
     while (isIdTaken(answers, process)) {
-      TimeUnit.MILLISECONDS.sleep(ASK_EVERY_MS);
+      pause();
       answers = askAll(false);
     }
     noteRecoveries(answers.values(), self.clusterId());
@@ -178,6 +180,10 @@ final class Bootstrap {
     return true;
   }
 
+  private void pause() throws InterruptedException {
+    TimeUnit.MILLISECONDS.sleep(PAUSE.afterMs(++retries));
+  }
+
   private boolean isTimeToSay() {
     long now = System.nanoTime();
     boolean isTime = now - saidAt > TimeUnit.MILLISECONDS.toNanos(SAY_EVERY_MS);
@@ -191,7 +197,7 @@ final class Bootstrap {
     while (true) {
       Map<ClusterNode, HelloResponse> all = askAll(true);
       if (isIdTaken(all, process)) {
-        TimeUnit.MILLISECONDS.sleep(ASK_EVERY_MS);
+        pause();
         continue;
       }
       List<Integer> silent = new ArrayList<>();
@@ -209,7 +215,7 @@ final class Bootstrap {
       if (isTimeToSay()) {
         say(silent, formed);
       }
-      TimeUnit.MILLISECONDS.sleep(ASK_EVERY_MS);
+      pause();
     }
   }
 
@@ -231,7 +237,7 @@ final class Bootstrap {
             silent,
             answers.stream().filter(a -> !a.getSettled()).map(HelloResponse::getNodeId).toList());
       }
-      TimeUnit.MILLISECONDS.sleep(ASK_EVERY_MS);
+      pause();
     }
   }
 

@@ -2,6 +2,7 @@ package io.flotilla.node;
 
 import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.NodeConfig;
+import io.flotilla.retry.GrowingPause;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.LinkedHashMap;
@@ -18,8 +19,8 @@ import org.slf4j.LoggerFactory;
 final class HostNames {
 
   private static final Logger LOG = LoggerFactory.getLogger(HostNames.class);
-  private static final long LOOK_EVERY_MS = 500;
-  private static final long SAY_EVERY_MS = 10_000;
+  private static final GrowingPause PAUSE = new GrowingPause(100, 700);
+  private static final int ATTEMPTS_PER_WARNING = 20; // about 10 s
 
   private final NodeConfig config;
 
@@ -45,11 +46,11 @@ final class HostNames {
   }
 
   private static void await(String key, String host) throws InterruptedException {
-    for (long waitedMs = 0; address(host) == null; waitedMs += LOOK_EVERY_MS) {
-      if (waitedMs % SAY_EVERY_MS == 0) {
+    for (int attempt = 1; address(host) == null; attempt++) {
+      if (attempt % ATTEMPTS_PER_WARNING == 1) {
         LOG.warn("waiting until the listen address {} can be resolved ({})", host, key);
       }
-      TimeUnit.MILLISECONDS.sleep(LOOK_EVERY_MS);
+      TimeUnit.MILLISECONDS.sleep(PAUSE.afterMs(attempt));
     }
   }
 

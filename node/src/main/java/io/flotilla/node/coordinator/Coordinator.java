@@ -18,6 +18,7 @@ import io.flotilla.proto.state.v1.RemovalReason;
 import io.flotilla.proto.state.v1.RemoveMember;
 import io.flotilla.proto.state.v1.UpdateTopics;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.retry.GrowingPause;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collection;
@@ -45,7 +46,7 @@ final class Coordinator {
   /** On top of its session timeout a member has so long to find a new leader. */
   static final Duration FAIL_OVER = Duration.ofSeconds(3);
 
-  private static final Duration TRY_AGAIN = Duration.ofSeconds(1);
+  private static final GrowingPause PAUSE = new GrowingPause(250, 1_000);
 
   private final long group;
   private final GroupMachine machine;
@@ -54,6 +55,7 @@ final class Coordinator {
   private final Map<String, Session> sessions = new HashMap<>(); // by member id
   private final Expiries expiries;
   private final Map<String, UpdateTopics> updating = new HashMap<>(); // by consumer group
+  private int failedRemovals; // in a row
   private volatile boolean leads; // read by any thread
 
   Coordinator(
@@ -294,12 +296,10 @@ final class Coordinator {
             (outcome, fault) -> {
               GroupImage image = groups().get(name);
               MemberState member = member(name, memberId);
+              failedRemovals = fault == null ? 0 : failedRemovals + 1;
               if (fault != null && leads && image != null && member != null) {
-                LOG.info(
-                    "could not remove a member; retrying member={}: {}",
-                    memberId,
-                    fault.toString());
-                expireAfter(image, member, TRY_AGAIN.toMillis());
+                LOG.info("could not remove; retrying member={}: {}", memberId, fault.toString());
+                expireAfter(image, member, PAUSE.afterMs(failedRemovals));
               }
             });
   }

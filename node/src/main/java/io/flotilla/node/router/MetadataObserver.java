@@ -18,6 +18,7 @@ import io.flotilla.proto.internal.v1.FetchMetadataRequest;
 import io.flotilla.proto.internal.v1.FetchMetadataResponse;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.state.v1.MetadataCopy;
+import io.flotilla.retry.GrowingPause;
 import io.flotilla.work.TaskThread;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,7 +51,9 @@ public final class MetadataObserver implements AutoCloseable {
   private static final int ANY_NODE_EVERY = 4;
 
   /** Between two fetches: changes that follow each other quickly share one copy. */
-  private static final Duration PAUSE = Duration.ofMillis(50);
+  private static final Duration FETCH_INTERVAL = Duration.ofMillis(50);
+
+  private static final GrowingPause PAUSE = new GrowingPause(50, 150);
 
   private final RaftHost raft;
   private final Store store;
@@ -118,7 +121,7 @@ public final class MetadataObserver implements AutoCloseable {
   /** Another node says that this one is an observer: asks a voter whether that is so. */
   public void wake() {
     if (busy.compareAndSet(false, true)) {
-      thread.execute(this::follow);
+      thread.execute(() -> follow(0));
     }
   }
 
@@ -147,15 +150,18 @@ public final class MetadataObserver implements AutoCloseable {
     return fetch(false);
   }
 
-  private void follow() {
+  private void follow(int failures) {
     var unused =
         fetch(observing)
             .whenComplete(
                 (done, fault) -> {
-                  if (observing) {
-                    thread.after(PAUSE, this::follow);
-                  } else {
+                  if (!observing) {
                     busy.set(false);
+                  } else if (fault == null) {
+                    thread.after(FETCH_INTERVAL, () -> follow(0));
+                  } else {
+                    Duration pause = Duration.ofMillis(PAUSE.afterMs(failures + 1));
+                    thread.after(pause, () -> follow(failures + 1));
                   }
                 });
   }

@@ -48,7 +48,7 @@ public final class Router {
   /** Calls that may wait so at once: asking for what is not there must not hold up the others. */
   private static final int REFRESHES_MAX = 2;
 
-  private static final Duration ASK_AGAIN = Duration.ofMillis(50);
+  private static final Duration RETRY_AFTER = Duration.ofMillis(50);
 
   private final int nodeId;
   private final RaftHost raft;
@@ -156,7 +156,7 @@ public final class Router {
   /** Waits, briefly, until this node has applied what the metadata's leader had committed. */
   public void refresh() {
     if (!refreshes.tryAcquire()) {
-      throw FlotillaException.throttled("many ask for what node " + nodeId + " lacks", ASK_AGAIN);
+      throw FlotillaException.throttled("many ask for what node " + nodeId + " lacks", RETRY_AFTER);
     }
     try {
       long waitMs = metadataGroup.catchUpTime().toMillis() + REFRESH_SLACK_MS;

@@ -13,6 +13,7 @@ import io.flotilla.proto.v1.CommitResult;
 import io.flotilla.proto.v1.EventPosition;
 import io.flotilla.proto.v1.JoinGroup;
 import io.flotilla.proto.v1.TopicPartition;
+import io.flotilla.retry.GrowingPause;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -32,7 +33,7 @@ import org.slf4j.LoggerFactory;
 final class MemberPartitions {
 
   private static final Logger LOG = LoggerFactory.getLogger(MemberPartitions.class);
-  private static final long TRY_AGAIN_MS = 500;
+  private static final GrowingPause PAUSE = new GrowingPause(100, 500);
 
   /** What the member is told, on the serial executor. */
   interface Listener {
@@ -55,6 +56,7 @@ final class MemberPartitions {
   private final HeldPartitions held = new HeldPartitions();
   private final Map<PartitionId, Long> dead = new HashMap<>(); // lost here, by generation
   private SessionAssignment latest = SessionAssignment.getDefaultInstance();
+  private int retries; // since the latest assignment
   private boolean told;
   private boolean late;
   private boolean lateDue;
@@ -87,6 +89,7 @@ final class MemberPartitions {
   /** Everything that the member has now. */
   void assigned(SessionAssignment assignment) {
     latest = assignment;
+    retries = 0;
     if (!stopped) {
       reconcile();
     }
@@ -147,7 +150,7 @@ final class MemberPartitions {
 
   private void again(Runnable task) {
     context.after(
-        TRY_AGAIN_MS,
+        PAUSE.afterMs(++retries),
         () -> {
           if (!stopped && !closed) {
             task.run();

@@ -40,7 +40,7 @@ public final class FlotillaClient implements AutoCloseable {
                 builder.requestTimeout,
                 builder.connectTimeout,
                 builder.routeToLeaders,
-                builder.onPassedOver));
+                builder.onSkipped));
   }
 
   private static Credentials credentials(Builder builder, List<String> servers) {
@@ -144,7 +144,7 @@ public final class FlotillaClient implements AutoCloseable {
     private Duration connectTimeout = ChronoUnit.FOREVER.getDuration();
     private boolean useSavedLogin = true;
     private boolean routeToLeaders = true;
-    private Consumer<PassedOver> onPassedOver = what -> {};
+    private Consumer<SkippedEvents> onSkipped = what -> {};
 
     private Builder(String servers) {
       Arguments.notNull("servers", servers);
@@ -256,9 +256,9 @@ public final class FlotillaClient implements AutoCloseable {
      * Told of events that cannot be read, beside a warning in the log, whoever of this client
      * reads. Called by the reading thread, which must not be held up.
      */
-    public Builder onPassedOver(Consumer<PassedOver> told) {
+    public Builder onSkipped(Consumer<SkippedEvents> told) {
       Arguments.notNull("told", told);
-      this.onPassedOver = told;
+      this.onSkipped = told;
       return this;
     }
 

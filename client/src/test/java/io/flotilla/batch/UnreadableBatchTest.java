@@ -7,9 +7,9 @@ import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.GroupConsumer;
 import io.flotilla.client.GroupOptions;
-import io.flotilla.client.PassedOver;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ReceivedEvent;
+import io.flotilla.client.SkippedEvents;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
@@ -35,10 +35,10 @@ class UnreadableBatchTest {
   private static final Duration LONG = Duration.ofSeconds(20);
   private static final TopicPartition T0 = new TopicPartition("t", 0);
 
-  private final List<PassedOver> passedOver = new CopyOnWriteArrayList<>();
+  private final List<SkippedEvents> passedOver = new CopyOnWriteArrayList<>();
   private ToyCluster cluster = new ToyCluster(1);
   private FlotillaClient client =
-      FlotillaClient.builder(cluster.servers()).onPassedOver(passedOver::add).build();
+      FlotillaClient.builder(cluster.servers()).onSkipped(passedOver::add).build();
 
   @BeforeEach
   void fiveEvents() {
@@ -90,9 +90,9 @@ class UnreadableBatchTest {
       assertThat(subscriber.positions().offsets()).containsEntry(0, 5L);
     }
     assertThat(values).containsExactly("v0", "v2", "v3");
-    assertThat(passedOver).extracting(PassedOver::partition).containsOnly(T0);
-    assertThat(passedOver).extracting(PassedOver::from).containsExactly(1L, 4L);
-    assertThat(passedOver).extracting(PassedOver::to).containsExactly(2L, 5L);
+    assertThat(passedOver).extracting(SkippedEvents::partition).containsOnly(T0);
+    assertThat(passedOver).extracting(SkippedEvents::from).containsExactly(1L, 4L);
+    assertThat(passedOver).extracting(SkippedEvents::to).containsExactly(2L, 5L);
   }
 
   @ParameterizedTest
@@ -111,6 +111,6 @@ class UnreadableBatchTest {
     }
     assertThat(events).extracting(ReceivedEvent::valueText).containsExactly("v1", "v3", "v4");
     assertThat(cluster.committed("g", "t", 0)).isEqualTo(5);
-    assertThat(passedOver).extracting(PassedOver::from).containsExactly(0L, 2L);
+    assertThat(passedOver).extracting(SkippedEvents::from).containsExactly(0L, 2L);
   }
 }

@@ -9,7 +9,7 @@ import io.flotilla.console.monitor.ClusterMonitor;
 import io.flotilla.console.page.Pages;
 import io.flotilla.console.page.ServingNode;
 import io.flotilla.console.web.Answers;
-import io.flotilla.console.web.Guard;
+import io.flotilla.console.web.OriginCheck;
 import io.flotilla.console.web.Params;
 import io.flotilla.console.web.Refusal;
 import io.flotilla.console.web.StaticFiles;
@@ -48,7 +48,7 @@ public final class Console implements HttpHandler, AutoCloseable {
   private static final String ACTIONS = "/api/actions/";
 
   private final ConsoleOptions options;
-  private final Guard guard;
+  private final OriginCheck originCheck;
   private final StaticFiles files = new StaticFiles();
   private final Streams streams = new Streams();
   private final ClusterMonitor monitor = new ClusterMonitor(() -> client().admin());
@@ -67,8 +67,8 @@ public final class Console implements HttpHandler, AutoCloseable {
     this.options = options;
     this.sessions = new Sessions(options.logins(), this::connect, monitor);
     this.everybody = options.tls() == null ? new Sessions.Session(this::client, monitor) : null;
-    guard =
-        new Guard(
+    originCheck =
+        new OriginCheck(
             options.hosts().stream()
                 .map(name -> name.toLowerCase(Locale.ROOT))
                 .collect(Collectors.toSet()),
@@ -128,7 +128,7 @@ public final class Console implements HttpHandler, AutoCloseable {
 
   /** On the thread that brings the request: who has not logged in takes none of the console's. */
   private boolean admit(HttpExchange exchange) {
-    guard.check(exchange);
+    originCheck.check(exchange);
     Sessions.Session session = session(exchange);
     try {
       threads.execute(() -> answer(exchange, () -> route(exchange, session)));
@@ -156,7 +156,8 @@ public final class Console implements HttpHandler, AutoCloseable {
       throws IOException, InterruptedException {
     String path = exchange.getRequestURI().getPath();
     if (path.startsWith(ACTIONS)) {
-      Object done = session.actions.run(path.substring(ACTIONS.length()), guard.action(exchange));
+      Object done =
+          session.actions.run(path.substring(ACTIONS.length()), originCheck.action(exchange));
       Answers.send(exchange, done);
       return false;
     }

@@ -4,7 +4,7 @@ import io.flotilla.client.GroupDescription;
 import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
-import io.flotilla.words.Words;
+import io.flotilla.words.DisplayFormat;
 import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -41,9 +41,9 @@ final class GroupCheck {
     }
     int left = evidence.groupsLeft();
     return found.orOk(
-        Words.count(evidence.groups().size(), "group")
+        DisplayFormat.count(evidence.groups().size(), "group")
             + " looked at"
-            + (left > 0 ? ", " + Words.count(left) + " more were not" : ""));
+            + (left > 0 ? ", " + DisplayFormat.count(left) + " more were not" : ""));
   }
 
   private static boolean alone(GroupDescription group) {
@@ -51,10 +51,10 @@ final class GroupCheck {
   }
 
   private static String sentence(GroupDescription group, Worst worst) {
-    String name = "group " + Words.printable(group.name());
-    String events = Words.count(worst.progress().lagEvents(), "event");
-    String where = Words.printable(worst.partition().partition().toString());
-    String lag = Words.duration(worst.progress().lag());
+    String name = "group " + DisplayFormat.printable(group.name());
+    String events = DisplayFormat.count(worst.progress().lagEvents(), "event");
+    String where = DisplayFormat.printable(worst.partition().partition().toString());
+    String lag = DisplayFormat.duration(worst.progress().lag());
     return alone(group)
         ? name + " has no members: " + events + " in " + where + ", the oldest waits for " + lag
         : name
@@ -83,9 +83,9 @@ final class GroupCheck {
         return silent.compareTo(LAG_WARN) < 0
             ? ""
             : "; member "
-                + Words.printable(member.memberId() + " at " + member.host())
+                + DisplayFormat.printable(member.memberId() + " at " + member.host())
                 + " has acknowledged nothing for "
-                + Words.duration(silent);
+                + DisplayFormat.duration(silent);
       }
     }
     return "";

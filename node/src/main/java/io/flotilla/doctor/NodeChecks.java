@@ -5,7 +5,7 @@ import io.flotilla.client.NodeDescription;
 import io.flotilla.client.NodeDescription.DiskState;
 import io.flotilla.client.NodeDescription.Load;
 import io.flotilla.client.NodeDescription.State;
-import io.flotilla.words.Words;
+import io.flotilla.words.DisplayFormat;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,7 +47,7 @@ public final class NodeChecks {
       }
     }
     return found.orOk(
-        Words.count(cluster.nodes().size(), "node")
+        DisplayFormat.count(cluster.nodes().size(), "node")
             + " known, and all of them answer"
             + cluster.nodes().stream()
                 .filter(NodeDescription::draining)
@@ -82,7 +82,11 @@ public final class NodeChecks {
       double share = (double) node.diskFreeBytes() / Math.max(1, node.diskTotalBytes());
       least = Math.min(least, share);
       String free =
-          name(node) + " has " + Words.bytes(node.diskFreeBytes()) + " free, " + percent(share);
+          name(node)
+              + " has "
+              + DisplayFormat.bytes(node.diskFreeBytes())
+              + " free, "
+              + percent(share);
       if (node.diskState() == DiskState.FULL) {
         found.fail(free + ": publishing is refused wherever it has a replica");
       } else if (node.diskState() == DiskState.WARN || share < FREE_SHARE_WARN) {
@@ -107,7 +111,7 @@ public final class NodeChecks {
       told(found, "node " + cluster.answeredBy(), ahead, "this machine");
     }
     return found.orOk(
-        "clocks differ by " + Words.duration(most) + " at most, as far as asking tells");
+        "clocks differ by " + DisplayFormat.duration(most) + " at most, as far as asking tells");
   }
 
   private static void told(Finding.Collector found, String who, Duration ahead, String ofWhom) {
@@ -115,7 +119,7 @@ public final class NodeChecks {
     String what =
         who
             + "'s clock is "
-            + Words.duration(off)
+            + DisplayFormat.duration(off)
             + (ahead.isNegative() ? " behind that of " : " ahead of that of ")
             + ofWhom;
     if (off.compareTo(CLOCK_FAIL) >= 0) {
@@ -148,7 +152,7 @@ public final class NodeChecks {
   static Finding security(ClusterDescription cluster) {
     Finding.Collector found =
         new Finding.Collector(Check.SECURITY).shownBy("flotilla", "security", "status");
-    cluster.securityWarnings().forEach(warning -> found.warn(Words.printable(warning)));
+    cluster.securityWarnings().forEach(warning -> found.warn(DisplayFormat.printable(warning)));
     return found.orOk("no node warns of its certificates or of an identity provider");
   }
 
@@ -167,7 +171,14 @@ public final class NodeChecks {
   private static void near(
       Finding.Collector found, NodeDescription node, long has, long most, String what) {
     if (most > 0 && has >= LIMIT_SHARE_WARN * most) {
-      found.warn(name(node) + " has " + Words.count(has) + " of " + Words.count(most) + " " + what);
+      found.warn(
+          name(node)
+              + " has "
+              + DisplayFormat.count(has)
+              + " of "
+              + DisplayFormat.count(most)
+              + " "
+              + what);
     }
   }
 

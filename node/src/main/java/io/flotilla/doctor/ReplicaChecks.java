@@ -4,7 +4,7 @@ import io.flotilla.client.ClusterDescription;
 import io.flotilla.client.ReplicaDescription;
 import io.flotilla.client.ReplicaDescription.Role;
 import io.flotilla.client.TopicPartition;
-import io.flotilla.words.Words;
+import io.flotilla.words.DisplayFormat;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,9 +40,9 @@ public final class ReplicaChecks {
   /** Answers hold 10,000 replicas at most. */
   private static String seen(ClusterDescription cluster, int looked) {
     int left = cluster.partitionCount() - looked;
-    return Words.count(looked, "partition")
+    return DisplayFormat.count(looked, "partition")
         + " looked at"
-        + (left > 0 ? ", " + Words.count(left) + " more are not told by one call" : "");
+        + (left > 0 ? ", " + DisplayFormat.count(left) + " more are not told by one call" : "");
   }
 
   private static Finding leaderless(
@@ -88,20 +88,21 @@ public final class ReplicaChecks {
     silent.forEach(
         (node, count) ->
             found.warn(
-                Words.count(count)
+                DisplayFormat.count(count)
                     + " of "
-                    + Words.count(partitions.size(), "partition")
+                    + DisplayFormat.count(partitions.size(), "partition")
                     + " lack their replica on node "
                     + node));
     joining.forEach(
         (node, count) ->
-            found.warn("node " + node + " has " + Words.count(count, "replica") + " to rebuild"));
+            found.warn(
+                "node " + node + " has " + DisplayFormat.count(count, "replica") + " to rebuild"));
     return found.orOk(seen);
   }
 
   private static Finding stuck(ClusterDescription cluster) {
     Finding.Collector found = new Finding.Collector(Check.REPLICAS_STUCK);
-    cluster.stuckMoves().forEach(move -> found.warn(Words.printable(move)));
+    cluster.stuckMoves().forEach(move -> found.warn(DisplayFormat.printable(move)));
     return found.orOk("all replicas that should move can");
   }
 
@@ -109,18 +110,19 @@ public final class ReplicaChecks {
     Finding.Collector found = new Finding.Collector(Check.FOLLOWERS_BEHIND);
     for (ReplicaDescription replica : cluster.replicas()) {
       if (replica.lagEvents() >= BEHIND_WARN) {
-        found.warn(name(replica) + " is " + Words.count(replica.lagEvents(), "event") + " behind");
+        found.warn(
+            name(replica) + " is " + DisplayFormat.count(replica.lagEvents(), "event") + " behind");
       }
     }
     return found.orOk(seen);
   }
 
   private static String name(TopicPartition partition) {
-    return Words.printable(partition.toString());
+    return DisplayFormat.printable(partition.toString());
   }
 
   private static String name(ReplicaDescription replica) {
-    return Words.printable(replica.topic())
+    return DisplayFormat.printable(replica.topic())
         + "-"
         + replica.partition()
         + " on node "

@@ -13,7 +13,7 @@ import io.flotilla.node.controller.ReplicaBalancer;
 import io.flotilla.node.coordinator.CoordinatorSet;
 import io.flotilla.node.coordinator.GroupTime;
 import io.flotilla.node.core.StateMachine;
-import io.flotilla.node.core.group.GroupMachine;
+import io.flotilla.node.core.group.ConsumerGroupMachine;
 import io.flotilla.node.core.log.LogListener;
 import io.flotilla.node.core.log.PartitionGroupMachine;
 import io.flotilla.node.core.metadata.MetadataImage;
@@ -138,16 +138,16 @@ public final class FlotillaNode implements AutoCloseable {
     security = new NodeSecurity(config);
     channels = new PeerChannels(config.grpc().messageBytesMax(), security);
     book = new AddressBook(config.nodes());
-    DamageControl damage =
-        new DamageControl(
+    StartupRecovery startup =
+        new StartupRecovery(
             config,
             new RocksSettings(memory.store(), memory.writeBuffers(), memory.openFilesMax()),
             identityFile,
             book,
             channels,
             this.fatal);
-    store = damage.openStore();
-    identity = damage.identity();
+    store = startup.openStore();
+    identity = startup.identity();
     raft =
         new RaftHost(
             raftConfig,
@@ -252,8 +252,8 @@ public final class FlotillaNode implements AutoCloseable {
       return metadata.open(store);
     }
     if (Coordinators.isCoordinator(group)) {
-      GroupMachine machine =
-          new GroupMachine(group, store, names -> coordinators.changed(group, names));
+      ConsumerGroupMachine machine =
+          new ConsumerGroupMachine(group, store, names -> coordinators.changed(group, names));
       coordinators.opened(group, machine);
       return machine;
     }

@@ -81,7 +81,7 @@ public final class Main {
       LOG.info("settings from {}: {}", file == null ? "the environment" : file, loaded.given());
       ClusterFileFetch.ifMissing(loaded.config(), environment);
       NodeConfig config = Joining.complete(loaded.config());
-      ProxyForCollectors.install(config);
+      ExternalProxySelector.install(config);
       NativeHeap.keepTrimmed();
       run(config);
     } catch (ConfigException e) {

@@ -4,9 +4,9 @@ import io.flotilla.client.Access;
 import io.flotilla.client.Admin;
 import io.flotilla.client.GroupConsumer;
 import io.flotilla.client.GroupOptions;
-import io.flotilla.client.PassedOver;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerOptions;
+import io.flotilla.client.SkippedEvents;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
 import io.flotilla.client.internal.admin.AccessCalls;
@@ -33,7 +33,7 @@ import java.util.function.Consumer;
 public final class ClientParts implements AutoCloseable {
 
   private final ClusterConnection cluster;
-  private final Consumer<PassedOver> onPassedOver;
+  private final Consumer<SkippedEvents> onSkipped;
   private final AdminCalls admin;
   private final Set<AutoCloseable> parts = ConcurrentHashMap.newKeySet();
   private final ExitHook exitHook = new ExitHook(parts);
@@ -45,7 +45,7 @@ public final class ClientParts implements AutoCloseable {
       Duration requestTimeout,
       Duration connectTimeout,
       boolean routeToLeaders,
-      Consumer<PassedOver> onPassedOver) {}
+      Consumer<SkippedEvents> onSkipped) {}
 
   public ClientParts(List<Address> given, Settings settings) {
     this.cluster =
@@ -56,7 +56,7 @@ public final class ClientParts implements AutoCloseable {
             settings.connectTimeout(),
             settings.routeToLeaders());
     this.admin = new AdminCalls(cluster, settings.requestTimeout());
-    this.onPassedOver = settings.onPassedOver();
+    this.onSkipped = settings.onSkipped();
   }
 
   public Admin admin() {
@@ -72,12 +72,12 @@ public final class ClientParts implements AutoCloseable {
   }
 
   public Subscriber subscribe(SubscribeOptions options) {
-    return new FetchSubscriber(options, cluster, onPassedOver, admin, parts);
+    return new FetchSubscriber(options, cluster, onSkipped, admin, parts);
   }
 
   public GroupConsumer join(GroupOptions options) {
     FetchGroupConsumer consumer =
-        new FetchGroupConsumer(options, cluster, onPassedOver, admin.timeout(), parts);
+        new FetchGroupConsumer(options, cluster, onSkipped, admin.timeout(), parts);
     consumer.start();
     return consumer;
   }

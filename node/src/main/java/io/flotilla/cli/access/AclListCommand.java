@@ -1,7 +1,7 @@
 package io.flotilla.cli.access;
 
 import io.flotilla.cli.command.Examples;
-import io.flotilla.cli.command.LookAction;
+import io.flotilla.cli.command.WatchableAction;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
 import io.flotilla.cli.output.Table;
@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
 @Examples(
     value = {"flotilla acl list", "flotilla acl list billing"},
     seeAlso = {"flotilla acl check", "flotilla user list"})
-final class AclListCommand extends LookAction {
+final class AclListCommand extends WatchableAction {
 
   @Parameters(
       paramLabel = "WHO",

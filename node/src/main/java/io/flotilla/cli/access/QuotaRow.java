@@ -2,7 +2,7 @@ package io.flotilla.cli.access;
 
 import io.flotilla.cli.output.Doc;
 import io.flotilla.client.Quota;
-import io.flotilla.words.Words;
+import io.flotilla.words.DisplayFormat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -46,10 +46,10 @@ record QuotaRow(
       words.add("read " + size(readRate) + "/s");
     }
     if (requestRate != null) {
-      words.add(Words.count(requestRate, "request") + "/s");
+      words.add(DisplayFormat.count(requestRate, "request") + "/s");
     }
     if (streams != null) {
-      words.add(Words.count(streams, "stream"));
+      words.add(DisplayFormat.count(streams, "stream"));
     }
     return words;
   }

@@ -2,7 +2,7 @@ package io.flotilla.cli.access;
 
 import io.flotilla.cli.command.DurationConverter;
 import io.flotilla.cli.command.Examples;
-import io.flotilla.cli.command.LookAction;
+import io.flotilla.cli.command.WatchableAction;
 import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
@@ -41,7 +41,7 @@ import picocli.CommandLine.Option;
 @Examples(
     value = {"flotilla security status", "flotilla security status --since 5m -o json"},
     seeAlso = {"flotilla user create", "flotilla acl allow"})
-final class SecurityStatusCommand extends LookAction {
+final class SecurityStatusCommand extends WatchableAction {
 
   private static final String OBSERVE = "observe";
   private static final int FINGERPRINT_CHARS = 19;

@@ -1,7 +1,7 @@
 package io.flotilla.cli.access;
 
 import io.flotilla.cli.command.Examples;
-import io.flotilla.cli.command.LookAction;
+import io.flotilla.cli.command.WatchableAction;
 import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
@@ -19,7 +19,7 @@ import picocli.CommandLine.Command;
 @Examples(
     value = {"flotilla user list", "flotilla user list -o ndjson"},
     seeAlso = {"flotilla acl list"})
-final class UserListCommand extends LookAction {
+final class UserListCommand extends WatchableAction {
 
   /** One user. */
   @Doc("A user; or role:NAME or *, if it has a quota.")

@@ -42,9 +42,9 @@ public final class BenchEndToEndCommand extends LoadAction {
     Payloads payloads = Payloads.of(what, printer.terminal());
     LoadGenerator.Plan plan = new LoadGenerator.Plan(where.topic, 1, 1, rate);
     where.open(client);
-    try (DueReader reader = new DueReader(client, where.topic);
+    try (LatencyReader reader = new LatencyReader(client, where.topic);
         LoadGenerator load =
-            load(client, plan, (n, due) -> DueReader.stamped(payloads.event(n), due))) {
+            load(client, plan, (n, due) -> LatencyReader.stamped(payloads.event(n), due))) {
       Measurement measurement = new Measurement(load, printer.terminal(), Processes.nodes(client));
       measurement.warmUp(time.warmUp);
       reader.times();

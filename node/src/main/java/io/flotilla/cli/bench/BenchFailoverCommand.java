@@ -137,9 +137,10 @@ public final class BenchFailoverCommand extends Action {
     LoadGenerator.Plan plan = new LoadGenerator.Plan(TOPIC, 1, 1, rate);
     int leader;
     KillFigures figures;
-    try (DueReader reader = new DueReader(client, TOPIC);
+    try (LatencyReader reader = new LatencyReader(client, TOPIC);
         LoadGenerator load =
-            new LoadGenerator(client::producer, plan, (n, due) -> DueReader.stamped(TICK, due))) {
+            new LoadGenerator(
+                client::producer, plan, (n, due) -> LatencyReader.stamped(TICK, due))) {
       load.start();
       Await.pass(BEFORE);
       leader = leader(client);

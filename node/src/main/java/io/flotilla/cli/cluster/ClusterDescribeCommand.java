@@ -3,7 +3,7 @@ package io.flotilla.cli.cluster;
 import io.flotilla.cli.cluster.ClusterDetail.NodeRow;
 import io.flotilla.cli.cluster.ClusterDetail.ReplicaRow;
 import io.flotilla.cli.command.Examples;
-import io.flotilla.cli.command.LookAction;
+import io.flotilla.cli.command.WatchableAction;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
 import io.flotilla.cli.output.Table;
@@ -24,7 +24,7 @@ import picocli.CommandLine.Command;
       "flotilla cluster describe --watch"
     },
     seeAlso = {"flotilla topic describe"})
-final class ClusterDescribeCommand extends LookAction {
+final class ClusterDescribeCommand extends WatchableAction {
 
   @Override
   public Shape shape() {

@@ -77,7 +77,7 @@ public abstract class ClusterAction extends Action {
           .clientName("flotilla-cli")
           .requestTimeout(timeout())
           .connectTimeout(CONNECT_TIMEOUT)
-          .onPassedOver(what -> printer.terminal().note("warning: " + what))
+          .onSkipped(what -> printer.terminal().note("warning: " + what))
           .build();
     } catch (IllegalArgumentException e) {
       throw CliException.usage(

@@ -61,7 +61,7 @@ public final class DemoCommand extends Action {
                 .requestTimeout(ASK_TIMEOUT)
                 .connectTimeout(Duration.ZERO)
                 .build()) {
-      return new Play(folder, cluster, client, printer).run();
+      return new DemoSteps(folder, cluster, client, printer).run();
     }
   }
 }

@@ -50,7 +50,7 @@ final class LiveReader {
     try {
       while (!stopped) {
         for (ReceivedEvent event : subscriber.poll(POLL)) {
-          Long number = Story.number(event);
+          Long number = DemoEvents.number(event);
           if (number != null) {
             ledger.received(number, event);
             teller.accept(event);

@@ -53,7 +53,7 @@ final class SteadyPublisher implements AutoCloseable {
     ledger.published();
     var unused =
         producer
-            .publish(Story.TOPIC, Story.event(number))
+            .publish(DemoEvents.TOPIC, DemoEvents.event(number))
             .whenComplete((position, failure) -> answered(number, position, failure));
   }
 

@@ -56,13 +56,13 @@ public final class ExplainGroupCommand extends ClusterAction {
 
   private GroupCase judge(Admin admin) throws InterruptedException {
     GroupDescription first = admin.describeGroup(name);
-    if (!GroupJudge.wantsSecondLook(first)) {
-      return new GroupJudge(null, first, Duration.ZERO, Instant.now()).judge();
+    if (!GroupDiagnoser.wantsSecondLook(first)) {
+      return new GroupDiagnoser(null, first, Duration.ZERO, Instant.now()).judge();
     }
     long looked = System.nanoTime();
     TimeUnit.MILLISECONDS.sleep(APART.toMillis());
     GroupDescription second = admin.describeGroup(name);
     Duration apart = Duration.ofNanos(System.nanoTime() - looked);
-    return new GroupJudge(first, second, apart, Instant.now()).judge();
+    return new GroupDiagnoser(first, second, apart, Instant.now()).judge();
   }
 }

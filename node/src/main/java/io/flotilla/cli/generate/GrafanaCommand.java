@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 @Examples(
     value = {"flotilla generate grafana", "flotilla generate grafana -o json"},
     seeAlso = {"flotilla generate prometheus-rules"})
-final class GrafanaCommand extends CarriedFile {
+final class GrafanaCommand extends BundledFile {
 
   @Override
   String name() {

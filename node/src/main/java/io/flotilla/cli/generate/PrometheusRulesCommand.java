@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 @Examples(
     value = {"flotilla generate prometheus-rules", "flotilla generate prometheus-rules -o json"},
     seeAlso = {"flotilla generate grafana", "flotilla doctor"})
-final class PrometheusRulesCommand extends CarriedFile {
+final class PrometheusRulesCommand extends BundledFile {
 
   @Override
   String name() {

@@ -1,7 +1,7 @@
 package io.flotilla.cli.group;
 
 import io.flotilla.cli.command.Examples;
-import io.flotilla.cli.command.LookAction;
+import io.flotilla.cli.command.WatchableAction;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
 import io.flotilla.client.FlotillaClient;
@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
       "flotilla group describe billing -o json"
     },
     seeAlso = {"flotilla group list", "flotilla group reset"})
-final class GroupDescribeCommand extends LookAction {
+final class GroupDescribeCommand extends WatchableAction {
 
   @Parameters(paramLabel = "NAME", description = "The consumer group.")
   String name = "";

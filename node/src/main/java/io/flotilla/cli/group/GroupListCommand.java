@@ -1,7 +1,7 @@
 package io.flotilla.cli.group;
 
 import io.flotilla.cli.command.Examples;
-import io.flotilla.cli.command.LookAction;
+import io.flotilla.cli.command.WatchableAction;
 import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
 @Examples(
     value = {"flotilla group list", "flotilla group list billing", "flotilla group list -o ndjson"},
     seeAlso = {"flotilla group describe"})
-final class GroupListCommand extends LookAction {
+final class GroupListCommand extends WatchableAction {
 
   /** One group. */
   @Doc("A consumer group.")

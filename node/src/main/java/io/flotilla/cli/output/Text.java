@@ -1,6 +1,6 @@
 package io.flotilla.cli.output;
 
-import io.flotilla.words.Words;
+import io.flotilla.words.DisplayFormat;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -18,22 +18,22 @@ public final class Text {
 
   /** {@code 101,229}. By hand, because formatting a number makes Java read its locale data. */
   public static String count(long number) {
-    return Words.count(number);
+    return DisplayFormat.count(number);
   }
 
   /** {@code 1 event}, {@code 2 events}. */
   public static String count(long number, String noun) {
-    return Words.count(number, noun);
+    return DisplayFormat.count(number, noun);
   }
 
   /** {@code 512 B}, {@code 1.5 KiB}, {@code 3.2 MiB}. */
   public static String bytes(long bytes) {
-    return Words.bytes(bytes);
+    return DisplayFormat.bytes(bytes);
   }
 
   /** {@code 850 ms}, {@code 4.2 s}. */
   public static String duration(Duration duration) {
-    return Words.duration(duration);
+    return DisplayFormat.duration(duration);
   }
 
   /** To the second, with its zone. */
@@ -48,7 +48,7 @@ public final class Text {
    * written as escapes, so that an event cannot move the cursor or fake a row.
    */
   public static String printable(String text) {
-    return Words.printable(text);
+    return DisplayFormat.printable(text);
   }
 
   /** At most this many characters, the last one an ellipsis when something was cut. */

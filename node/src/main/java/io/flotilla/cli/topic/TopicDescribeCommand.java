@@ -1,7 +1,7 @@
 package io.flotilla.cli.topic;
 
 import io.flotilla.cli.command.Examples;
-import io.flotilla.cli.command.LookAction;
+import io.flotilla.cli.command.WatchableAction;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
 import io.flotilla.cli.output.Table;
@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
 @Examples(
     value = {"flotilla topic describe orders", "flotilla topic describe orders -o json"},
     seeAlso = {"flotilla cluster describe", "flotilla topic list"})
-final class TopicDescribeCommand extends LookAction {
+final class TopicDescribeCommand extends WatchableAction {
 
   @Parameters(paramLabel = "NAME", description = "The topic.")
   String name = "";

@@ -1,7 +1,7 @@
 package io.flotilla.cli.topic;
 
 import io.flotilla.cli.command.Examples;
-import io.flotilla.cli.command.LookAction;
+import io.flotilla.cli.command.WatchableAction;
 import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
 @Examples(
     value = {"flotilla topic list", "flotilla topic list orders.", "flotilla topic list --watch"},
     seeAlso = {"flotilla topic describe"})
-final class TopicListCommand extends LookAction {
+final class TopicListCommand extends WatchableAction {
 
   /** One topic. */
   @Doc("A topic.")

@@ -4,7 +4,7 @@ import io.flotilla.doctor.Checks;
 import io.flotilla.doctor.Finding;
 import io.flotilla.doctor.Verdict;
 import io.flotilla.sampler.ClusterSample;
-import io.flotilla.words.Words;
+import io.flotilla.words.DisplayFormat;
 import java.util.List;
 import java.util.Locale;
 
@@ -50,9 +50,10 @@ record Headline(Level level, String sentence, List<String> more) {
   private static String healthy(ClusterSample sample) {
     int nodes = sample.cluster().nodes().size();
     int partitions = sample.cluster().partitionCount();
-    String first = "Healthy: " + sample.nodesUp() + " of " + Words.count(nodes, "node") + " up, ";
+    String first =
+        "Healthy: " + sample.nodesUp() + " of " + DisplayFormat.count(nodes, "node") + " up, ";
     return partitions == 0
         ? first + "no topics yet"
-        : first + Words.count(partitions, "partition") + ", all led and replicated";
+        : first + DisplayFormat.count(partitions, "partition") + ", all led and replicated";
   }
 }

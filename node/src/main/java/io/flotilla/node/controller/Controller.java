@@ -55,7 +55,7 @@ public final class Controller {
   private final Supplier<MetadataImage> image;
   private final PartitionConfig config;
   private final FullDisks disks;
-  private final TopicQueue queue;
+  private final TopicCommandQueue queue;
   private final NodeWatch nodes;
 
   /**
@@ -75,7 +75,7 @@ public final class Controller {
     this.config = config;
     this.disks = disks;
     this.nodes = nodes;
-    this.queue = new TopicQueue(this::propose, entryBytesMax / 2);
+    this.queue = new TopicCommandQueue(this::propose, entryBytesMax / 2);
     proposer.completeBy(this::placed);
   }
 
@@ -96,10 +96,10 @@ public final class Controller {
    *     groups, which are chosen here
    */
   public List<CompletableFuture<Integer>> createTopics(List<CreateTopic> topics) {
-    return queued(topics.stream().map(TopicQueue.Change::of).toList());
+    return queued(topics.stream().map(TopicCommandQueue.Change::of).toList());
   }
 
-  private List<CompletableFuture<Integer>> queued(List<TopicQueue.Change> changes) {
+  private List<CompletableFuture<Integer>> queued(List<TopicCommandQueue.Change> changes) {
     queue.add(changes);
     return changes.stream().map(change -> change.topicId).toList();
   }
@@ -117,7 +117,7 @@ public final class Controller {
   }
 
   /** On the leader, by the metadata of this moment. */
-  private CompletableFuture<MetadataOutcome> propose(List<TopicQueue.Change> changes) {
+  private CompletableFuture<MetadataOutcome> propose(List<TopicCommandQueue.Change> changes) {
     mustLead();
     MetadataImage now = image.get();
     MetadataCommand command =
@@ -127,7 +127,7 @@ public final class Controller {
         : proposer.propose(command);
   }
 
-  private MetadataCommand creations(MetadataImage now, List<TopicQueue.Change> changes) {
+  private MetadataCommand creations(MetadataImage now, List<TopicCommandQueue.Change> changes) {
     Placement placement = placement(now);
     int usual = Math.min(REPLICATION_FACTOR_DEFAULT, now.nodes().size());
     placement.expect(
@@ -136,8 +136,8 @@ public final class Controller {
             .map(replicas -> replicas == 0 ? usual : replicas)
             .sum());
     CreateTopics.Builder command = CreateTopics.newBuilder();
-    for (Iterator<TopicQueue.Change> each = changes.iterator(); each.hasNext(); ) {
-      TopicQueue.Change change = each.next();
+    for (Iterator<TopicCommandQueue.Change> each = changes.iterator(); each.hasNext(); ) {
+      TopicCommandQueue.Change change = each.next();
       try {
         command.addTopics(placed(now, requireNonNull(change.created), placement));
       } catch (FlotillaException refusal) {
@@ -152,10 +152,10 @@ public final class Controller {
   /**
    * Groups that carry nothing any more are closed on nodes that have more than they are to have.
    */
-  private MetadataCommand deletions(MetadataImage now, List<TopicQueue.Change> changes) {
+  private MetadataCommand deletions(MetadataImage now, List<TopicCommandQueue.Change> changes) {
     DeleteTopics.Builder command = DeleteTopics.newBuilder();
     Set<Integer> gone = new HashSet<>();
-    for (TopicQueue.Change change : changes) {
+    for (TopicCommandQueue.Change change : changes) {
       DeleteTopic topic = requireNonNull(change.deleted);
       TopicInfo known = now.topic(topic.getName());
       if (known != null) {
@@ -282,7 +282,7 @@ public final class Controller {
 
   /** Deletes topics, each for itself. Answers the id of each; fails as it is refused. */
   public List<CompletableFuture<Integer>> deleteTopics(List<DeleteTopic> topics) {
-    return queued(topics.stream().map(TopicQueue.Change::of).toList());
+    return queued(topics.stream().map(TopicCommandQueue.Change::of).toList());
   }
 
   /** Refuses a topic as {@link #deleteTopics} would; deletes nothing. */

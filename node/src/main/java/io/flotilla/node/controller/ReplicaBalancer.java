@@ -1,10 +1,10 @@
 package io.flotilla.node.controller;
 
 import io.flotilla.node.config.PartitionConfig;
-import io.flotilla.node.core.metadata.EnoughNodes;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
+import io.flotilla.node.core.metadata.ReplicaCountCheck;
 import io.flotilla.node.disk.FullDisks;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.NodeIdentity;
@@ -287,7 +287,7 @@ public final class ReplicaBalancer implements AutoCloseable {
       MetadataImage now = image.get();
       List<NodeInfo> nodes = chosen(now, wanted, above);
       if (!cancelled && !nodes.isEmpty()) {
-        EnoughNodes.demandWithout(
+        ReplicaCountCheck.demandWithout(
             nodes.stream().map(NodeInfo::nodeId).toList(),
             now.nodes().values(),
             now.topics().values());

@@ -1,8 +1,8 @@
 package io.flotilla.node.coordinator;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.node.core.group.ConsumerGroupMachine;
 import io.flotilla.node.core.group.GroupImage;
-import io.flotilla.node.core.group.GroupMachine;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
@@ -35,9 +35,9 @@ import org.slf4j.LoggerFactory;
 /**
  * This node's replica of a group coordinator. While it leads, it has a session for each connected
  * member. When a member's stream ends, a timer starts ({@link Expiries}). When that fires, the
- * coordinator proposes to remove the member, and {@link GroupMachine} assigns its partitions to
- * others. After a change of leader, members have {@link #FAIL_OVER} more time to reconnect.
- * Confined to flotilla-coordinator.
+ * coordinator proposes to remove the member, and {@link ConsumerGroupMachine} assigns its
+ * partitions to others. After a change of leader, members have {@link #FAIL_OVER} more time to
+ * reconnect. Confined to flotilla-coordinator.
  */
 final class Coordinator {
 
@@ -49,7 +49,7 @@ final class Coordinator {
   private static final GrowingPause PAUSE = new GrowingPause(250, 1_000);
 
   private final long group;
-  private final GroupMachine machine;
+  private final ConsumerGroupMachine machine;
   private final CommandQueue queue;
   private final Supplier<MetadataImage> metadata;
   private final Map<String, Session> sessions = new HashMap<>(); // by member id
@@ -60,7 +60,7 @@ final class Coordinator {
 
   Coordinator(
       long group,
-      GroupMachine machine,
+      ConsumerGroupMachine machine,
       CommandQueue queue,
       Supplier<MetadataImage> metadata,
       Expiries.Timer timer) {

@@ -1,8 +1,8 @@
 package io.flotilla.node.coordinator;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.node.core.group.ConsumerGroupMachine;
 import io.flotilla.node.core.group.GroupImage;
-import io.flotilla.node.core.group.GroupMachine;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.metrics.Latency;
 import io.flotilla.node.model.Coordinators;
@@ -95,7 +95,7 @@ public final class CoordinatorSet implements AutoCloseable {
   }
 
   /** A coordinator group was opened here, for the first time or again on other rows. */
-  public void opened(long group, GroupMachine machine) {
+  public void opened(long group, ConsumerGroupMachine machine) {
     thread.execute(
         () -> {
           Coordinator before = coordinators.get(group);

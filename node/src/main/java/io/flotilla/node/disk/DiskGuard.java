@@ -27,7 +27,7 @@ public final class DiskGuard implements AutoCloseable {
   private static final String RESERVE = "disk-reserve";
 
   private final DiskConfig config;
-  private final Watermarks watermarks;
+  private final DiskThresholds thresholds;
   private final List<Path> folders;
   private final Map<Path, FileStore> disks = new HashMap<>();
   private final ReserveFile reserve;
@@ -42,7 +42,7 @@ public final class DiskGuard implements AutoCloseable {
    */
   public DiskGuard(DiskConfig config, Path dir, List<String> parts) {
     this.config = config;
-    this.watermarks = new Watermarks(config);
+    this.thresholds = new DiskThresholds(config);
     try {
       Files.createDirectories(dir);
       this.folders = Stream.concat(Stream.of(dir), parts.stream().map(dir::resolve)).toList();
@@ -88,7 +88,7 @@ public final class DiskGuard implements AutoCloseable {
           disk = Files.getFileStore(folder); // Reads the table of mounts.
           disks.put(folder, disk);
         }
-        DiskStatus one = watermarks.next(before, disk.getUsableSpace(), disk.getTotalSpace());
+        DiskStatus one = thresholds.next(before, disk.getUsableSpace(), disk.getTotalSpace());
         if (worst == null || spare(one) < spare(worst)) {
           worst = one;
         }

@@ -22,8 +22,8 @@ import io.flotilla.node.grpc.call.CallGate;
 import io.flotilla.node.grpc.call.CallMeter;
 import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.ClientSocket;
+import io.flotilla.node.grpc.call.ClusterConnectivity;
 import io.flotilla.node.grpc.call.ConnectionAge;
-import io.flotilla.node.grpc.call.Contact;
 import io.flotilla.node.grpc.call.Deflate;
 import io.flotilla.node.grpc.call.FaultBarrier;
 import io.flotilla.node.grpc.call.OpenStreams;
@@ -104,7 +104,7 @@ public final class GrpcServer {
   private final ClientSocket socket;
   private final Server server;
   private final OffsetCleaner cleaner;
-  private final Contact contact;
+  private final ClusterConnectivity connectivity;
   private final ConsoleLogins consoleLogins;
   private volatile boolean leaving;
 
@@ -134,7 +134,8 @@ public final class GrpcServer {
             config.connectionAgeMax(),
             GrpcConfig.CONNECTION_GRACE,
             config.streamSilenceMax());
-    this.contact = new Contact(() -> !(router.metadataLeader() instanceof Route.Nowhere));
+    this.connectivity =
+        new ClusterConnectivity(() -> !(router.metadataLeader() instanceof Route.Nowhere));
     Audit audit = new Audit();
     Authentication callers = new Authentication(security, router, audit, Time.SYSTEM);
     this.consoleLogins = new ConsoleLogins(callers, audit);
@@ -144,7 +145,7 @@ public final class GrpcServer {
             UNARY_DEADLINE,
             () -> router.image().revision() > 0,
             () -> leaving,
-            contact::isLost,
+            connectivity::isLost,
             joins.before(callers));
     Authorization authorization = new Authorization(audit, callers.secured());
     if (callers.secured()) {
@@ -189,7 +190,7 @@ public final class GrpcServer {
             joins,
             new ClusterService(
                 router,
-                contact,
+                connectivity,
                 defaults,
                 topicAutoCreate,
                 identity,
@@ -269,7 +270,7 @@ public final class GrpcServer {
       throw new UncheckedIOException("cannot listen for clients: " + e.getMessage(), e);
     }
     cleaner.start();
-    contact.start();
+    connectivity.start();
     LOG.info("listening for clients port={}", port());
   }
 
@@ -328,7 +329,7 @@ public final class GrpcServer {
   private void leave() {
     leaving = true;
     cleaner.close();
-    contact.close();
+    connectivity.close();
   }
 
   private void endNow() throws InterruptedException {

@@ -111,7 +111,7 @@ public final class NodeMeters implements AutoCloseable {
   }
 
   /** A histogram of whole numbers to add to. */
-  public Sizes sizes(Metric metric, String... labels) {
+  public CountHistogram sizes(Metric metric, String... labels) {
     DistributionSummary summary =
         DistributionSummary.builder(metric.base())
             .description(metric.help())

@@ -81,8 +81,8 @@ public final class TrafficMeters {
 
   private final Map<Integer, TopicTraffic> topics = new ConcurrentHashMap<>();
   private final Map<SeriesByLabel, ToLongFunction<TopicTraffic.Sum>> series;
-  private final Sizes batchEvents;
-  private final Sizes entryBatches;
+  private final CountHistogram batchEvents;
+  private final CountHistogram entryBatches;
   private final Latency publish;
   private final Latency endToEnd;
   private final int topicsMax;

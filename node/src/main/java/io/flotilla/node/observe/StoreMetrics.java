@@ -4,7 +4,7 @@ import com.google.common.base.Suppliers;
 import io.flotilla.node.metrics.Metric;
 import io.flotilla.node.metrics.NodeMeters;
 import io.flotilla.node.store.Store;
-import io.flotilla.node.store.StoreNumbers;
+import io.flotilla.node.store.StoreStats;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -43,8 +43,7 @@ final class StoreMetrics {
   private StoreMetrics() {}
 
   static void register(NodeMeters meters, Store store) {
-    Supplier<StoreNumbers> now =
-        Suppliers.memoizeWithExpiration(store::numbers, 1, TimeUnit.SECONDS);
+    Supplier<StoreStats> now = Suppliers.memoizeWithExpiration(store::numbers, 1, TimeUnit.SECONDS);
     meters.counter(STALLED, () -> now.get().stallMicros() / MICROS_A_SECOND);
     meters.gauge(PENDING, () -> now.get().pendingCompactionBytes());
     meters.gauge(MEMORY, () -> now.get().cacheBytes() + now.get().tableBytes());

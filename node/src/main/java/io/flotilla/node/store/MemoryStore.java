@@ -51,8 +51,8 @@ public final class MemoryStore implements Store {
   }
 
   @Override
-  public StoreNumbers numbers() {
-    return StoreNumbers.NONE;
+  public StoreStats numbers() {
+    return StoreStats.NONE;
   }
 
   @Override

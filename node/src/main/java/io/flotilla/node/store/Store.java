@@ -41,7 +41,7 @@ public interface Store extends View, AutoCloseable {
   void giveUp(String why);
 
   /** How it is doing. Cheap enough for each second. */
-  StoreNumbers numbers();
+  StoreStats numbers();
 
   @Override
   void close();

@@ -72,11 +72,11 @@ final class LedgerTest {
 
   @Test
   void theStoryBeginsWithEmmaAndBruno() {
-    Event first = Story.event(0);
+    Event first = DemoEvents.event(0);
     assertThat(first)
         .isEqualTo(Event.of("1", "Bruno started following you.").withHeader("number", "0"));
-    assertThat(Story.event(17)).isEqualTo(Story.event(17));
-    assertThat(Story.number(received(first, 0, 0))).isZero();
+    assertThat(DemoEvents.event(17)).isEqualTo(DemoEvents.event(17));
+    assertThat(DemoEvents.number(received(first, 0, 0))).isZero();
   }
 
   private void acknowledge(long number, int partition, long offset) {
@@ -85,7 +85,7 @@ final class LedgerTest {
   }
 
   private void receive(long number, int partition, long offset) {
-    ledger.received(number, received(Story.event(number), partition, offset));
+    ledger.received(number, received(DemoEvents.event(number), partition, offset));
   }
 
   @SuppressWarnings("NullAway") // does not see @Nullable on arrays of a compact constructor

@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.GroupConsumer;
 import io.flotilla.client.GroupOptions;
-import io.flotilla.client.PassedOver;
+import io.flotilla.client.SkippedEvents;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
@@ -160,16 +160,15 @@ class StoredUnreadableTest {
 
   private static void theJavaClientIsTold(String server) {
     List<String> values = new ArrayList<>();
-    List<PassedOver> passedOver = new ArrayList<>();
+    List<SkippedEvents> passedOver = new ArrayList<>();
     SubscribeOptions options =
         SubscribeOptions.builder().topic("t").from(StartPosition.earliest()).untilEnd(true).build();
-    try (FlotillaClient client =
-            FlotillaClient.builder(server).onPassedOver(passedOver::add).build();
+    try (FlotillaClient client = FlotillaClient.builder(server).onSkipped(passedOver::add).build();
         Subscriber subscriber = client.subscribe(options)) {
       subscriber.forEach(event -> values.add(event.valueText()));
     }
     assertThat(values).containsExactly("v0", "v2", "v4");
-    assertThat(passedOver).extracting(PassedOver::from).containsExactly(1L, 3L);
+    assertThat(passedOver).extracting(SkippedEvents::from).containsExactly(1L, 3L);
   }
 
   /** What was queued then is read again, and nothing is left out. */
@@ -181,7 +180,7 @@ class StoredUnreadableTest {
     List<String> values = new ArrayList<>();
     try (FlotillaClient client =
             FlotillaClient.builder(server)
-                .onPassedOver(what -> requireNonNull(told.get()).pause(all))
+                .onSkipped(what -> requireNonNull(told.get()).pause(all))
                 .build();
         GroupConsumer consumer = client.join(options)) {
       told.set(consumer);

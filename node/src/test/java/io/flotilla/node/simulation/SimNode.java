@@ -3,8 +3,8 @@ package io.flotilla.node.simulation;
 import com.google.protobuf.ByteString;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
+import io.flotilla.node.core.group.ConsumerGroupMachine;
 import io.flotilla.node.core.group.GroupImage;
-import io.flotilla.node.core.group.GroupMachine;
 import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.LogPlace;
 import io.flotilla.node.core.log.LogStaging;
@@ -39,7 +39,7 @@ final class SimNode {
   private final Map<Long, long[]> logs = new TreeMap<>();
   private Disk disk;
   private MetadataImage image = MetadataImage.EMPTY;
-  private Map<Long, GroupMachine> coordinators = new TreeMap<>();
+  private Map<Long, ConsumerGroupMachine> coordinators = new TreeMap<>();
   private boolean up = true;
   private boolean connected = true;
 
@@ -64,7 +64,7 @@ final class SimNode {
 
   /** The consumer groups as a coordinator's replica here shows them. */
   Map<String, GroupImage> groups(long coordinator) {
-    GroupMachine machine = coordinators.get(coordinator);
+    ConsumerGroupMachine machine = coordinators.get(coordinator);
     return machine == null ? Map.of() : machine.images();
   }
 
@@ -149,7 +149,7 @@ final class SimNode {
       return machine;
     }
     if (Coordinators.isCoordinator(group)) {
-      GroupMachine machine = new GroupMachine(group, store(), names -> {});
+      ConsumerGroupMachine machine = new ConsumerGroupMachine(group, store(), names -> {});
       coordinators.put(group, machine);
       return machine;
     }

@@ -3,7 +3,7 @@ package io.flotilla.node.simulation;
 import io.flotilla.node.store.OverlayBatch;
 import io.flotilla.node.store.Snapshot;
 import io.flotilla.node.store.Store;
-import io.flotilla.node.store.StoreNumbers;
+import io.flotilla.node.store.StoreStats;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.WriteBatch;
 import java.util.ArrayList;
@@ -71,8 +71,8 @@ final class SimStore implements Store {
   }
 
   @Override
-  public StoreNumbers numbers() {
-    return StoreNumbers.NONE;
+  public StoreStats numbers() {
+    return StoreStats.NONE;
   }
 
   @Override

@@ -98,12 +98,12 @@ final class GroupAdminCalls {
   }
 
   void commit(String group, Map<TopicPartition, Long> offsets) {
-    List<GroupCommits.Item> items =
+    List<OffsetCommitClient.Item> items =
         offsets.entrySet().stream()
-            .map(each -> new GroupCommits.Item(each.getKey(), 0, 0, each.getValue()))
+            .map(each -> new OffsetCommitClient.Item(each.getKey(), 0, 0, each.getValue()))
             .toList();
-    GroupCommits commits = new GroupCommits(group, cluster);
-    GroupCommits.await(commits.commit(items, timeout, (item, offset) -> {}), timeout);
+    OffsetCommitClient commits = new OffsetCommitClient(group, cluster);
+    OffsetCommitClient.await(commits.commit(items, timeout, (item, offset) -> {}), timeout);
   }
 
   List<CommittedOffset> committed(String group, String topic) {

@@ -53,7 +53,7 @@ final class Servers {
   }
 
   /** The node answers, but cannot help: {@link #any} names the next one. It is not avoided. */
-  void passOver(Address address) {
+  void skip(Address address) {
     if (address.equals(current)) {
       current = firstUsable(1);
     }

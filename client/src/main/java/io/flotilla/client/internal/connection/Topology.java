@@ -145,7 +145,7 @@ public final class Topology implements AutoCloseable {
               partition, (p, leader) -> address(leader).equals(asked.address()) ? null : leader);
     } else if (hint == null) {
       // It may be cut off from those who know. But in an election all nodes answer so.
-      servers.passOver(asked.address());
+      servers.skip(asked.address());
     }
   }
 

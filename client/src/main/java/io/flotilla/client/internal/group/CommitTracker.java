@@ -4,7 +4,7 @@ import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.FlotillaClientException.Details;
 import io.flotilla.client.FlotillaClientException.Kind;
 import io.flotilla.client.TopicPartition;
-import io.flotilla.client.internal.admin.GroupCommits;
+import io.flotilla.client.internal.admin.OffsetCommitClient;
 import io.flotilla.client.internal.connection.CallError;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.grpc.Status;
@@ -24,13 +24,14 @@ final class CommitTracker {
 
   private final Object monitor;
   private final Assignment assignment;
-  private final GroupCommits commits;
+  private final OffsetCommitClient commits;
   private final Duration timeout;
 
   private boolean sending;
   private @Nullable FlotillaClientException failure;
 
-  CommitTracker(Object monitor, Assignment assignment, GroupCommits commits, Duration timeout) {
+  CommitTracker(
+      Object monitor, Assignment assignment, OffsetCommitClient commits, Duration timeout) {
     this.monitor = monitor;
     this.assignment = assignment;
     this.commits = commits;
@@ -99,7 +100,7 @@ final class CommitTracker {
 
   /** Commits what was processed of these partitions, and waits. Lost ones are not a failure. */
   void commitAndWait(Collection<OwnedPartition> some, Duration within) {
-    List<GroupCommits.Item> items;
+    List<OffsetCommitClient.Item> items;
     synchronized (monitor) {
       items =
           some.stream()
@@ -108,7 +109,7 @@ final class CommitTracker {
               .toList();
     }
     try {
-      GroupCommits.await(commit(items, within), within);
+      OffsetCommitClient.await(commit(items, within), within);
     } catch (FlotillaClientException e) {
       if (!isFenced(e)) {
         throw e;
@@ -118,7 +119,7 @@ final class CommitTracker {
 
   /** Commits everything that was handed out. */
   CompletableFuture<Void> commitAll() {
-    List<GroupCommits.Item> items = new ArrayList<>();
+    List<OffsetCommitClient.Item> items = new ArrayList<>();
     List<TopicPartition> lost;
     synchronized (monitor) {
       lost = assignment.unannouncedLosses();
@@ -132,7 +133,7 @@ final class CommitTracker {
   }
 
   CompletableFuture<Void> commitOffsets(Map<TopicPartition, Long> offsets) {
-    List<GroupCommits.Item> items = new ArrayList<>();
+    List<OffsetCommitClient.Item> items = new ArrayList<>();
     List<TopicPartition> notOwned = new ArrayList<>();
     synchronized (monitor) {
       offsets.forEach(
@@ -162,11 +163,11 @@ final class CommitTracker {
         "not committed " + partitions + ": no longer this member's");
   }
 
-  private CompletableFuture<Void> commit(List<GroupCommits.Item> items, Duration within) {
+  private CompletableFuture<Void> commit(List<OffsetCommitClient.Item> items, Duration within) {
     return commits.commit(items, within, this::committed);
   }
 
-  private void committed(GroupCommits.Item item, long offset) {
+  private void committed(OffsetCommitClient.Item item, long offset) {
     synchronized (monitor) {
       OwnedPartition one = assignment.get(item.partition());
       if (one != null && one.generation == item.generation()) {

@@ -3,10 +3,10 @@ package io.flotilla.client.internal.group;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.GroupConsumer;
 import io.flotilla.client.GroupOptions;
-import io.flotilla.client.PassedOver;
 import io.flotilla.client.ReceivedEvent;
+import io.flotilla.client.SkippedEvents;
 import io.flotilla.client.TopicPartition;
-import io.flotilla.client.internal.admin.GroupCommits;
+import io.flotilla.client.internal.admin.OffsetCommitClient;
 import io.flotilla.client.internal.common.Arguments;
 import io.flotilla.client.internal.common.Deadlines;
 import io.flotilla.client.internal.connection.CallError;
@@ -53,16 +53,17 @@ public final class FetchGroupConsumer implements GroupConsumer, Fetcher.Owner {
   public FetchGroupConsumer(
       GroupOptions options,
       ClusterConnection cluster,
-      Consumer<PassedOver> onPassedOver,
+      Consumer<SkippedEvents> onSkipped,
       Duration timeout,
       Set<AutoCloseable> parts) {
     this.commitOnNextPoll = options.commitOnNextPoll();
     this.parts = parts;
-    this.fetcher = new Fetcher(cluster, onPassedOver, options.bufferBytes(), this);
+    this.fetcher = new Fetcher(cluster, onSkipped, options.bufferBytes(), this);
     this.assignment = new Assignment(fetcher, options.listener().equals(GroupOptions.NO_LISTENER));
     this.membership = new GroupMembership(options, cluster, fetcher, assignment);
     this.commits =
-        new CommitTracker(fetcher, assignment, new GroupCommits(options.group(), cluster), timeout);
+        new CommitTracker(
+            fetcher, assignment, new OffsetCommitClient(options.group(), cluster), timeout);
     this.listener = new ListenerCalls(options.listener(), fetcher, assignment, membership, commits);
   }
 
@@ -233,14 +234,14 @@ public final class FetchGroupConsumer implements GroupConsumer, Fetcher.Owner {
 
   @Override
   public void commit() {
-    GroupCommits.await(commitAsync(), commits.timeout());
+    OffsetCommitClient.await(commitAsync(), commits.timeout());
   }
 
   @Override
   public void commit(Map<TopicPartition, Long> offsets) {
     Arguments.notNull("offsets", offsets);
     requireOpen();
-    GroupCommits.await(commits.commitOffsets(offsets), commits.timeout());
+    OffsetCommitClient.await(commits.commitOffsets(offsets), commits.timeout());
   }
 
   @Override

@@ -2,7 +2,7 @@ package io.flotilla.client.internal.group;
 
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.TopicPartition;
-import io.flotilla.client.internal.admin.GroupCommits;
+import io.flotilla.client.internal.admin.OffsetCommitClient;
 import io.flotilla.client.internal.read.PartitionReader;
 import io.flotilla.proto.v1.AssignedPartition;
 
@@ -71,8 +71,8 @@ final class OwnedPartition {
     return generation == other.getGeneration() && topicId == other.getTopicId();
   }
 
-  GroupCommits.Item commit(long offset) {
-    return new GroupCommits.Item(partition, topicId, generation, offset);
+  OffsetCommitClient.Item commit(long offset) {
+    return new OffsetCommitClient.Item(partition, topicId, generation, offset);
   }
 
   io.flotilla.proto.v1.TopicPartition wire() {

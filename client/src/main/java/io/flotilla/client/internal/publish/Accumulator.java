@@ -21,21 +21,21 @@ import org.jspecify.annotations.Nullable;
 final class Accumulator {
 
   private final ProducerOptions options;
-  private final Sender sender;
+  private final ProducerContext context;
   private final BatchSizeEstimator room = new BatchSizeEstimator();
   private final ArrayDeque<Batch> sealed = new ArrayDeque<>();
   private List<Batch> uncompressed = new ArrayList<>();
   private @Nullable Batch open;
   private volatile int backlog;
 
-  Accumulator(ProducerOptions options, Sender sender) {
+  Accumulator(ProducerOptions options, ProducerContext context) {
     this.options = options;
-    this.sender = sender;
+    this.context = context;
   }
 
   /** Adds an event to the open batch, or to a new one if it does not fit. */
   Batch add(Event event, long timestamp, int bodySize, CompletableFuture<Position> future) {
-    int limit = room.bytes(sender.batchBytesLimit(), sender.batchBytesMax(), !sealed.isEmpty());
+    int limit = room.bytes(context.batchBytesLimit(), context.batchBytesMax(), !sealed.isEmpty());
     int itemSize = EventEncoder.itemSize(bodySize);
     if (open != null && !open.fits(itemSize, limit)) {
       seal();
@@ -84,8 +84,8 @@ final class Accumulator {
 
   /** Without the lock. Until it is done, no later batch is sent; then it may be. */
   void compress(Batch batch, Runnable done) {
-    batch.encode(sender.compressor());
-    room.compressed(batch.encoded(), sender.batchBytesLimit());
+    batch.encode(context.compressor());
+    room.compressed(batch.encoded(), context.batchBytesLimit());
     done.run();
   }
 

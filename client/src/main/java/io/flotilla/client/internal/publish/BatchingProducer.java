@@ -38,7 +38,7 @@ public final class BatchingProducer implements Producer {
   private static final int EVENT_OVERHEAD = 64;
 
   private final ProducerOptions options;
-  private final Sender sender;
+  private final ProducerContext context;
   private final AdminCalls admin;
   private final Set<AutoCloseable> parts;
   private final Map<String, Integer> sticky = new ConcurrentHashMap<>();
@@ -52,7 +52,7 @@ public final class BatchingProducer implements Producer {
       AdminCalls admin,
       Set<AutoCloseable> parts) {
     this.options = options;
-    this.sender = new Sender(options, cluster);
+    this.context = new ProducerContext(options, cluster);
     this.admin = admin;
     this.parts = parts;
     parts.add(this);
@@ -84,7 +84,7 @@ public final class BatchingProducer implements Producer {
     long timestamp = time == null ? System.currentTimeMillis() : time.toEpochMilli();
     int bodySize = EventEncoder.bodySize(event, timestamp);
     long cost = cost(bodySize);
-    if (cost > sender.budget().total() || cost > ProducerOptions.BATCH_BYTES_MAX) {
+    if (cost > context.budget().total() || cost > ProducerOptions.BATCH_BYTES_MAX) {
       return refused(
           ErrorReason.ERROR_REASON_EVENT_TOO_LARGE,
           "the event has " + bodySize + " bytes, more than a buffer or batch may hold");
@@ -112,9 +112,9 @@ public final class BatchingProducer implements Producer {
     if (!reserve(cost(bodySize))) {
       return CompletableFuture.failedFuture(full());
     }
-    CallError ended = sender.ended();
+    CallError ended = context.ended();
     if (closed || ended != null) {
-      sender.budget().release(cost(bodySize));
+      context.budget().release(cost(bodySize));
       return ended == null
           ? refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, "the producer is closed")
           : CompletableFuture.failedFuture(ended.toException());
@@ -126,8 +126,8 @@ public final class BatchingProducer implements Producer {
             ? given
             : key != null ? Murmur2.partition(key, partitions) : stickyPartition(topic, partitions);
     CompletableFuture<Position> future = new PublishFuture<>();
-    sender.counters().accepted.increment();
-    boolean batchGone = sender.queue(topic, partition).append(event, timestamp, bodySize, future);
+    context.counters().accepted.increment();
+    boolean batchGone = context.queue(topic, partition).append(event, timestamp, bodySize, future);
     if (sticks && batchGone) {
       sticky.put(topic, next(topic, partition, partitions));
     }
@@ -135,7 +135,7 @@ public final class BatchingProducer implements Producer {
   }
 
   private boolean reserve(long bytes) {
-    BufferBudget budget = sender.budget();
+    BufferBudget budget = context.budget();
     if (Callbacks.running()) {
       return budget.overdraw(bytes);
     }
@@ -143,7 +143,7 @@ public final class BatchingProducer implements Producer {
       return true;
     }
     if (!options.linger().isZero()) {
-      sender.queues().forEach(PartitionQueue::flush); // Nothing more can join what lingers.
+      context.queues().forEach(PartitionQueue::flush); // Nothing more can join what lingers.
     }
     return budget.reserve(bytes, Deadlines.nanos(options.maxBlock()));
   }
@@ -182,12 +182,13 @@ public final class BatchingProducer implements Producer {
     ThreadLocalRandom random = ThreadLocalRandom.current();
     int other = (partition + 1 + random.nextInt(partitions - 1)) % partitions;
     int second = random.nextInt(partitions);
-    boolean shorter = sender.queue(topic, second).backlog() < sender.queue(topic, other).backlog();
+    boolean shorter =
+        context.queue(topic, second).backlog() < context.queue(topic, other).backlog();
     return shorter ? second : other;
   }
 
   private int partitions(String topic) {
-    int known = sender.topology().partitions(topic);
+    int known = context.topology().partitions(topic);
     return known > 0
         ? known
         : admin.describeToPublish(topic, options.maxBlock()).getPartitionCount();
@@ -210,19 +211,19 @@ public final class BatchingProducer implements Producer {
   /** Sends what waits without lingering. Done, never exceptionally, when all of it is answered. */
   private CompletableFuture<Void> send() {
     List<CompletableFuture<Void>> done = new ArrayList<>();
-    sender.queues().forEach(queue -> done.addAll(queue.flush()));
+    context.queues().forEach(queue -> done.addAll(queue.flush()));
     return CompletableFuture.allOf(done.toArray(CompletableFuture[]::new));
   }
 
   @Override
   public ProducerStats stats() {
-    return sender.counters().read(sender.budget().used());
+    return context.counters().read(context.budget().used());
   }
 
   /** Takes no more events; from now on answers are awaited for the close timeout only. */
   public void closing() {
     closed = true;
-    sender.closing();
+    context.closing();
   }
 
   @Override
@@ -248,12 +249,12 @@ public final class BatchingProducer implements Producer {
   }
 
   private void finishSending() {
-    long failedBefore = sender.counters().failed.sum();
+    long failedBefore = context.counters().failed.sum();
     send().join();
-    sender.close();
-    FlotillaClientException closeFailure = sender.closeFailure();
+    context.close();
+    FlotillaClientException closeFailure = context.closeFailure();
     if (closeFailure != null) {
-      long lost = sender.counters().failed.sum() - failedBefore;
+      long lost = context.counters().failed.sum() - failedBefore;
       throw new FlotillaClientException(
           closeFailure.kind(),
           lost
@@ -285,7 +286,7 @@ public final class BatchingProducer implements Producer {
   }
 
   PendingEvents pendingEvents() {
-    ProducerCounters counters = sender.counters();
+    ProducerCounters counters = context.counters();
     long failed = counters.failed.sum();
     return new PendingEvents(counters, send(), failed, Deadlines.deadline(options.closeTimeout()));
   }

@@ -17,20 +17,20 @@ final class Completions {
 
   private final String topic;
   private final int partition;
-  private final Sender sender;
+  private final ProducerContext context;
   private List<Runnable> waiting = new ArrayList<>();
 
-  Completions(String topic, int partition, Sender sender) {
+  Completions(String topic, int partition, ProducerContext context) {
     this.topic = topic;
     this.partition = partition;
-    this.sender = sender;
+    this.context = context;
   }
 
   void written(Batch batch, long firstOffset, boolean duplicate) {
     if (duplicate) {
-      sender.counters().duplicates.increment();
+      context.counters().duplicates.increment();
     }
-    sender.counters().acknowledged.add(batch.eventCount());
+    context.counters().acknowledged.add(batch.eventCount());
     finish(
         batch,
         () -> {
@@ -42,14 +42,14 @@ final class Completions {
   }
 
   void failed(Batch batch, FlotillaClientException why) {
-    sender.counters().failed.add(batch.eventCount());
+    context.counters().failed.add(batch.eventCount());
     finish(batch, () -> batch.futures.forEach(future -> future.completeExceptionally(why)));
   }
 
   private void finish(Batch batch, Runnable futures) {
     add(
         () -> {
-          sender.budget().release(batch.reservedBytes);
+          context.budget().release(batch.reservedBytes);
           futures.run();
           batch.done.complete(null);
         });
@@ -75,8 +75,8 @@ final class Completions {
         maybeWritten
             ? Kind.UNKNOWN
             : last != null && last.unreachable() ? Kind.UNREACHABLE : Kind.RETRY;
-    String text = topic + "-" + partition + ": not acknowledged " + sender.timeoutText();
-    return sender.recordFailure(
+    String text = topic + "-" + partition + ": not acknowledged " + context.timeoutText();
+    return context.recordFailure(
         last == null
             ? new FlotillaClientException(kind, text, Details.of("DEADLINE_EXCEEDED"), null)
             : last.toException(kind, text + "; the last answer: " + last.message(), List.of()));

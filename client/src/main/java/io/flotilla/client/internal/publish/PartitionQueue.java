@@ -57,7 +57,7 @@ final class PartitionQueue {
 
   final String topic;
   final int partition;
-  private final Sender sender;
+  private final ProducerContext context;
   private final ProducerOptions options;
   private final Completions completions;
   private final Accumulator pending;
@@ -72,13 +72,13 @@ final class PartitionQueue {
   private boolean draining; // send nothing until nothing is in flight
   private boolean paused; // send nothing until the timer says so
 
-  PartitionQueue(String topic, int partition, Sender sender, ProducerOptions options) {
+  PartitionQueue(String topic, int partition, ProducerContext context, ProducerOptions options) {
     this.topic = topic;
     this.partition = partition;
-    this.sender = sender;
+    this.context = context;
     this.options = options;
-    this.pending = new Accumulator(options, sender);
-    this.completions = new Completions(topic, partition, sender);
+    this.pending = new Accumulator(options, context);
+    this.completions = new Completions(topic, partition, context);
   }
 
   /** Takes an event whose bytes are reserved. True when its batch takes no more events. */
@@ -90,7 +90,7 @@ final class PartitionQueue {
           if (options.linger().isZero()) {
             pump();
           } else if (batch.eventCount() == 1) { // It is sent then, or when it is full.
-            sender.later(this::wake, Deadlines.nanos(options.linger()) / 1_000_000 + 1);
+            context.later(this::wake, Deadlines.nanos(options.linger()) / 1_000_000 + 1);
           }
           batchGone[0] = !pending.isOpen(batch);
         });
@@ -171,17 +171,17 @@ final class PartitionQueue {
   void expire(long nowNanos) {
     locked(
         () -> {
-          if (unacked.any(batch -> batch.inDoubt() && sender.expired(batch, nowNanos))) {
+          if (unacked.any(batch -> batch.inDoubt() && context.expired(batch, nowNanos))) {
             abandon(completions.timedOut(true, lastError));
           }
           Batch head = unacked.head();
-          while (unacked.inFlight() == 0 && head != null && sender.expired(head, nowNanos)) {
+          while (unacked.inFlight() == 0 && head != null && context.expired(head, nowNanos)) {
             unacked.removeUnwritten(head);
             completions.failed(head, completions.timedOut(false, lastError));
             head = unacked.head();
           }
           pending.removeWhile(
-              batch -> sender.expired(batch, nowNanos),
+              batch -> context.expired(batch, nowNanos),
               batch -> completions.failed(batch, completions.timedOut(false, lastError)));
           recover();
         });
@@ -248,7 +248,7 @@ final class PartitionQueue {
       pending.removeFirst();
       unacked.sentFirst(batch);
     }
-    sender.counters().sent(batch.encoded().getPayload().size(), batch.sent);
+    context.counters().sent(batch.encoded().getPayload().size(), batch.sent);
     batch.sent = true;
     batch.gap = false;
   }
@@ -256,9 +256,9 @@ final class PartitionQueue {
   /** The session to use; null when one has been asked for. */
   private @Nullable PublishSession session() {
     if (unacked.isEmpty()) {
-      PublishSession newest = sender.session();
+      PublishSession newest = context.session();
       if (newest == null || newest.generation() < generationLeast) {
-        sender.requestSession(this, generationLeast);
+        context.requestSession(this, generationLeast);
         return null;
       }
       if (!newest.equals(session)) {
@@ -273,14 +273,14 @@ final class PartitionQueue {
 
   /** The stream to use; null when it can only be changed after the answers that are awaited. */
   private @Nullable PublishConnection connection(PublishSession as) {
-    ServerRoute best = sender.route(topic, partition);
+    ServerRoute best = context.route(topic, partition);
     PublishConnection now = connection;
     boolean leave = now == null || now.gone() || (best.direct() && !best.equals(now.route()));
     if (unacked.inFlight() > 0) {
       return leave ? null : now;
     }
     if (now == null || leave || !best.equals(now.route())) {
-      now = sender.connect(best, as);
+      now = context.connect(best, as);
       connection = now;
     }
     return now;
@@ -346,7 +346,7 @@ final class PartitionQueue {
   private void refusedForGood(Batch batch, CallError error) {
     if (error.code() == Status.Code.NOT_FOUND
         || error.is(ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION)) {
-      sender.forget(topic);
+      context.forget(topic);
     }
     draining = true;
     if (batch.uncertain || error.outcomeUnknown()) {
@@ -359,9 +359,9 @@ final class PartitionQueue {
   }
 
   private void fenced(PublishConnection from, CallError error, @Nullable Batch batch) {
-    PublishSession newest = sender.session();
+    PublishSession newest = context.session();
     if (newest == null || newest.generation() == from.session().generation()) {
-      completions.add(() -> sender.failAll(error)); // Before any future tells the program.
+      completions.add(() -> context.failAll(error)); // Before any future tells the program.
       failEverything(error);
     } else if (batch != null && !batch.uncertain) {
       // Fenced by this producer's own next epoch, which another partition needed.
@@ -378,11 +378,11 @@ final class PartitionQueue {
   }
 
   private void pause(ServerRoute asked, CallError error) {
-    sender.correct(topic, partition, asked, error);
+    context.correct(topic, partition, asked, error);
     failures++;
     if (!paused && (failures > 1 || error.leader() == null)) {
       paused = true;
-      sender.later(() -> locked(this::resume), Backoff.pauseMs(failures, error));
+      context.later(() -> locked(this::resume), Backoff.pauseMs(failures, error));
     }
   }
 

@@ -42,7 +42,7 @@ final class PublishConnection
 
   private final ServerRoute route;
   private final PublishSession session;
-  private final Sender sender;
+  private final ProducerContext context;
   private final long createdNanos = System.nanoTime();
 
   private final Map<Long, Sent> inFlight = new LinkedHashMap<>();
@@ -57,10 +57,10 @@ final class PublishConnection
   private long usedBytes;
   private long throttledNanos = createdNanos;
 
-  PublishConnection(ServerRoute route, PublishSession session, Sender sender) {
+  PublishConnection(ServerRoute route, PublishSession session, ProducerContext context) {
     this.route = route;
     this.session = session;
-    this.sender = sender;
+    this.context = context;
   }
 
   ServerRoute route() {
@@ -145,7 +145,7 @@ final class PublishConnection
   public void onNext(PublishStreamResponse response) {
     switch (response.getResponseCase()) {
       case OPENED -> {
-        sender.batchBytesMax(response.getOpened().getBatchBytesMax());
+        context.batchBytesMax(response.getOpened().getBatchBytesMax());
         synchronized (this) {
           opened = true;
         }
@@ -164,7 +164,7 @@ final class PublishConnection
         synchronized (this) {
           leaving = true;
         }
-        sender.avoid(route);
+        context.avoid(route);
       }
       case RESPONSE_NOT_SET -> {
         // Something newer than this client: nothing that it must know.
@@ -233,7 +233,7 @@ final class PublishConnection
     CallError error = CallErrors.read(thrown);
     // A stream that this client has cancelled says nothing about its node.
     if (!gone() && error.retryable() && !error.is(ErrorReason.ERROR_REASON_QUOTA)) {
-      sender.avoid(route);
+      context.avoid(route);
     }
     lost(error);
   }
@@ -255,7 +255,7 @@ final class PublishConnection
       waiting.clear();
       inFlight.clear();
     }
-    sender.remove(this);
+    context.remove(this);
     concerned.forEach(queue -> queue.onLost(this, error));
   }
 }

@@ -7,8 +7,8 @@ import io.flotilla.batch.BatchOffsets;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.FlotillaClientException.Details;
 import io.flotilla.client.FlotillaClientException.Kind;
-import io.flotilla.client.PassedOver;
 import io.flotilla.client.ReceivedEvent;
+import io.flotilla.client.SkippedEvents;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.ArrayDeque;
@@ -31,7 +31,7 @@ final class FetchQueue {
   private static final Logger LOG = LoggerFactory.getLogger(FetchQueue.class);
 
   private final Fetcher fetcher;
-  private final Consumer<PassedOver> onPassedOver;
+  private final Consumer<SkippedEvents> onSkipped;
   private final ArrayDeque<Entry> entries = new ArrayDeque<>();
 
   /** The first entry while several polls take from it, and its events. */
@@ -54,9 +54,9 @@ final class FetchQueue {
     }
   }
 
-  FetchQueue(Fetcher fetcher, Consumer<PassedOver> onPassedOver) {
+  FetchQueue(Fetcher fetcher, Consumer<SkippedEvents> onSkipped) {
     this.fetcher = fetcher;
-    this.onPassedOver = onPassedOver;
+    this.onSkipped = onSkipped;
   }
 
   /** Adds a batch; false when nothing in it is wanted. */
@@ -147,24 +147,24 @@ final class FetchQueue {
         reader.fail(damaged(reader, stored, e));
         return;
       }
-      passOver(reader.passOver(stored, e));
+      skip(reader.skip(stored, e));
     } catch (RuntimeException | Error e) {
       entries.addFirst(entry); // The taker has failed: the next poll gets the batch again.
       throw e;
     }
-    reader.queued = Math.max(0, reader.queued - 1); // onPassedOver may have dropped the others.
+    reader.queued = Math.max(0, reader.queued - 1); // onSkipped may have dropped the others.
     if (reader.queued == 0) {
       reader.handedOut = Math.max(reader.handedOut, Math.min(reader.received, reader.end));
     }
     fetcher.returnCredit(entry);
   }
 
-  private void passOver(PassedOver what) {
+  private void skip(SkippedEvents what) {
     LOG.warn("{}", what);
     try {
-      onPassedOver.accept(what);
+      onSkipped.accept(what);
     } catch (RuntimeException e) {
-      LOG.error("onPassedOver failed", e);
+      LOG.error("onSkipped failed", e);
     }
   }
 

@@ -2,9 +2,9 @@ package io.flotilla.client.internal.read;
 
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.FlotillaClientException.Kind;
-import io.flotilla.client.PassedOver;
 import io.flotilla.client.Positions;
 import io.flotilla.client.ReceivedEvent;
+import io.flotilla.client.SkippedEvents;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
@@ -46,11 +46,11 @@ public final class FetchSubscriber implements Subscriber, Fetcher.Owner {
   public FetchSubscriber(
       SubscribeOptions options,
       ClusterConnection cluster,
-      Consumer<PassedOver> onPassedOver,
+      Consumer<SkippedEvents> onSkipped,
       AdminCalls admin,
       Set<AutoCloseable> parts) {
     this.options = options;
-    this.fetcher = new Fetcher(cluster, onPassedOver, options.bufferBytes(), this);
+    this.fetcher = new Fetcher(cluster, onSkipped, options.bufferBytes(), this);
     this.admin = admin;
     this.parts = parts;
     this.topology = cluster.topology();

@@ -1,7 +1,7 @@
 package io.flotilla.client.internal.read;
 
-import io.flotilla.client.PassedOver;
 import io.flotilla.client.ReceivedEvent;
+import io.flotilla.client.SkippedEvents;
 import io.flotilla.client.internal.connection.Backoff;
 import io.flotilla.client.internal.connection.CallError;
 import io.flotilla.client.internal.connection.CallErrors;
@@ -64,9 +64,9 @@ public final class Fetcher {
   private final Runnable unsubscribe; // from the topology
 
   public Fetcher(
-      ClusterConnection cluster, Consumer<PassedOver> onPassedOver, long bufferBytes, Owner owner) {
+      ClusterConnection cluster, Consumer<SkippedEvents> onSkipped, long bufferBytes, Owner owner) {
     this.cluster = cluster;
-    this.queue = new FetchQueue(this, onPassedOver);
+    this.queue = new FetchQueue(this, onSkipped);
     this.bufferBytes = bufferBytes;
     this.owner = owner;
     this.unsubscribe = cluster.topology().onChange(this::followLeaders);

@@ -3,7 +3,7 @@ package io.flotilla.client.internal.read;
 import io.flotilla.batch.BadBatchException;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.client.FlotillaClientException;
-import io.flotilla.client.PassedOver;
+import io.flotilla.client.SkippedEvents;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.client.internal.admin.Wire;
@@ -147,9 +147,9 @@ public final class PartitionReader {
   }
 
   /** Goes on behind a batch that cannot be read. */
-  PassedOver passOver(StoredBatch stored, BadBatchException why) {
+  SkippedEvents skip(StoredBatch stored, BadBatchException why) {
     long from = Math.max(handedOut, stored.getBaseOffset());
     handedOut = Math.min(BatchOffsets.next(stored), end);
-    return new PassedOver(topicPartition(), from, handedOut, String.valueOf(why.getMessage()));
+    return new SkippedEvents(topicPartition(), from, handedOut, String.valueOf(why.getMessage()));
   }
 }

@@ -17,11 +17,11 @@ class AvoidedServersTest {
   void nodesThatKnowNoLeaderTakeTurnsAndOneThatIsDownIsLeftOut() {
     servers.avoid(B);
 
-    servers.passOver(servers.any());
+    servers.skip(servers.any());
     assertThat(servers.any()).isEqualTo(C);
-    servers.passOver(A); // A late answer.
+    servers.skip(A); // A late answer.
     assertThat(servers.any()).isEqualTo(C);
-    servers.passOver(C);
+    servers.skip(C);
     assertThat(servers.any()).isEqualTo(A);
   }
 

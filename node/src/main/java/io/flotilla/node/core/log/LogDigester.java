@@ -1,8 +1,8 @@
 package io.flotilla.node.core.log;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.batch.BatchCompaction;
 import io.flotilla.batch.BatchOffsets;
-import io.flotilla.batch.BatchThinning;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.CorruptStoreException;
@@ -84,7 +84,8 @@ final class LogDigester {
     try {
       StoredBatch batch = BatchRows.checked(partition, offset, row);
       // What is left of a compacted batch may be packed otherwise by another version's library.
-      sha256.update(batch.getOffsetSpan() == 0 ? row : BatchThinning.content(batch).toByteArray());
+      sha256.update(
+          batch.getOffsetSpan() == 0 ? row : BatchCompaction.content(batch).toByteArray());
       batches++;
       events += batch.getBatch().getEventCount();
       bytes += row.length;

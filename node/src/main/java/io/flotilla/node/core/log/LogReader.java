@@ -63,7 +63,7 @@ public final class LogReader {
       return List.of();
     }
     try {
-      return new LogPiece(view, place, from, maxBytes, this::mayLackBelow).read(end);
+      return new BatchRangeReader(view, place, from, maxBytes, this::mayLackBelow).read(end);
     } catch (CorruptStoreException e) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_CORRUPT_DATA,

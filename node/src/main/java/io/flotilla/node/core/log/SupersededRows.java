@@ -1,9 +1,9 @@
 package io.flotilla.node.core.log;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.batch.BatchCompaction;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
-import io.flotilla.batch.BatchThinning;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
@@ -79,7 +79,7 @@ final class SupersededRows {
         any = true;
         long base = Keys.number(rows.key(), 1);
         NavigableSet<Long> offsets = parse(base, rows.value());
-        left -= thin(base, offsets, logStartOffset);
+        left -= compactBatch(base, offsets, logStartOffset);
         gone += offsets.size();
         batch.delete(Table.SUPERSEDED, rows.key());
       }
@@ -88,7 +88,7 @@ final class SupersededRows {
   }
 
   /** The bytes that had to be read. */
-  private int thin(long base, NavigableSet<Long> offsets, long logStartOffset) {
+  private int compactBatch(long base, NavigableSet<Long> offsets, long logStartOffset) {
     byte[] key = Keys.of(place.number(), base);
     byte[] row = batch.get(Table.EVENTS, key);
     if (row == null) {
@@ -98,14 +98,14 @@ final class SupersededRows {
     if (BatchOffsets.next(stored) <= logStartOffset) {
       return row.length;
     }
-    StoredBatch thinned = BatchThinning.without(stored, offsets::contains, limits);
-    byte[] next = thinned == null ? null : BatchRows.encode(place.partition(), thinned);
+    StoredBatch compacted = BatchCompaction.without(stored, offsets::contains, limits);
+    byte[] next = compacted == null ? null : BatchRows.encode(place.partition(), compacted);
     if (next == null) {
       batch.delete(Table.EVENTS, key);
     } else {
       batch.put(Table.EVENTS, key, next);
     }
-    int kept = thinned == null ? 0 : thinned.getBatch().getEventCount();
+    int kept = compacted == null ? 0 : compacted.getBatch().getEventCount();
     removed += stored.getBatch().getEventCount() - kept;
     int freed = row.length - (next == null ? 0 : next.length);
     bytesFreed += freed;

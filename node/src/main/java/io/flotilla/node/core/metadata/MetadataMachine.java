@@ -67,7 +67,7 @@ public final class MetadataMachine implements StateMachine {
 
   private void apply(
       Applied at, MetadataCommand command, WriteBatch batch, MetadataOutcome.Builder outcome) {
-    recoveries.passOver(command.getRecoveries(), batch);
+    recoveries.skip(command.getRecoveries(), batch);
     switch (command.getCommandCase()) {
       case REGISTER_NODE -> nodes.register(command.getRegisterNode(), batch, outcome);
       case CREATE_TOPICS ->

@@ -177,7 +177,7 @@ record NodeCommands(MetadataState state) {
           "node_ids is " + command.getNodeIdsList() + "; the nodes are " + state.nodes().keySet());
     }
     if (!command.getCancelled()) {
-      EnoughNodes.demandWithout(
+      ReplicaCountCheck.demandWithout(
           command.getNodeIdsList(), state.nodes().values(), state.topics().values());
     }
     boolean changed = false;

@@ -83,7 +83,7 @@ record RecoveryCommands(MetadataState state) {
    *
    * @param recoveries how often that has happened by now
    */
-  void passOver(int recoveries, WriteBatch batch) {
+  void skip(int recoveries, WriteBatch batch) {
     MetadataCounters now = state.counters();
     if (recoveries <= now.getRecoveries()) {
       return;

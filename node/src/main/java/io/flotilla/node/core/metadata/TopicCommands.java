@@ -61,7 +61,7 @@ record TopicCommands(MetadataState state) {
       return existing.topicId();
     }
     checkPartitions(command);
-    EnoughNodes.demandFor(command.getReplicationFactor(), state.nodes().values());
+    ReplicaCountCheck.demandFor(command.getReplicationFactor(), state.nodes().values());
     command.getGroupsList().forEach(group -> groups.check(group, command.getOwnGroups()));
     SettingRules.check(command.getSettings());
     return write(command, groups, timeMs, batch);
@@ -149,7 +149,7 @@ record TopicCommands(MetadataState state) {
             ? topic.replicationFactor()
             : command.getReplicationFactor();
     if (factor > topic.replicationFactor()) {
-      EnoughNodes.demandFor(factor, state.nodes().values());
+      ReplicaCountCheck.demandFor(factor, state.nodes().values());
     }
     if (added > 0 || factor != topic.replicationFactor() || !after.equals(topic.settings())) {
       TopicState.Builder row =

@@ -8,7 +8,7 @@ import io.flotilla.node.controller.ReplicaBalancer;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
-import io.flotilla.node.grpc.call.Contact;
+import io.flotilla.node.grpc.call.ClusterConnectivity;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.UnaryAnswer;
 import io.flotilla.node.model.NodeIdentity;
@@ -57,7 +57,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplBase {
 
   private final Router router;
-  private final Contact contact;
+  private final ClusterConnectivity connectivity;
   private final StoredTopicSettings defaults;
   private final boolean topicAutoCreate;
   private final Supplier<NodeIdentity> identity;
@@ -72,14 +72,14 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
   private final MetadataLeaderCalls leader;
 
   /**
-   * @param contact who watches here is sent elsewhere when it is lost
+   * @param connectivity who watches here is sent elsewhere when it is lost
    * @param defaults for what topics do not set
    * @param silence how long ago another node answered last; null: it has not since the start
    * @param topicAutoCreate clients are told that they may create what they publish to
    */
   public ClusterService(
       Router router,
-      Contact contact,
+      ClusterConnectivity connectivity,
       StoredTopicSettings defaults,
       boolean topicAutoCreate,
       Supplier<NodeIdentity> identity,
@@ -90,7 +90,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
       ReplicaBalancer replicas,
       CallThreads threads,
       OpenStreams streams) {
-    this.contact = contact;
+    this.connectivity = connectivity;
     this.defaults = defaults;
     this.topicAutoCreate = topicAutoCreate;
     this.router = router;
@@ -125,7 +125,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
     new TopologyWatch(
             request,
             router,
-            contact,
+            connectivity,
             defaults,
             threads,
             (ServerCallStreamObserver<WatchTopologyResponse>) observer)

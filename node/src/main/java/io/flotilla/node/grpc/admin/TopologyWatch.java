@@ -6,7 +6,7 @@ import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.Caller;
-import io.flotilla.node.grpc.call.Contact;
+import io.flotilla.node.grpc.call.ClusterConnectivity;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.StreamWriter;
 import io.flotilla.node.model.FlotillaException;
@@ -39,7 +39,7 @@ final class TopologyWatch {
   private final Caller caller = CallScope.current().caller();
   private final List<AccessState> rights = caller.rights();
   private final Router router;
-  private final Contact contact;
+  private final ClusterConnectivity connectivity;
   private final StoredTopicSettings defaults;
   private final Executor serial;
   private final ServerCallStreamObserver<WatchTopologyResponse> observer;
@@ -50,7 +50,7 @@ final class TopologyWatch {
   TopologyWatch(
       WatchTopologyRequest request,
       Router router,
-      Contact contact,
+      ClusterConnectivity connectivity,
       StoredTopicSettings defaults,
       CallThreads threads,
       ServerCallStreamObserver<WatchTopologyResponse> observer) {
@@ -62,7 +62,7 @@ final class TopologyWatch {
     this.defaults = defaults;
     this.names = Set.copyOf(request.getTopicsList());
     this.router = router;
-    this.contact = contact;
+    this.connectivity = connectivity;
     this.serial = threads.serial(this::fail);
     this.observer = observer;
     this.writer = new StreamWriter<>(observer);
@@ -79,7 +79,7 @@ final class TopologyWatch {
                   unregister.run();
                 }));
     Runnable unlisten = router.onImage(() -> serial.execute(this::pump));
-    Runnable unlost = contact.whenLost(() -> serial.execute(() -> fail(alone())));
+    Runnable unlost = connectivity.whenLost(() -> serial.execute(() -> fail(alone())));
     unregister =
         () -> {
           unlisten.run();

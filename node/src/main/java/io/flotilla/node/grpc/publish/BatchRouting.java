@@ -45,7 +45,7 @@ final class BatchRouting implements PublishProxy.Owner {
   private final Traces traces;
   private final CallScope scope;
   private final Executor serial;
-  private final AnswerLanes lanes;
+  private final OrderedAnswers answers;
   private final Runnable progress;
   private final Map<Integer, PublishProxy> proxies = new HashMap<>();
   private boolean holding;
@@ -61,7 +61,7 @@ final class BatchRouting implements PublishProxy.Owner {
       Traces traces,
       CallScope scope,
       Executor serial,
-      AnswerLanes lanes,
+      OrderedAnswers answers,
       Runnable progress) {
     this.router = router;
     this.onDemand = onDemand;
@@ -69,7 +69,7 @@ final class BatchRouting implements PublishProxy.Owner {
     this.traces = traces;
     this.scope = scope;
     this.serial = serial;
-    this.lanes = lanes;
+    this.answers = answers;
     this.progress = progress;
   }
 
@@ -78,7 +78,7 @@ final class BatchRouting implements PublishProxy.Owner {
     return holding;
   }
 
-  void route(AnswerLanes.Pending pending, ProducerSession producer) {
+  void route(OrderedAnswers.Pending pending, ProducerSession producer) {
     PublishBatch batch = pending.batch;
     CompletableFuture<Void> there;
     try {
@@ -109,7 +109,7 @@ final class BatchRouting implements PublishProxy.Owner {
                     }));
   }
 
-  private void toLeader(AnswerLanes.Pending pending, ProducerSession producer) {
+  private void toLeader(OrderedAnswers.Pending pending, ProducerSession producer) {
     try {
       PublishBatch batch = pending.batch;
       TopicInfo topic = router.topic(batch.getTopic(), batch.getTopicId());
@@ -133,30 +133,30 @@ final class BatchRouting implements PublishProxy.Owner {
   void end() {
     if (!ended) {
       ended = true;
-      boolean idle = lanes.size() == 0;
+      boolean idle = answers.size() == 0;
       proxies.values().forEach(idle ? PublishProxy::finish : PublishProxy::cancel);
       proxies.clear();
     }
   }
 
   @Override
-  public void answered(AnswerLanes.Pending pending, PublishStreamResponse answer) {
+  public void answered(OrderedAnswers.Pending pending, PublishStreamResponse answer) {
     if (answer.hasAck()) {
       pending.span.end(answer.getAck().getFirstOffset());
     } else {
       pending.span.fail(ErrorCatalogue.nameOf(answer.getReject().getFailure().getReason()));
     }
     if (!ended) {
-      lanes.answer(pending, answer);
+      answers.answer(pending, answer);
       progress.run();
     }
   }
 
   @Override
-  public void refused(AnswerLanes.Pending pending, FlotillaException refusal) {
+  public void refused(OrderedAnswers.Pending pending, FlotillaException refusal) {
     pending.span.fail(ErrorCatalogue.nameOf(refusal.reason()));
     if (!ended) {
-      lanes.answer(pending, PublishStreamCall.reject(pending.batch, refusal));
+      answers.answer(pending, PublishStreamCall.reject(pending.batch, refusal));
     }
   }
 
@@ -198,7 +198,7 @@ final class BatchRouting implements PublishProxy.Owner {
     return command.build();
   }
 
-  private void append(AnswerLanes.Pending pending, PartitionId id, AppendBatch command) {
+  private void append(OrderedAnswers.Pending pending, PartitionId id, AppendBatch command) {
     Partition partition = router.local(id);
     if (partition == null) {
       throw FlotillaException.notLeader("the partition is not open on this node yet", null);
@@ -235,7 +235,7 @@ final class BatchRouting implements PublishProxy.Owner {
                     }));
   }
 
-  private void tryAgain(AnswerLanes.Pending pending, PartitionId id, AppendBatch command) {
+  private void tryAgain(OrderedAnswers.Pending pending, PartitionId id, AppendBatch command) {
     if (ended) {
       return;
     }
@@ -256,7 +256,7 @@ final class BatchRouting implements PublishProxy.Owner {
     return thrown == null ? null : StatusMapper.refusal(thrown).reason();
   }
 
-  private void forward(AnswerLanes.Pending pending, int leader, ProducerSession producer) {
+  private void forward(OrderedAnswers.Pending pending, int leader, ProducerSession producer) {
     PublishProxy proxy = proxies.get(leader);
     if (proxy == null) {
       proxy = new PublishProxy(this, serial, leader);

@@ -34,15 +34,15 @@ final class PublishProxy {
 
   /** What the stream that owns it hears, on its serial executor. */
   interface Owner {
-    void answered(AnswerLanes.Pending pending, PublishStreamResponse answer);
+    void answered(OrderedAnswers.Pending pending, PublishStreamResponse answer);
 
-    void refused(AnswerLanes.Pending pending, FlotillaException refusal);
+    void refused(OrderedAnswers.Pending pending, FlotillaException refusal);
 
     /** Nothing must be sent through it any more. */
     void gone(PublishProxy proxy);
   }
 
-  private record Sent(AnswerLanes.Pending pending, PublishBatch batch) {
+  private record Sent(OrderedAnswers.Pending pending, PublishBatch batch) {
     long bytes() {
       return batch.getSerializedSize();
     }
@@ -80,7 +80,7 @@ final class PublishProxy {
                 .build());
   }
 
-  void send(AnswerLanes.Pending pending) {
+  void send(OrderedAnswers.Pending pending) {
     waiting.add(new Sent(pending, pending.batch.toBuilder().setBatchId(++lastId).build()));
     pump();
   }
@@ -130,7 +130,7 @@ final class PublishProxy {
       case OPENED -> window = response.getOpened().getWindow();
       case WINDOW -> window = response.getWindow();
       case ACK -> {
-        AnswerLanes.Pending done = done(response.getAck().getBatchId());
+        OrderedAnswers.Pending done = done(response.getAck().getBatchId());
         owner.answered(
             done,
             PublishStreamResponse.newBuilder()
@@ -139,7 +139,7 @@ final class PublishProxy {
       }
       case REJECT -> {
         Reject reject = response.getReject();
-        AnswerLanes.Pending done = done(reject.getBatchId());
+        OrderedAnswers.Pending done = done(reject.getBatchId());
         owner.answered(
             done,
             PublishStreamResponse.newBuilder()
@@ -155,7 +155,7 @@ final class PublishProxy {
     pump();
   }
 
-  private AnswerLanes.Pending done(long id) {
+  private OrderedAnswers.Pending done(long id) {
     Sent done = sent.remove(id);
     if (done == null) {
       throw new IllegalStateException(

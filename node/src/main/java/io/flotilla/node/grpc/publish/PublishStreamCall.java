@@ -60,7 +60,7 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
   private final ServerCallStreamObserver<PublishStreamResponse> observer;
   private final StreamWriter<PublishStreamResponse> writer;
   private final Throttle throttle;
-  private final AnswerLanes lanes;
+  private final OrderedAnswers answers;
   private final BatchRouting routing;
   private final Deque<PublishBatch> received = new ArrayDeque<>();
   private final OpenStreams.Leaving leaving = this::goAway;
@@ -92,11 +92,11 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
     this.observer = observer;
     this.writer = new StreamWriter<>(observer);
     this.throttle = new Throttle(serial, this::proceed);
-    this.lanes =
-        new AnswerLanes(
+    this.answers =
+        new OrderedAnswers(
             config.publishWindowBatches(), GrpcConfig.PUBLISH_WINDOW_BYTES, this::answer);
     this.routing =
-        new BatchRouting(router, onDemand, limits, traces, scope, serial, lanes, this::proceed);
+        new BatchRouting(router, onDemand, limits, traces, scope, serial, answers, this::proceed);
   }
 
   StreamObserver<PublishStreamRequest> begin(OpenStreams streams) {
@@ -227,7 +227,7 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
     if (writer.ended()) {
       return;
     }
-    if (halfClosed && received.isEmpty() && lanes.size() == 0 && !(opening && session == null)) {
+    if (halfClosed && received.isEmpty() && answers.size() == 0 && !(opening && session == null)) {
       end();
       writer.complete();
     } else if (session != null && !halfClosed && mayAsk()) {
@@ -252,7 +252,7 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
   }
 
   private void route(PublishBatch batch, ProducerSession session) {
-    AnswerLanes.Pending pending = lanes.take(batch);
+    OrderedAnswers.Pending pending = answers.take(batch);
     if (pending.counted()) {
       routing.route(pending, session);
     } else {
@@ -279,8 +279,8 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
   private boolean mayAsk() {
     return !routing.holding()
         && !writer.behind()
-        && lanes.size() < 2 * config.publishWindowBatches()
-        && lanes.bytes() < windows.current().getBytes()
+        && answers.size() < 2 * config.publishWindowBatches()
+        && answers.bytes() < windows.current().getBytes()
         && asked < ASKED_MAX;
   }
 

@@ -17,7 +17,7 @@ import org.rocksdb.Snapshot;
  */
 final class RocksCursor implements View.Cursor {
 
-  private final OpenUses.Use use;
+  private final ReferenceCount.Use use;
   private final Slice lower;
   private final Slice upper;
   private final ReadOptions options;
@@ -31,7 +31,7 @@ final class RocksCursor implements View.Cursor {
    *     where readers that rely on the check would find it
    */
   RocksCursor(
-      OpenUses.Use use,
+      ReferenceCount.Use use,
       RocksDB database,
       ColumnFamilyHandle table,
       byte[] from,

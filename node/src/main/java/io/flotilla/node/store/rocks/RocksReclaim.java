@@ -87,7 +87,7 @@ final class RocksReclaim {
 
   private final RocksDB database;
   private final Function<Table, ColumnFamilyHandle> handles;
-  private final OpenUses uses;
+  private final ReferenceCount uses;
   private final CompactRangeOptions options;
   private final CompactRangeOptions everything;
   private final BlobCollector blobs;
@@ -105,7 +105,7 @@ final class RocksReclaim {
       RocksDB database,
       Function<Table, ColumnFamilyHandle> handles,
       Path directory,
-      OpenUses uses,
+      ReferenceCount uses,
       Lock noWrites,
       WriteOptions write) {
     this.database = database;
@@ -245,7 +245,7 @@ final class RocksReclaim {
     if (closed) {
       return;
     }
-    try (OpenUses.Use use = uses.begin()) {
+    try (ReferenceCount.Use use = uses.begin()) {
       work.run();
     } catch (RuntimeException e) {
       if (closed) {

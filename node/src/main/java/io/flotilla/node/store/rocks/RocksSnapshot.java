@@ -15,13 +15,14 @@ final class RocksSnapshot implements Snapshot {
 
   private final RocksDB database;
   private final Function<Table, ColumnFamilyHandle> handles;
-  private final OpenUses uses;
-  private final OpenUses.Use use;
+  private final ReferenceCount uses;
+  private final ReferenceCount.Use use;
   private final org.rocksdb.Snapshot snapshot;
   private final ReadOptions read;
   private boolean closed; // guarded by this
 
-  RocksSnapshot(RocksDB database, Function<Table, ColumnFamilyHandle> handles, OpenUses uses) {
+  RocksSnapshot(
+      RocksDB database, Function<Table, ColumnFamilyHandle> handles, ReferenceCount uses) {
     this.use = uses.begin();
     this.database = database;
     this.handles = handles;
@@ -32,7 +33,7 @@ final class RocksSnapshot implements Snapshot {
 
   /** A cursor over the database, or over what it was when the snapshot was taken. */
   static RocksCursor cursor(
-      OpenUses uses,
+      ReferenceCount uses,
       RocksDB database,
       ColumnFamilyHandle table,
       byte[] from,

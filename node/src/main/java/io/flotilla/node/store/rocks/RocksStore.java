@@ -5,7 +5,7 @@ import io.flotilla.node.store.CorruptStoreException;
 import io.flotilla.node.store.OverlayBatch;
 import io.flotilla.node.store.Snapshot;
 import io.flotilla.node.store.Store;
-import io.flotilla.node.store.StoreNumbers;
+import io.flotilla.node.store.StoreStats;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.WriteBatch;
 import java.io.IOException;
@@ -49,7 +49,7 @@ public final class RocksStore implements Store {
   private final RocksDB database;
   private final Map<Table, ColumnFamilyHandle> handles;
   private final ReadOptions read = new ReadOptions().setVerifyChecksums(true);
-  private final OpenUses uses = new OpenUses();
+  private final ReferenceCount uses = new ReferenceCount();
   private final AtomicLong bytesSinceFlush = new AtomicLong();
   // Writers share it; who rewrites rows as they are keeps them out.
   private final ReadWriteLock writes = new ReentrantReadWriteLock();
@@ -164,7 +164,7 @@ public final class RocksStore implements Store {
   @Override
   public void commit(WriteBatch batch) {
     OverlayBatch overlay = (OverlayBatch) batch;
-    try (OpenUses.Use use = uses.begin();
+    try (ReferenceCount.Use use = uses.begin();
         org.rocksdb.WriteBatch rows = new org.rocksdb.WriteBatch((int) overlay.bytes())) {
       overlay.writeTo(new RocksSink(rows, handles));
       writes.readLock().lock();
@@ -183,7 +183,7 @@ public final class RocksStore implements Store {
 
   @Override
   public void flush() {
-    try (OpenUses.Use use = uses.begin()) {
+    try (ReferenceCount.Use use = uses.begin()) {
       long before = bytesSinceFlush.get();
       database.flush(options.flush, List.copyOf(handles.values()));
       bytesSinceFlush.addAndGet(-before);
@@ -206,9 +206,9 @@ public final class RocksStore implements Store {
   }
 
   @Override
-  public StoreNumbers numbers() {
-    try (OpenUses.Use use = uses.begin()) {
-      return RocksNumbers.read(
+  public StoreStats numbers() {
+    try (ReferenceCount.Use use = uses.begin()) {
+      return RocksStats.read(
           database, handles.values(), options.cache, options.settings.memoryBytes());
     } catch (RocksDBException e) {
       throw RocksFault.ofRead("cannot read how the store is doing", e);
@@ -217,7 +217,7 @@ public final class RocksStore implements Store {
 
   @Override
   public byte @Nullable [] get(Table table, byte[] key) {
-    try (OpenUses.Use use = uses.begin()) {
+    try (ReferenceCount.Use use = uses.begin()) {
       return database.get(handle(table), read, key);
     } catch (RocksDBException e) {
       throw RocksFault.ofRead("cannot read a row of " + table, e);

@@ -41,17 +41,17 @@ public final class Groups {
 
   final MemoryStore store = new MemoryStore();
   final List<Collection<String>> heard = new ArrayList<>();
-  private GroupMachine machine = new GroupMachine(COORDINATOR, store, heard::add);
+  private ConsumerGroupMachine machine = new ConsumerGroupMachine(COORDINATOR, store, heard::add);
   private final Map<String, Integer> partitions = new TreeMap<>();
   private long index;
   long timeMs = 1_000;
 
   /** Forgets all that is only in memory. */
   public void reopen() {
-    machine = new GroupMachine(COORDINATOR, store, heard::add);
+    machine = new ConsumerGroupMachine(COORDINATOR, store, heard::add);
   }
 
-  public GroupMachine machine() {
+  public ConsumerGroupMachine machine() {
     return machine;
   }
 

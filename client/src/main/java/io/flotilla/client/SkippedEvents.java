@@ -1,0 +1,19 @@
+package io.flotilla.client;
+
+/**
+ * Events that were skipped because their publisher encoded them wrongly, so that no reader can
+ * decode them. Reading continued after them. Newer nodes refuse such batches when they are
+ * published. Immutable.
+ *
+ * @param from the first offset that was passed over
+ * @param to the offset at which reading went on
+ * @param why what is wrong with them
+ */
+public record SkippedEvents(TopicPartition partition, long from, long to, String why) {
+
+  /** For people. */
+  @Override
+  public String toString() {
+    return partition + ": offsets " + from + " to " + (to - 1) + " cannot be read: " + why;
+  }
+}

@@ -1,0 +1,352 @@
+package io.flotilla.client.internal.publish;
+
+import io.flotilla.client.FlotillaClientException;
+import io.flotilla.client.FlotillaClientException.Kind;
+import io.flotilla.client.ProducerOptions;
+import io.flotilla.client.internal.common.Deadlines;
+import io.flotilla.client.internal.connection.Address;
+import io.flotilla.client.internal.connection.Backoff;
+import io.flotilla.client.internal.connection.CallError;
+import io.flotilla.client.internal.connection.CallErrors;
+import io.flotilla.client.internal.connection.Channels;
+import io.flotilla.client.internal.connection.ClusterConnection;
+import io.flotilla.client.internal.connection.ServerRoute;
+import io.flotilla.client.internal.connection.Timer;
+import io.flotilla.client.internal.connection.Topology;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.v1.OpenProducerRequest;
+import io.flotilla.proto.v1.OpenProducerResponse;
+import io.flotilla.proto.v1.ProducerServiceGrpc;
+import io.grpc.stub.StreamObserver;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What all partitions of one producer share: its session, its streams to nodes, and the timer that
+ * checks timeouts. Thread-safe. A queue's lock may be held while this one's is taken, never the
+ * other way round.
+ */
+final class ProducerContext implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ProducerContext.class);
+
+  /** How often timeouts are checked: a client may have a thousand producers. */
+  private static final long TICK_MS = 200;
+
+  /** After so long without an answer, batches are sent again to another node. */
+  private static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(20);
+
+  /** After so long without an answer, another node is asked who leads. */
+  private static final long SUSPECT_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
+
+  /** After so long without an answer, a node that does not lead any more is left. */
+  private static final long DEPOSED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  private static final long OPEN_TIMEOUT_SECONDS = 5;
+
+  /** Until a server has said how large batches may be, they stay small. */
+  private static final int BATCH_BYTES_UNTIL_OPENED = 64 << 10;
+
+  private record Key(ServerRoute route, PublishSession session) {}
+
+  private final ProducerOptions options;
+  private final Channels channels;
+  private final Topology topology;
+  private final Timer timer;
+  private final BufferBudget budget;
+  private final BatchCompressor compressor;
+  private final ProducerCounters counters = new ProducerCounters();
+  private final Map<String, Map<Integer, PartitionQueue>> queues = new ConcurrentHashMap<>();
+  private final Map<Key, PublishConnection> connections = new HashMap<>();
+  private final Set<Address> visited = new HashSet<>();
+  private final Set<PartitionQueue> waiting = new LinkedHashSet<>();
+  private final Runnable stopTicks;
+  private boolean requesting;
+  private int failures;
+  private volatile @Nullable PublishSession session;
+  private volatile int batchBytesMax = BATCH_BYTES_UNTIL_OPENED;
+  private volatile @Nullable CallError ended;
+  private volatile @Nullable Long closeBy;
+  private volatile @Nullable FlotillaClientException closeFailure;
+
+  ProducerContext(ProducerOptions options, ClusterConnection cluster) {
+    this.options = options;
+    this.channels = cluster.channels();
+    this.topology = cluster.topology();
+    this.timer = cluster.timer();
+    this.budget = new BufferBudget(options.bufferBytes());
+    this.compressor = new BatchCompressor(options.compression());
+    this.stopTicks = timer.every(this::tick, TICK_MS);
+  }
+
+  BufferBudget budget() {
+    return budget;
+  }
+
+  BatchCompressor compressor() {
+    return compressor;
+  }
+
+  ProducerCounters counters() {
+    return counters;
+  }
+
+  Topology topology() {
+    return topology;
+  }
+
+  /** Why this producer cannot write any more; null while it can. */
+  @Nullable CallError ended() {
+    return ended;
+  }
+
+  PartitionQueue queue(String topic, int partition) {
+    Map<Integer, PartitionQueue> known = queues.get(topic);
+    PartitionQueue queue = known == null ? null : known.get(partition);
+    return queue == null ? newQueue(topic, partition) : queue;
+  }
+
+  private PartitionQueue newQueue(String topic, int partition) {
+    return queues
+        .computeIfAbsent(topic, t -> new ConcurrentHashMap<>())
+        .computeIfAbsent(partition, p -> new PartitionQueue(topic, p, this, options));
+  }
+
+  List<PartitionQueue> queues() {
+    List<PartitionQueue> all = new ArrayList<>();
+    queues.values().forEach(ofTopic -> all.addAll(ofTopic.values()));
+    return all;
+  }
+
+  /** Bytes that a batch should have when it is sent. */
+  int batchBytesLimit() {
+    return Math.min(options.batchBytes(), batchBytesMax);
+  }
+
+  /** Bytes that a server accepts. */
+  int batchBytesMax() {
+    return batchBytesMax;
+  }
+
+  void batchBytesMax(int bytes) {
+    batchBytesMax = bytes > 0 ? bytes : options.batchBytes();
+  }
+
+  /** No answer is awaited beyond the close timeout, which begins now. */
+  void closing() {
+    if (closeBy == null) {
+      closeBy = Deadlines.deadline(options.closeTimeout());
+    }
+  }
+
+  /** The batch has taken too long. */
+  boolean expired(Batch batch, long nowNanos) {
+    Long end = closeBy;
+    return nowNanos - batch.createdNanos >= Deadlines.nanos(options.deliveryTimeout())
+        || (end != null && nowNanos - end >= 0);
+  }
+
+  /** How long a batch may take, for messages. */
+  String timeoutText() {
+    return closeBy == null
+        ? "within " + Deadlines.text(options.deliveryTimeout())
+        : "within the " + Deadlines.text(options.closeTimeout()) + " that close may take";
+  }
+
+  /** Keeps a timeout during close, which close() throws then. */
+  FlotillaClientException recordFailure(FlotillaClientException why) {
+    if (closeBy != null && (closeFailure == null || why.kind() == Kind.UNKNOWN)) {
+      closeFailure = why;
+    }
+    return why;
+  }
+
+  /** Why events failed during close; rather that of an event that may be written. */
+  @Nullable FlotillaClientException closeFailure() {
+    return closeFailure;
+  }
+
+  ServerRoute route(String topic, int partition) {
+    return topology.route(topic, partition);
+  }
+
+  void avoid(ServerRoute route) {
+    topology.avoid(route);
+  }
+
+  void forget(String topic) {
+    topology.forget(topic);
+  }
+
+  void correct(String topic, int partition, ServerRoute asked, CallError error) {
+    if (error.code() == io.grpc.Status.Code.UNAVAILABLE) {
+      topology.correct(topic, partition, asked, error.leader());
+    }
+  }
+
+  /** Runs a task of a queue later. */
+  void later(Runnable task, long ms) {
+    timer.later(task, ms);
+  }
+
+  PublishConnection connect(ServerRoute route, PublishSession as) {
+    PublishConnection fresh;
+    synchronized (this) { // guards connections, visited, waiting, requesting, failures
+      PublishConnection known = connections.get(new Key(route, as));
+      if (known != null && !known.gone()) {
+        return known;
+      }
+      fresh = new PublishConnection(route, as, this);
+      connections.put(new Key(route, as), fresh);
+      counters.streams.increment();
+      if (visited.add(route.address())) {
+        counters.routes.increment();
+      }
+    }
+    // Outside the caller's locks: a failure to open comes back through the queues.
+    later(() -> fresh.open(channels), 0);
+    return fresh;
+  }
+
+  synchronized void remove(PublishConnection connection) {
+    connections.remove(new Key(connection.route(), connection.session()), connection);
+  }
+
+  @Nullable PublishSession session() {
+    return session;
+  }
+
+  /** Wakes the queue when there is a session of at least this generation. */
+  void requestSession(PartitionQueue queue, int generationLeast) {
+    synchronized (this) {
+      waiting.add(queue);
+      if (requesting) {
+        return;
+      }
+      requesting = true;
+    }
+    LOG.debug("requesting a producer session generation={}", generationLeast);
+    later(this::openProducer, 0);
+  }
+
+  private void openProducer() {
+    String name = options.name();
+    ServerRoute route = topology.anyServer();
+    OpenProducerRequest request =
+        OpenProducerRequest.newBuilder().setName(name == null ? "" : name).build();
+    ProducerServiceGrpc.newStub(channels.to(route))
+        .withDeadlineAfter(OPEN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        .openProducer(request, new Opening(route));
+  }
+
+  /** Takes the answer to OpenProducer. */
+  private final class Opening implements StreamObserver<OpenProducerResponse> {
+    private final ServerRoute route;
+
+    Opening(ServerRoute route) {
+      this.route = route;
+    }
+
+    @Override
+    public void onNext(OpenProducerResponse answer) {
+      List<PartitionQueue> woken;
+      synchronized (ProducerContext.this) {
+        PublishSession old = session;
+        session = new PublishSession(old == null ? 1 : old.generation() + 1, answer.getProducer());
+        woken = endRequest();
+      }
+      woken.forEach(PartitionQueue::wake);
+    }
+
+    @Override
+    public void onError(Throwable thrown) {
+      CallError error = CallErrors.read(thrown);
+      if (error.retryable() || error.outcomeUnknown()) {
+        int inRow;
+        synchronized (ProducerContext.this) {
+          inRow = ++failures;
+        }
+        if (!error.is(ErrorReason.ERROR_REASON_THROTTLED)
+            && !error.is(ErrorReason.ERROR_REASON_QUOTA)) {
+          topology.avoid(route);
+        }
+        later(ProducerContext.this::openProducer, Backoff.pauseMs(inRow, error.retryAfterMs()));
+        return;
+      }
+      List<PartitionQueue> failed;
+      synchronized (ProducerContext.this) {
+        failed = endRequest();
+      }
+      failed.forEach(queue -> queue.fail(error));
+    }
+
+    @Override
+    public void onCompleted() {
+      // onNext has said everything.
+    }
+  }
+
+  private synchronized List<PartitionQueue> endRequest() {
+    requesting = false;
+    failures = 0;
+    List<PartitionQueue> all = new ArrayList<>(waiting);
+    waiting.clear();
+    return all;
+  }
+
+  /** Another client took the name over: nothing can be written any more. */
+  void failAll(CallError error) {
+    ended = error;
+    queues().forEach(queue -> queue.fail(error));
+  }
+
+  private void tick() {
+    long now = System.nanoTime();
+    queues().forEach(queue -> queue.expire(now));
+    List<PublishConnection> all;
+    synchronized (this) {
+      all = new ArrayList<>(connections.values());
+    }
+    all.forEach(this::checkStalled);
+  }
+
+  /**
+   * A node that hangs, or is cut off from the others, breaks no connection; the batch may be sent
+   * again elsewhere, for its number makes a repetition harmless.
+   */
+  private void checkStalled(PublishConnection connection) {
+    PublishConnection.Unanswered oldest = connection.longestUnanswered();
+    if (oldest.nanos() > SUSPECT_NANOS) {
+      topology.suspect(connection.route());
+    }
+    PartitionQueue queue = oldest.queue();
+    boolean deposed =
+        oldest.nanos() > DEPOSED_NANOS
+            && queue != null
+            && topology.ledElsewhere(queue.topic, queue.partition, connection.route());
+    if (deposed || oldest.nanos() > STALLED_NANOS) {
+      avoid(connection.route());
+      connection.cancel("no answer within " + oldest.nanos() / 1_000_000 + " ms");
+    }
+  }
+
+  @Override
+  public void close() {
+    stopTicks.run();
+    List<PublishConnection> all;
+    synchronized (this) {
+      all = new ArrayList<>(connections.values());
+    }
+    all.forEach(connection -> connection.cancel("the producer is closed"));
+  }
+}

@@ -1,0 +1,60 @@
+package io.flotilla.node.core.metadata;
+
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.util.Collection;
+import java.util.List;
+
+/**
+ * Checks that no topic has more replicas than there are nodes that are not drained. Checked when a
+ * command is applied, for two that contradict each other may both have been proposed. Pure.
+ */
+public final class ReplicaCountCheck {
+
+  private ReplicaCountCheck() {}
+
+  /** Refuses a drain that leaves too few. */
+  public static void demandWithout(
+      List<Integer> drained, Collection<NodeInfo> nodes, Collection<TopicInfo> topics) {
+    long left =
+        nodes.stream().filter(node -> !node.draining() && !drained.contains(node.nodeId())).count();
+    String without = "without nodes " + drained + " there are " + left;
+    if (left == 0) {
+      throw tooFew(without + " that may hold replicas");
+    }
+    List<String> larger =
+        topics.stream()
+            .filter(topic -> topic.replicationFactor() > left)
+            .map(topic -> "\"" + topic.name() + "\" has " + topic.replicationFactor())
+            .sorted()
+            .toList();
+    if (!larger.isEmpty()) {
+      throw tooFew(
+          without
+              + " nodes to hold replicas, and topic "
+              + larger.get(0)
+              + (larger.size() > 1 ? ", so do " + (larger.size() - 1) + " others" : ""));
+    }
+  }
+
+  /** Refuses a number of replicas for which a drain has left too few. */
+  static void demandFor(int replicas, Collection<NodeInfo> nodes) {
+    List<Integer> drained =
+        nodes.stream().filter(NodeInfo::draining).map(NodeInfo::nodeId).toList();
+    int left = nodes.size() - drained.size();
+    if (!drained.isEmpty() && replicas > left) {
+      throw tooFew(
+          "nodes "
+              + drained
+              + " are drained, which leaves "
+              + left
+              + " for "
+              + replicas
+              + " replicas");
+    }
+  }
+
+  private static FlotillaException tooFew(String message) {
+    return new FlotillaException(ErrorReason.ERROR_REASON_TOO_FEW_NODES, message);
+  }
+}

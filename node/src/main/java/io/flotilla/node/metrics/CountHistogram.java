@@ -1,0 +1,8 @@
+package io.flotilla.node.metrics;
+
+/** Records a distribution of counts. Thread-safe, and cheap enough for each batch. */
+@FunctionalInterface
+public interface CountHistogram {
+
+  void record(double number);
+}

@@ -1,8 +1,0 @@
-package io.flotilla.node.metrics;
-
-/** Records a distribution of counts. Thread-safe, and cheap enough for each batch. */
-@FunctionalInterface
-public interface Sizes {
-
-  void record(double number);
-}

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # Builds the image from this source tree:
 #   docker/build.sh [--local-base] [TAG]      TAG: flotilla/flotilla:latest by default
-#   docker/build.sh --stage-only DIR          what goes into it, of the build that is there, without Docker; and its hash
-# From eclipse-temurin:25-jre, or BASE_IMAGE; with --local-base from a base that is made here, out of Debian's
-# packages and the JDK that runs Maven, without any registry (needs root and debootstrap; kept for the next time).
-# What is the same in two builds, and what is not: docker/README.md.
+#   docker/build.sh --stage-only DIR          stages the image's files from the existing build, without Docker; prints their hash
+# The base image is eclipse-temurin:25-jre, or BASE_IMAGE. --local-base builds one without a registry, from Debian's
+# packages and the JDK that runs Maven. That needs root and debootstrap. The local base is kept for later builds.
+# docker/README.md describes which parts of the image are reproducible.
 set -euo pipefail
 readonly CALLED_IN=$PWD
 cd "$(dirname "$0")/.."

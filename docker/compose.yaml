@@ -1,15 +1,15 @@
 # Three nodes: docker compose -f docker/compose.yaml up -d
 # then         docker compose -f docker/compose.yaml exec flotilla-1 flotilla topic create orders
-# Connections are encrypted, and callers need a token. Commands inside the containers are an administrator's; for others:
+# Connections are encrypted, and clients need a token. Commands in the containers run as administrator. To add a user:
 #              docker compose -f docker/compose.yaml exec flotilla-1 flotilla user create billing --publish 'orders*'
-# Stop: down; down -v also deletes the events and the cluster's CA. Each step: README.md beside this file.
-# With Prometheus (port 9090) and Grafana (port 3000) beside them: --profile monitoring
+# Stop with "down". "down -v" also deletes the events and the cluster's CA. README.md in this folder explains each step.
+# To also start Prometheus (port 9090) and Grafana (port 3000), add --profile monitoring
 x-node: &node
   image: ${FLOTILLA_IMAGE:-flotilla/flotilla:latest}
   restart: unless-stopped
   stop_grace_period: 60s
   read_only: true
-  # The command line loads native libraries from there.
+  # The command line loads native libraries from /tmp.
   tmpfs: ["/tmp:exec,size=128m"]
   mem_limit: 1g
   cap_drop: [ALL]
@@ -20,7 +20,7 @@ x-environment: &environment
   FLOTILLA_SECURITY_CLUSTER_FILE: /etc/flotilla-secret/cluster.pem
 
 services:
-  # Runs once: makes the file that secures the cluster, and the token with which Prometheus reads metrics.
+  # Runs once. Creates the cluster file (cluster.pem), and the token that Prometheus uses to scrape metrics.
   secret:
     <<: *node
     restart: "no"
@@ -63,7 +63,7 @@ services:
   grafana:
     image: grafana/grafana:12.1.0
     profiles: [monitoring]
-    # For looking only, and on this machine only: whoever comes may see the dashboard.
+    # Anonymous read-only access, from this machine only.
     environment: {GF_AUTH_ANONYMOUS_ENABLED: "true", GF_AUTH_DISABLE_LOGIN_FORM: "true"}
     volumes:
       - ./monitoring/grafana/datasource.yaml:/etc/grafana/provisioning/datasources/flotilla.yaml:ro

@@ -20,14 +20,14 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
- * What cluster-tests/figures measures with thousands of topics, of a running Kafka:
+ * Measures a running Kafka with thousands of topics, as cluster-tests/figures does for Flotilla:
  *
  * <pre>
  * java -cp 'cluster-tests/target/kafka/lib/*' cluster-tests/bench/KafkaTopics.java SERVERS STEP
  * </pre>
  *
- * STEP is one of together, turn, led, "kill PID" (of a broker, after together; start it again
- * yourself), "drain GB" (off broker 4 of four).
+ * STEP is one of together, turn, led, "kill PID" or "drain GB". "kill PID" kills a broker: run it
+ * after together, and restart the broker yourself. "drain GB" moves data off broker 4 of four.
  */
 public final class KafkaTopics {
   private static final int TOPICS = Integer.getInteger("figures.topics", 2_000);

@@ -25,15 +25,16 @@ import java.lang.management.ThreadMXBean;
 import java.time.Duration;
 
 /**
- * CPU time that one publishing thread of the Java client needs for an event, against a server in
- * the same process that stores nothing and answers at once. So neither nodes nor disks matter, and
- * other work on the machine little. To compare two builds, run both at the same time.
+ * Measures the CPU time per event of one publishing thread of the Java client. The server runs in
+ * the same process, stores nothing and responds immediately. So nodes and disks do not affect the
+ * result, and other work on the machine hardly does. To compare two builds, run both at the same
+ * time.
  *
  * <pre>
  * java -cp 'node/target/dist/lib/*' cluster-tests/bench/PublishCost.java FILE [LINGER-MS]
  * </pre>
  *
- * <p>The lines of the file are the events. The first rounds warm the compiler up.
+ * <p>The lines of the file are the events. The first rounds warm up the JIT compiler.
  */
 public final class PublishCost {
   private static final int ROUNDS = 16;

@@ -1,177 +1,177 @@
-# How many nodes, 100 at most. New nodes join and get replicas. Surplus nodes are first removed from the cluster.
+# Number of nodes, at most 100. New nodes join and get replicas. On scale-down, nodes are first removed from the cluster.
 replicas: 3
 
-# How many nodes form the cluster at its first start: 1, 3 or 5. Chosen once.
+# Number of nodes that bootstrap the cluster at its first start: 1, 3 or 5. Do not change it later.
 founders: 3
 
 security:
-  # With enforce all is encrypted, and callers log in. With none whoever reaches a node may do everything. Between them: observe.
+  # Security mode: enforce (TLS, and clients must log in), none (any client may do everything), or observe, the step between.
   mode: enforce
-  # A Secret of yours with cluster.pem, and metrics-token for Prometheus. Empty: the first pod creates one.
+  # An existing Secret with cluster.pem, and metrics-token for Prometheus. Empty: the first pod creates one.
   secret: ""
   certManager:
-    # The issuer of cert-manager that signs the nodes' certificate, in place of a cluster file. It must fill in ca.crt.
+    # The cert-manager issuer that signs the nodes' certificate, instead of a cluster file. It must provide ca.crt.
     issuer: ""
     # Issuer, ClusterIssuer, or the kind of an external issuer.
     kind: Issuer
-    # Another one for an external issuer.
+    # The issuer's API group. Change it for an external issuer.
     group: cert-manager.io
-  # With cert-manager: a Secret of yours with the key metrics-token, by which Prometheus reads metrics.
+  # With cert-manager: an existing Secret with the key metrics-token. Prometheus uses that token to scrape metrics.
   metricsSecret: ""
-  # Pods log in with a token of their service account, for the audience flotilla.
+  # Lets pods log in with a service account token that has the audience flotilla.
   serviceAccounts: false
   oidc:
-    # The https address of an identity provider whose tokens count. Empty: none.
+    # The https URL of an OIDC identity provider whose tokens are accepted. Empty: none.
     issuer: ""
-    # For whom its tokens must be issued.
+    # The audience that its tokens must have.
     audience: flotilla
-    # The claim that has a caller's roles, such as groups. Empty: none.
+    # The claim that lists a caller's roles, such as groups. Empty: none.
     rolesClaim: ""
-  # The certificate, as PEM text, of a CA whose client certificates count as logins. Empty: none.
+  # The PEM certificate of a CA whose client certificates are accepted as logins (mutual TLS). Empty: none.
   userCa: ""
-  # Further names by which clients call the cluster, such as a load balancer's. They are put into the nodes' certificates.
+  # Additional host names that clients connect to, such as a load balancer's. They are added to the nodes' certificates.
   names: []
 
 image:
-  # Where docker/build.sh pushed it, or another place.
+  # The image repository, for example the one that docker/build.sh pushed to.
   repository: flotilla/flotilla
-  # Empty: the chart's appVersion.
+  # The image tag. Empty: the chart's appVersion.
   tag: ""
-  # Such as sha256:...; wins over the tag.
+  # The image digest, such as sha256:... It overrides the tag.
   digest: ""
   # Always, IfNotPresent or Never.
   pullPolicy: IfNotPresent
-  # Names of secrets, for example [{name: registry}].
+  # Image pull secrets, for example [{name: registry}].
   pullSecrets: []
 
 resources:
-  # What a node is sure to have.
+  # CPU and memory requests of each node.
   requests: {cpu: "1", memory: 2Gi}
-  # Heap and direct memory take 30 % each, the store a quarter of the heap: at least 1Gi. No limit of cpu: it stalls elections.
+  # At least 1Gi. Heap and direct memory take 30 % each, the store a quarter of the heap size. A CPU limit would stall elections.
   limits: {memory: 2Gi}
 
 storage:
-  # Of each node, for events and Raft logs. An upgrade cannot change it: the README says how to grow.
+  # Volume size of each node, for events and Raft logs. An upgrade cannot change it. The README explains how to expand volumes.
   size: 20Gi
-  # Of the volumes; an upgrade cannot change it, either. Empty: the cluster's default.
+  # StorageClass of the volumes. An upgrade cannot change it. Empty: the cluster's default.
   className: ""
-  # Volumes stay when the release is deleted.
+  # Keeps the volumes when the release is deleted.
   retainOnDelete: true
 
-# Keys of a node's configuration, as in its YAML: {topics: {retention-time: 3d}}. What the chart sets itself is refused.
+# Node configuration, as in a node's YAML file: {topics: {retention-time: 3d}}. Keys that the chart sets itself are rejected.
 config: {}
 
-# The label of a pod that says where it stands; replicas of a partition avoid sharing one. Empty: nobody knows.
+# The pod label that gives a node's rack. Replicas of a partition are placed on different racks if possible. Empty: no racks.
 rackLabel: topology.kubernetes.io/zone
 
-# Added to every node's Java flags; what stands here wins.
+# Additional JVM options for every node. They override the defaults.
 javaOptions: ""
 
 console:
-  # The web console of each node: at port 9098 over HTTPS, with a login; at port 9096 if security.mode is none.
+  # Enables each node's web console: on port 9098 with HTTPS and a login, or on port 9096 if security.mode is none.
   enabled: true
-  # With security.mode none: whether the console may change anything, for whoever reaches the port could. Else rules decide.
+  # With security.mode none: lets any client that reaches the port make changes in the console. Otherwise ACL rules decide.
   actions: false
-  # Names by which browsers may call it, such as an ingress's; others are refused.
+  # Host names that browsers may use for the console, such as an ingress's. Other names are rejected.
   hosts: []
 
 probes:
-  # How long a node may take to read its logs at its start before it is given up.
+  # Minutes that a node may take to read its logs at startup before the startup probe fails.
   startupMinutes: 60
 
 stop:
-  # Seconds for services to learn that a pod leaves, before SIGTERM; it serves on meanwhile.
+  # Seconds to wait before SIGTERM, so that Services stop routing to the pod. The node keeps serving during this time.
   waitSeconds: 5
-  # Seconds after SIGTERM until a pod is killed. A node takes about 5, and up to 30 more while another one is being rebuilt.
+  # Seconds from SIGTERM until a pod is killed. Shutdown takes about 5, and up to 30 more while another node is being rebuilt.
   killAfterSeconds: 60
 
-# RollingUpdate, one node after the other by itself; or OnDelete, when somebody deletes its pod.
+# RollingUpdate restarts the nodes automatically, one at a time. OnDelete updates a node only when you delete its pod.
 updateStrategy: RollingUpdate
 
 disruption:
-  # Nodes that may be down at once for drained machines; a majority must stay: 1 of 3, 2 of 5.
+  # PodDisruptionBudget: nodes that may be down concurrently while machines are drained. A majority must remain: 1 of 3, 2 of 5.
   maxUnavailable: 1
 
 service:
-  # Of the address that clients begin with: ClusterIP, NodePort or LoadBalancer. The last two leave the console out.
+  # Type of the bootstrap Service: ClusterIP, NodePort or LoadBalancer. The last two do not expose the console.
   type: ClusterIP
-  # For the cloud's load balancer, mostly.
+  # Annotations of the Service, usually for a cloud load balancer.
   annotations: {}
-  # With NodePort or LoadBalancer: the port of every machine, 30000 to 32767. 0: any that is free.
+  # With NodePort or LoadBalancer: the port on every machine, 30000 to 32767. 0: any free port.
   nodePort: 0
-  # With LoadBalancer: who is let in, for example [10.0.0.0/8]. Empty: everybody.
+  # With LoadBalancer: the allowed source IP ranges, for example [10.0.0.0/8]. Empty: all.
   sourceRanges: []
 
 networkPolicy:
-  # Raft for the nodes alone; the rest for those below.
+  # Creates a NetworkPolicy. Only nodes can reach the Raft port. The next two values control the other ports.
   enabled: true
-  # Who reaches gRPC and the console at 9098, as peers of a NetworkPolicy. Empty: everybody.
+  # NetworkPolicy peers that may reach gRPC, and the console on port 9098. Empty: all.
   allowFrom: []
-  # Who reaches port 9096: Prometheus, and an ingress to an open cluster's console. Empty: the kubelet alone.
+  # Peers that may reach port 9096: Prometheus, and an ingress to an unsecured cluster's console. Empty: only the kubelet.
   httpFrom: []
 
 monitoring:
   serviceMonitor:
-    # Needs the Prometheus operator.
+    # Creates a ServiceMonitor. Requires the Prometheus operator.
     enabled: false
-    # How often each node is asked.
+    # The scrape interval.
     interval: 30s
-    # By which the operator finds it.
+    # Labels that the operator uses to select the ServiceMonitor.
     labels: {}
   rules:
-    # Alerts, as a PrometheusRule; needs the Prometheus operator.
+    # Creates a PrometheusRule with the alerts. Requires the Prometheus operator.
     enabled: false
-    # By which the operator finds them.
+    # Labels that the operator uses to select the PrometheusRule.
     labels: {}
-    # The https address at which you publish ALERTS.md, for runbook_url. Empty: it is put beside, and each alert says where.
+    # The https URL where you publish ALERTS.md, for runbook_url. Empty: it is stored in a ConfigMap, which each alert names.
     runbookBase: ""
   dashboard:
-    # For Grafana, as a ConfigMap.
+    # Creates a ConfigMap with the Grafana dashboard.
     enabled: false
-    # By which Grafana's sidecar finds it.
+    # Labels that Grafana's sidecar uses to select the ConfigMap.
     labels: {grafana_dashboard: "1"}
 
 serviceAccount:
-  # Made for the nodes; it may create Secrets if the chart makes the cluster file, and nothing else.
+  # Creates a service account for the nodes. Its only permission is to create Secrets, if the chart creates the cluster file.
   create: true
-  # Of one that exists, with create: false. Empty: the release's, or default.
+  # Name of the service account. Empty: the release's full name, or default with create: false.
   name: ""
-  # For the cloud's identities, mostly.
+  # Annotations of the service account, usually for a cloud workload identity.
   annotations: {}
 
 pod:
-  # Beside the configuration's checksum.
+  # Pod annotations, in addition to the configuration checksum.
   annotations: {}
-  # Beside the chart's own.
+  # Pod labels, in addition to the chart's own.
   labels: {}
   # Labels that a machine must have.
   nodeSelector: {}
-  # Taints that are put up with.
+  # Tolerations of the pods.
   tolerations: []
-  # Empty: nodes avoid sharing a machine.
+  # Affinity of the pods. Empty: they are scheduled on different machines if possible.
   affinity: {}
-  # Empty: nodes are spread over zones where that is possible.
+  # Topology spread constraints of the pods. Empty: they are spread across zones if possible.
   topologySpreadConstraints: []
-  # Of a PriorityClass that exists. Empty: the cluster's default.
+  # Name of an existing PriorityClass. Empty: the cluster's default.
   priorityClassName: ""
-  # Added to the pod's own, and wins: user and group 10001, not root, seccomp's default profile.
+  # Overrides fields of the default pod security context: user and group 10001, non-root, the default seccomp profile.
   securityContext: {}
 
 extra:
-  # Environment variables of every node, as of a container; FLOTILLA_TOPICS_RETENTION_TIME sets topics.retention-time.
+  # Environment variables of every node, as in a container spec. FLOTILLA_TOPICS_RETENTION_TIME sets topics.retention-time.
   env: []
-  # Volumes of every pod, for the mounts below.
+  # Additional volumes of every pod, for extra.mounts.
   volumes: []
-  # Where they are mounted.
+  # Volume mounts for extra.volumes.
   mounts: []
-  # Whole objects to be made with the release, as templates: an ingress, a secret's request.
+  # Additional manifests to create with the release, rendered as templates. Examples: an Ingress, a request for a secret.
   objects: []
 
-# The chart's part of every name, behind the release's. Empty: flotilla.
+# Replaces the chart name, which follows the release name in resource names. Empty: flotilla.
 nameOverride: ""
 
-# The whole name. Never changed later: volumes have it.
+# Replaces the full resource name. Do not change it later, because volume names contain it.
 fullnameOverride: ""
 
-# On everything that is made.
+# Labels for all resources that the chart creates.
 commonLabels: {}

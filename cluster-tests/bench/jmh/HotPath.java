@@ -38,10 +38,10 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * The hot pieces of a node, each alone on one thread: a batch of 100 events of 1,000 bytes is
- * packed, checked, unpacked; an entry of two such batches is applied to a store on disk; the same
- * entry's batches are read back. Microseconds an operation; a CPU-second a GB is 1e-5 of that for
- * the first three, half of it for the last two.
+ * Benchmarks the hot paths of a node, each alone on one thread. Three benchmarks pack, check and
+ * unpack a batch of 100 events of 1,000 bytes. One applies an entry of two such batches to a store
+ * on disk, and one reads these batches back. Results are microseconds per operation. For
+ * CPU-seconds per GB, multiply by 0.01 for the first three, and by 0.005 for the last two.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)

@@ -36,9 +36,9 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * Loads Kafka with the load generator of {@code flotilla bench} and prints the same figures as
- * JSON, so that both are measured alike; for reading, as {@code bench subscribe} does it, two
- * rounds. Acknowledgements are from all replicas. The topic is deleted in the end.
+ * Runs the load generator of {@code flotilla bench} against Kafka and prints the same figures as
+ * JSON, so that both are measured in the same way. Reading takes two rounds, as in {@code bench
+ * subscribe}. All replicas must acknowledge. The topic is deleted at the end.
  *
  * <p>Options as name=value:
  *
@@ -46,12 +46,13 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  *   <li>mode: publish, lone, end-to-end or read
  *   <li>servers, topic, partitions, replication; pids of the brokers
  *   <li>fsync=true: each append to the topic is synced
- *   <li>evict: a command that takes the brokers' folder out of the page cache; folder: that one
+ *   <li>evict: a command that evicts a folder from the page cache; folder: the brokers' folder
  *   <li>size of a value in bytes; 0: the lines of the file are the values
- *   <li>compression, linger in ms, bytes of a batch; compression=default: all are Kafka's own
- *   <li>keys: so many different ones, 0: none; skew: so many of a hundred events have the first
- *   <li>rate in events a second; clients: producers or readers; in-flight: events of a producer
- *   <li>warm and duration in seconds; together the time of filling what is read
+ *   <li>compression, linger in ms, bytes of a batch; compression=default: Kafka's defaults for all
+ *   <li>keys: the number of distinct keys, 0: none; skew: the percentage of events with the first
+ *       key
+ *   <li>rate in events per second; clients: producers or readers; in-flight: events per producer
+ *   <li>warm and duration in seconds; for reading, their sum is the time spent filling the topic
  * </ul>
  */
 public final class KafkaLoad {

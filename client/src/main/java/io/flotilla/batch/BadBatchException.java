@@ -4,7 +4,7 @@ import io.flotilla.proto.types.v1.ErrorReason;
 
 /**
  * A batch or event that is invalid or cannot be decoded, with its error reason, the value found and
- * the limit. An answer to whoever made the batch, so it has no stack trace.
+ * the limit. It reports bad input to the batch's producer, so it has no stack trace.
  */
 public final class BadBatchException extends RuntimeException {
   private static final long serialVersionUID = 1L;

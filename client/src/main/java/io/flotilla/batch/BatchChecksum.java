@@ -10,8 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * The CRC-32C of a batch as event.proto defines it. Reads the payload where it lies, without
- * copying.
+ * The CRC-32C of a batch as event.proto defines it. Reads the payload in place, without copying.
  */
 final class BatchChecksum {
 
@@ -40,7 +39,7 @@ final class BatchChecksum {
     }
   }
 
-  /** Only reads what it is given, so the payload's own bytes may be lent to it. */
+  /** Only reads its input, so the payload's own bytes can be passed to it without a copy. */
   private static final class Sink extends ByteOutput {
     private final CRC32C crc;
 

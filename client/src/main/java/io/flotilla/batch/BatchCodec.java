@@ -12,25 +12,25 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Encodes, validates and decodes event batches. Stateless. Refusals are {@link BadBatchException}s
- * that name what was found and what is allowed. Nothing here takes more memory than the limits
- * allow, whatever a batch claims of itself.
+ * Encodes, validates and decodes event batches. Stateless. Invalid input causes a {@link
+ * BadBatchException} that names the value found and the limit. Memory use stays within the limits,
+ * whatever sizes a batch declares.
  */
 public final class BatchCodec {
 
-  /** The least bytes of an event in a payload: its tag and its length. */
+  /** The minimum size of an event in a payload: its tag and its length. */
   private static final int EVENT_BYTES_MIN = 2;
 
   private BatchCodec() {}
 
-  /** Refuses in words when this process cannot use a compression, before anything waits for it. */
+  /** Throws if this process cannot use the compression. Call it before the first batch. */
   public static void demand(Compression compression) {
     if (compression == Compression.COMPRESSION_ZSTD) {
       ZstdCode.demand();
     }
   }
 
-  /** The events as a batch. Stamping events that have no timestamp is the caller's. */
+  /** Encodes events as a batch. The caller must set missing timestamps. */
   public static EventBatch encode(List<Event> events, Compression compression) {
     byte[] plain = EventList.newBuilder().addAllEvents(events).build().toByteArray();
     long maxTimestamp = 0;
@@ -41,9 +41,10 @@ public final class BatchCodec {
   }
 
   /**
-   * A batch of what is serialised already.
+   * Builds a batch from serialised events.
    *
-   * @param events an EventList in its first {@code length} bytes, which nobody changes afterwards
+   * @param events holds an EventList in its first {@code length} bytes; must not be changed
+   *     afterwards
    */
   public static EventBatch encode(
       byte[] events, int length, int count, long maxTimestamp, Compression compression) {
@@ -58,7 +59,7 @@ public final class BatchCodec {
   }
 
   /**
-   * Refuses a batch that must not be appended: what this lets pass, every reader can open and take.
+   * Validates a batch before it is appended. Every reader can decode a batch that passes.
    *
    * @return the index of the first event that has no key; -1 when all have one
    */
@@ -83,14 +84,14 @@ public final class BatchCodec {
   }
 
   /**
-   * The events of a stored batch; refuses one that is not as declared. Its size is not held to
-   * {@code batchBytesMax}, which may have been higher when it was published.
+   * Decodes a stored batch, and throws if it does not match its header. Does not enforce {@code
+   * batchBytesMax}, which may have been higher when the batch was published.
    */
   public static List<Event> decode(EventBatch batch, BatchLimits limits) {
     checkHeader(batch, limits);
     checkCrc(batch);
     ByteString plain = PayloadCompression.decompress(batch);
-    // Before the first object is made: a few bytes can claim millions of events or headers.
+    // Validate before allocating: a few bytes can declare millions of events or headers.
     new PayloadCheck(
             plain, batch.getEventCount(), limits.withBatchBytesMax(limits.uncompressedBytesMax()))
         .run();
@@ -110,12 +111,12 @@ public final class BatchCodec {
     return events;
   }
 
-  /** Refuses an event that must not be published. */
+  /** Validates an event before it is published. */
   public static void checkEvent(Event event, BatchLimits limits) {
     EventCheck.check(event, limits);
   }
 
-  /** Whether the batch is as its producer made it. */
+  /** Whether the batch matches its checksum. */
   public static boolean crcMatches(EventBatch batch) {
     return BatchChecksum.of(batch) == batch.getCrc32C();
   }

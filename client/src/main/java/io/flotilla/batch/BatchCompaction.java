@@ -16,18 +16,19 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes events from a stored batch, for compaction. The others keep their bytes, their order and
- * their offsets. Pure: the same batch without the same events is the same content everywhere,
- * although two versions of a compression library may pack it differently; see {@link #content}.
+ * Removes events from a stored batch, for compaction. The remaining events keep their bytes, their
+ * order and their offsets. Pure: removing the same events from the same batch gives the same
+ * content on every node. Two versions of a compression library may still compress it differently;
+ * see {@link #content}.
  */
 public final class BatchCompaction {
 
   private BatchCompaction() {}
 
   /**
-   * The batch without some events; null when none is left.
+   * Returns the batch without the removed events; null if none is left.
    *
-   * @param removed whether the event at an offset goes
+   * @param removed whether the event at an offset is removed
    */
   public static @Nullable StoredBatch without(
       StoredBatch stored, LongPredicate removed, BatchLimits limits) {
@@ -88,7 +89,7 @@ public final class BatchCompaction {
     }
   }
 
-  /** The same batch not compressed: equal for equal content, whoever compressed it. */
+  /** Returns the batch uncompressed, so that replicas can compare content byte for byte. */
   public static StoredBatch content(StoredBatch stored) {
     EventBatch batch = stored.getBatch();
     return stored.toBuilder()

@@ -4,8 +4,8 @@ package io.flotilla.batch;
  * Size limits of a batch and of an event. Immutable.
  *
  * @param batchBytesMax bytes of a batch's payload as sent, and of one event before compression
- * @param uncompressedBytesMax bytes of a payload before compression: bounds what a decompression
- *     takes
+ * @param uncompressedBytesMax bytes of a payload before compression; limits the memory for
+ *     decompression
  * @param eventsMax events in a batch
  * @param keyBytesMax bytes of an event's key
  * @param headersMax headers of an event
@@ -19,17 +19,17 @@ public record BatchLimits(
     int headersMax,
     int headerBytesMax) {
 
-  /** Characters of a header's name, at least 1. */
+  /** The maximum length of a header name, in characters. The minimum is 1. */
   public static final int HEADER_NAME_CHARS_MAX = 200;
 
-  /** The last millisecond of the year 9999, as google.protobuf.Timestamp has it. */
+  /** The last millisecond of the year 9999, the limit of google.protobuf.Timestamp. */
   public static final long TIMESTAMP_MS_MAX = 253_402_300_799_999L;
 
   public static BatchLimits defaults() {
     return new BatchLimits(1 << 20, 16 << 20, 10_000, 64 << 10, 100, 64 << 10);
   }
 
-  /** These limits with another largest payload of a batch. */
+  /** Returns these limits with a different maximum payload size. */
   public BatchLimits withBatchBytesMax(int bytes) {
     return new BatchLimits(
         bytes, uncompressedBytesMax, eventsMax, keyBytesMax, headersMax, headerBytesMax);

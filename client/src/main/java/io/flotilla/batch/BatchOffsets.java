@@ -7,7 +7,7 @@ public final class BatchOffsets {
 
   private BatchOffsets() {}
 
-  /** The offset at which reading goes on behind the batch. */
+  /** The first offset after the batch. */
   public static long next(StoredBatch batch) {
     int span = batch.getOffsetSpan();
     return batch.getBaseOffset() + (span > 0 ? span : batch.getBatch().getEventCount());
@@ -19,7 +19,7 @@ public final class BatchOffsets {
         + (batch.getOffsetDeltasCount() > 0 ? batch.getOffsetDeltas(index) : index);
   }
 
-  /** The first event at or after an offset, by its index; the number of events = there is none. */
+  /** The index of the first event at or after the offset; the event count if there is none. */
   public static int indexOf(StoredBatch batch, long offset) {
     int count = batch.getBatch().getEventCount();
     if (batch.getOffsetDeltasCount() == 0) {

@@ -24,7 +24,10 @@ final class EventCheck {
     }
   }
 
-  /** An event must fit a batch of its own, not compressed: readers are sent it so. */
+  /**
+   * An event must fit uncompressed into a batch of its own, because readers may receive it in that
+   * form.
+   */
   static void size(int bytes, BatchLimits limits) {
     int alone = 1 + CodedOutputStream.computeUInt32SizeNoTag(bytes) + bytes;
     if (alone > limits.batchBytesMax()) {

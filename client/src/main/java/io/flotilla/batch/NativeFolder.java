@@ -8,9 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the native code of libraries is unpacked: the first folder from which the system lets it be
- * loaded. In turn a node's own folder, {@code java.io.tmpdir}, and {@code ~/.cache/flotilla}.
- * Thread-safe.
+ * Chooses the folder into which native libraries are unpacked: the first one from which the system
+ * can load them. The order is the node's own folder, {@code java.io.tmpdir}, and {@code
+ * ~/.cache/flotilla}. Thread-safe.
  */
 public final class NativeFolder {
 
@@ -18,7 +18,7 @@ public final class NativeFolder {
 
   private NativeFolder() {}
 
-  /** For a node, before anything is loaded: its own folder comes first. */
+  /** Chooses the folder, trying the node's own first. Call it before any library is loaded. */
   public static Path preferring(Path folder) {
     own = folder;
     return find();
@@ -35,7 +35,7 @@ public final class NativeFolder {
     return firstOf(folders);
   }
 
-  /** Refuses in words when code can be loaded from none of them. */
+  /** Returns the first folder from which native code can be loaded; throws if there is none. */
   static Path firstOf(List<Path> folders) {
     for (Path folder : folders) {
       if (runsCode(folder)) {
@@ -49,7 +49,7 @@ public final class NativeFolder {
             + " set -Djava.io.tmpdir to a folder that is not");
   }
 
-  /** A file there may be executed: the system says no to it, whatever its rights, under noexec. */
+  /** Whether a file in the folder is executable. On a noexec mount none is, whatever its mode. */
   private static boolean runsCode(Path folder) {
     try {
       Path probe = Files.createTempFile(Files.createDirectories(folder), "flotilla-", ".probe");

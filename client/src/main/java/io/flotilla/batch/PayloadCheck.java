@@ -10,8 +10,8 @@ import java.io.IOException;
 
 /**
  * Validates a serialised EventList without creating events or copying their bytes. It rejects what
- * a reader could not parse, and invalid events. A few bytes can claim millions of events or
- * headers: it ends at the first one too many. Used once.
+ * a reader could not parse, and invalid events. A few bytes can declare millions of events or
+ * headers, so it stops as soon as a limit is exceeded. Each instance is used once.
  */
 final class PayloadCheck {
 
@@ -52,7 +52,7 @@ final class PayloadCheck {
     return maxTimestampMs;
   }
 
-  /** Refuses a payload that is not exactly as many good events as declared. */
+  /** Throws unless the payload holds exactly the declared number of valid events. */
   PayloadCheck run() {
     try {
       for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
@@ -108,7 +108,7 @@ final class PayloadCheck {
     }
   }
 
-  /** The bytes of its name and value. */
+  /** Validates a header, and returns the size of its name and value in bytes. */
   private int header() throws IOException {
     int end = in.pushLimit(in.readRawVarint32());
     ByteString name = ByteString.EMPTY;
@@ -131,7 +131,9 @@ final class PayloadCheck {
     return name.size() + valueBytes;
   }
 
-  /** Fields of later versions may be there. Groups may not: parsers differ in how deep they go. */
+  /**
+   * Skips an unknown field. Rejects protobuf groups, because parsers have different nesting limits.
+   */
   private void skip(int tag) throws IOException {
     if (WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_START_GROUP || !in.skipField(tag)) {
       throw BadBatchException.corrupt("event " + events + " is not well formed: tag " + tag);

@@ -16,11 +16,11 @@ import net.jpountz.lz4.LZ4FrameOutputStream;
 
 /**
  * Compresses and decompresses payloads. Stateless. Decompresses into an array of the declared size,
- * which the caller has bounded, and never beyond: a bomb ends there.
+ * which the caller has limited. It never writes more, which stops decompression bombs.
  */
 final class PayloadCompression {
 
-  /** Half of the time that zstd's own default, 3, takes, for payloads that are no larger. */
+  /** Level 1 takes half the time of zstd's default level 3, and payloads are no larger. */
   private static final int ZSTD_LEVEL = 1;
 
   private PayloadCompression() {}
@@ -39,12 +39,12 @@ final class PayloadCompression {
     ZstdCode.demand();
     byte[] target = new byte[(int) Zstd.compressBound(length)];
     long size = Zstd.compressByteArray(target, 0, target.length, plain, 0, length, ZSTD_LEVEL);
-    return ByteString.copyFrom(target, 0, (int) size); // It is kept, and the target is larger.
+    return ByteString.copyFrom(target, 0, (int) size); // Copy, to drop the unused space.
   }
 
   private static ByteString lz4(byte[] plain, int length) {
     ByteArrayOutputStream target = new ByteArrayOutputStream(length / 2 + 64);
-    // Smaller blocks than this make larger frames, and so do larger ones: they find fewer matches.
+    // Smaller blocks make larger frames, and so do larger ones, which find fewer matches.
     try (LZ4FrameOutputStream out =
         new LZ4FrameOutputStream(target, LZ4FrameOutputStream.BLOCKSIZE.SIZE_64KB)) {
       out.write(plain, 0, length);
@@ -54,7 +54,7 @@ final class PayloadCompression {
     return UnsafeByteOperations.unsafeWrap(target.toByteArray());
   }
 
-  /** Exactly the declared bytes, or a refusal. */
+  /** Decompresses the payload. Throws unless it has exactly the declared size. */
   static ByteString decompress(EventBatch batch) {
     return switch (batch.getCompression()) {
       case COMPRESSION_NONE -> batch.getPayload();
@@ -70,7 +70,7 @@ final class PayloadCompression {
 
   private static ByteString openZstd(byte[] payload, int declared) {
     ZstdCode.demand();
-    // A frame mostly says its size: then a lie costs no array. 0 = does not say.
+    // Most frames state their size (0 = not stated). Check it before allocating the array.
     long said = Zstd.getFrameContentSize(payload, 0, payload.length, false);
     if (said > 0 && said != declared) {
       throw BadBatchException.corrupt(
@@ -108,7 +108,7 @@ final class PayloadCompression {
     } catch (BadBatchException refusal) {
       throw refusal;
     } catch (IOException | RuntimeException e) {
-      // The library answers some malformed frames with unchecked exceptions of several kinds.
+      // The library throws various unchecked exceptions for some malformed frames.
       throw BadBatchException.corrupt("lz4 frame does not open: " + e.getMessage());
     }
     return UnsafeByteOperations.unsafeWrap(plain);

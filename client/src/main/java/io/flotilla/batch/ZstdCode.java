@@ -15,7 +15,7 @@ final class ZstdCode {
 
   private ZstdCode() {}
 
-  /** Refuses in words, each time, where it cannot be loaded. */
+  /** Loads the native code if necessary. Throws on every call if it cannot be loaded. */
   static void demand() {
     if (!loaded) {
       load();
@@ -31,7 +31,7 @@ final class ZstdCode {
       try {
         Native.load(folder.toFile());
       } finally {
-        delete(folder.toFile()); // What is loaded stays; a process that is killed leaves nothing.
+        delete(folder.toFile()); // The code stays loaded; a killed process leaves no files.
       }
     } catch (IOException e) {
       throw new UncheckedIOException("the native code of zstd cannot be unpacked", e);

@@ -1,7 +1,7 @@
 /**
- * Event batches: encode, check, decode, and where a key belongs. What producers, readers and nodes
- * have in common, so that they agree on which batches are good. The only importer of compression
- * libraries. Not for applications: it changes without notice. Pure; any thread.
+ * Encodes, validates and decodes event batches, and maps keys to partitions. Producers, readers and
+ * nodes share this code, so that they agree on which batches are valid. Only this package imports
+ * compression libraries. Not for applications: it changes without notice. Pure and thread-safe.
  */
 @NullMarked
 package io.flotilla.batch;

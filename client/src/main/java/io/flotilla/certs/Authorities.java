@@ -10,13 +10,13 @@ import java.util.List;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/** Some CAs, with the JDK's check of the certificates that they signed. Immutable. */
+/** A set of CAs, with the JDK's trust manager for the certificates that they signed. Immutable. */
 public record Authorities(List<X509Certificate> certificates, X509ExtendedTrustManager check) {
 
-  /** For the JDK: the key signs, as always in TLS 1.3. */
+  /** The authentication type for the JDK's checks: the key signs, as always in TLS 1.3. */
   static final String ANY_EXCHANGE = "UNKNOWN";
 
-  /** Those in a PEM file, which is read again when it changes. */
+  /** The CAs in a PEM file, which is reloaded when it changes. */
   public static WatchedFiles<Authorities> in(Path file) {
     return new WatchedFiles<>(texts -> of(Pem.someCertificates(texts.get(0))), file);
   }
@@ -37,7 +37,7 @@ public record Authorities(List<X509Certificate> certificates, X509ExtendedTrustM
     }
   }
 
-  /** Whether one of them signed this certificate of a client, and it is valid now. */
+  /** Whether one of these CAs signed the client certificate, and it is valid now. */
   public boolean signed(X509Certificate[] chain) {
     try {
       check.checkClientTrusted(chain, ANY_EXCHANGE);

@@ -12,11 +12,11 @@ import java.util.List;
 /**
  * A private key and its certificate. Immutable.
  *
- * @param chain the certificate first, then those that signed it
+ * @param chain the certificate first, then the certificates of its issuers
  */
 record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
 
-  /** From two PEM texts; refuses what does not belong together, or is not valid now. */
+  /** Parses two PEM texts. Throws if key and certificate do not match, or are not valid now. */
   static CertifiedKey parse(String certificates, String key) throws GeneralSecurityException {
     List<X509Certificate> chain = Pem.someCertificates(certificates);
     List<byte[]> keys = Pem.blocks(key, Pem.PRIVATE_KEY);
@@ -56,7 +56,7 @@ record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
     }
   }
 
-  /** Without the key. */
+  /** Omits the private key. */
   @Override
   public String toString() {
     return chain.get(0).getSubjectX500Principal().getName();

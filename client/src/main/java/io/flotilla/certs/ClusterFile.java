@@ -38,21 +38,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The file {@code cluster.pem}: the certificate of a cluster's own CA, and its private key. Every
- * node has it and issues its own certificate. Whoever has it is an administrator of the cluster.
- * While the CA is replaced the file has two, and the first one signs. Immutable.
+ * node has it and issues its own certificate. The file grants administrator access to the cluster.
+ * During a CA rotation the file has two CAs, and the first one signs. Immutable.
  */
 public final class ClusterFile {
 
-  /** How the file is called, unless somebody gives it another name. */
+  /** The default file name. */
   public static final String NAME = "cluster.pem";
 
-  /** What the token of an administrator begins with. */
+  /** The prefix of an administrator token. */
   public static final String ADMIN_TOKEN = "flotilla-admin.";
 
   private static final Duration VALID = Duration.ofDays(20 * 365);
   private static final Duration TOKEN_VALID = Duration.ofMinutes(10);
 
-  /** An administrator's clock may be ahead of the nodes' clocks. */
+  /** The allowed clock skew: an administrator's clock may be ahead of the nodes' clocks. */
   private static final Duration TOKEN_EARLY = Duration.ofMinutes(5);
 
   private static final Pattern TOKEN =
@@ -72,7 +72,7 @@ public final class ClusterFile {
         new Issuer(own.getSubjectX500Principal(), new KeyPair(own.getPublicKey(), keys.get(0)));
   }
 
-  /** A new CA. */
+  /** Creates a new CA. */
   public static ClusterFile create(Instant now) {
     try {
       byte[] id = new byte[4];
@@ -115,8 +115,9 @@ public final class ClusterFile {
   }
 
   /**
-   * The file after the next of three steps that replace the CA: a new CA is trusted, too; the new
-   * one signs; the old one is no longer trusted. Nodes that are one step apart accept each other.
+   * Returns the file after the next step of a CA rotation. Step 1 also trusts a new CA. Step 2
+   * signs with the new CA. Step 3 stops trusting the old CA. Nodes that are one step apart accept
+   * each other.
    */
   public ClusterFile rotated(Instant now) {
     return switch (nextStep()) {
@@ -143,7 +144,7 @@ public final class ClusterFile {
   }
 
   /**
-   * Checks what takes too long for each command: whether key and certificate belong together.
+   * Checks that key and certificate match. This is too slow to do for every command.
    *
    * @throws IllegalArgumentException when they do not
    */
@@ -157,7 +158,7 @@ public final class ClusterFile {
     }
   }
 
-  /** Writes it where no file is yet, readable for its owner alone. */
+  /** Writes a new file that only its owner can read. Fails if the file exists. */
   public void write(Path file) throws IOException {
     String text =
         caPem()
@@ -179,9 +180,7 @@ public final class ClusterFile {
     Files.writeString(file, text, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
   }
 
-  /**
-   * Takes the place of a file in one step. Owner and permissions stay, so a node can still read it.
-   */
+  /** Replaces a file atomically. Keeps its owner and permissions, so a node can still read it. */
   public void replace(Path file) throws IOException {
     Path real = file.toRealPath();
     Path next = real.resolveSibling(real.getFileName() + ".new");
@@ -197,7 +196,7 @@ public final class ClusterFile {
     Files.move(next, real, StandardCopyOption.ATOMIC_MOVE);
   }
 
-  /** The certificates without the key: what clients need to recognise the nodes. */
+  /** The CA certificates without the key. Clients need them to verify the nodes. */
   public String caPem() {
     return authorities.stream().map(NodeTrust::pem).collect(Collectors.joining());
   }
@@ -207,22 +206,22 @@ public final class ClusterFile {
     return NodeTrust.fingerprint(authorities.get(0));
   }
 
-  /** Until when the CA is valid. */
+  /** When the CA expires. */
   public Instant validUntil() {
     return authorities.get(0).getNotAfter().toInstant();
   }
 
-  /** Recognises the nodes of this cluster. */
+  /** A trust manager that accepts the nodes of this cluster. */
   public NodeTrust trust() {
     return new NodeTrust(authorities);
   }
 
-  /** Signs with the CA's key. */
+  /** An issuer that signs with the CA's key. */
   Issuer issuer() {
     return issuer;
   }
 
-  /** A node's certificate, with the CA's. */
+  /** Issues a node certificate, and returns it with the CA's certificate. */
   List<X509Certificate> issue(
       PublicKey key, Collection<String> names, Instant from, Duration valid) {
     try {
@@ -236,9 +235,9 @@ public final class ClusterFile {
   }
 
   /**
-   * A token that proves for ten minutes that its bearer has this file.
+   * Creates a token that proves possession of this file. It is valid for ten minutes.
    *
-   * @param who as the cluster's audit log is to name the bearer
+   * @param who the bearer's name for the audit log
    */
   public String adminToken(String who, Instant now) {
     String claims =
@@ -257,7 +256,7 @@ public final class ClusterFile {
     }
   }
 
-  /** Who bears a token of an administrator; null when it is none, or no longer valid. */
+  /** The bearer's name in an administrator token; null if the token is invalid or has expired. */
   public @Nullable String adminOf(String token, Instant now) {
     Matcher parts = TOKEN.matcher(token);
     if (!parts.matches()) {
@@ -271,7 +270,7 @@ public final class ClusterFile {
           ? new String(Base64.getUrlDecoder().decode(parts.group(2)), StandardCharsets.UTF_8)
           : null;
     } catch (GeneralSecurityException | IllegalArgumentException e) {
-      return null; // No signature at all.
+      return null; // The signature is malformed.
     }
   }
 
@@ -288,14 +287,14 @@ public final class ClusterFile {
   }
 
   /**
-   * With this token metrics can be read over HTTP, and nothing else can be done. All nodes derive
-   * the same one from the newest CA.
+   * A token that only allows reading metrics over HTTP. All nodes derive the same one from the
+   * newest CA.
    */
   public String metricsToken() {
     return metricsToken(keys.get(keys.size() - 1));
   }
 
-  /** Those that are valid: two between the first and the second step of {@link #rotated}. */
+  /** All valid metrics tokens. There are two between steps 1 and 2 of {@link #rotated}. */
   public List<String> metricsTokens() {
     return keys.stream().map(ClusterFile::metricsToken).toList();
   }
@@ -304,7 +303,7 @@ public final class ClusterFile {
     return mac(key, METRICS);
   }
 
-  /** What is stored of a join token. Nobody without the signing key can make it. */
+  /** The hash under which a join token is stored. Computing it requires the signing key. */
   public String joinTokenHash(String token) {
     return mac(issuer.keys().getPrivate(), "flotilla-join." + token);
   }

@@ -9,8 +9,8 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
 /**
- * Writes ASN.1 by the distinguished encoding rules (X.690), as far as certificates need it: the JDK
- * reads certificates, but has no public way to write them. Stateless.
+ * Writes ASN.1 in the distinguished encoding rules (DER, X.690), as far as certificates need it.
+ * The JDK reads certificates, but has no public API to write them. Stateless.
  */
 final class Der {
 
@@ -32,7 +32,7 @@ final class Der {
 
   private Der() {}
 
-  /** A value: its tag, its length, and the parts that it consists of. */
+  /** Encodes a value: its tag, its length, and its parts. */
   static byte[] of(int tag, byte[]... parts) {
     int length = 0;
     for (byte[] part : parts) {

@@ -12,9 +12,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's certificate and its key, which exist in memory only. It issues itself a new certificate
- * when the old one is two thirds over, when the node has other names or addresses, or when another
- * CA signs. Thread-safe.
+ * A node's certificate and its key, which exist in memory only. The certificate is renewed after
+ * two thirds of its lifetime, when the node's names or addresses change, or when another CA signs.
+ * Thread-safe.
  */
 final class IssuedCertificate implements Supplier<CertifiedKey> {
 
@@ -23,7 +23,7 @@ final class IssuedCertificate implements Supplier<CertifiedKey> {
 
   private static final Duration RENEWED_AFTER = Duration.ofDays(20);
 
-  /** The clocks of others may be behind. */
+  /** Certificates are backdated by this much, because other clocks may be behind. */
   private static final Duration EARLIER = Duration.ofDays(1);
 
   private static final Duration NAMES_EVERY = Duration.ofMinutes(1);
@@ -34,12 +34,12 @@ final class IssuedCertificate implements Supplier<CertifiedKey> {
   private final KeyPair keys;
   private @Nullable Issued issued; // guarded by this
 
-  /** A certificate, for which names, and when that was last looked at. */
+  /** A certificate, the names it was issued for, and when it was last checked. */
   private record Issued(
       List<X509Certificate> chain, Set<String> names, Instant at, Instant looked) {}
 
   /**
-   * @param names DNS names and addresses under which this node is called now
+   * @param names the node's current DNS names and addresses
    */
   IssuedCertificate(Supplier<ClusterFile> cluster, Supplier<Set<String>> names, Clock clock) {
     this.cluster = cluster;
@@ -68,7 +68,7 @@ final class IssuedCertificate implements Supplier<CertifiedKey> {
     return next;
   }
 
-  /** The clock may have been set back, too. */
+  /** Whether {@code since} is recent. False also if the clock was set back to before it. */
   private static boolean fits(Instant since, Instant now, Duration atMost) {
     return !now.isBefore(since) && now.isBefore(since.plus(atMost));
   }

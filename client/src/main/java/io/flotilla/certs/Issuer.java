@@ -22,10 +22,10 @@ import java.util.regex.Pattern;
 import javax.security.auth.x500.X500Principal;
 
 /**
- * Signs certificates with elliptic-curve keys (P-256, SHA-256), as RFC 5280 wants them. Immutable.
+ * Signs certificates with elliptic-curve keys (P-256, SHA-256), as RFC 5280 specifies. Immutable.
  *
- * @param name of the authority
- * @param keys with which it signs
+ * @param name the name of the CA
+ * @param keys the CA's signing keys
  */
 record Issuer(X500Principal name, KeyPair keys) {
 
@@ -46,18 +46,18 @@ record Issuer(X500Principal name, KeyPair keys) {
     return generator.generateKeyPair();
   }
 
-  /** The authority's own certificate, signed by itself. */
+  /** Creates the CA's self-signed certificate. */
   X509Certificate own(Instant from, Duration lives) throws GeneralSecurityException {
     byte[] constraints = extension("2.5.29.19", true, Der.sequence(TRUE));
-    // Of the nine uses of a key: digital signatures, and signing certificates.
+    // Key usage: digitalSignature and keyCertSign.
     byte[] usage = extension("2.5.29.15", true, Der.bits(2, (byte) 0x84));
     return sign(name, keys.getPublic(), from, lives, constraints, usage);
   }
 
   /**
-   * A certificate for a server that is a client, too.
+   * Issues a certificate for both server and client authentication.
    *
-   * @param names DNS names and addresses under which it is called
+   * @param names the subject's DNS names and addresses
    */
   X509Certificate issue(
       String subject, PublicKey key, Collection<String> names, Instant from, Duration lives)

@@ -13,13 +13,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The certificate with which a node encrypts connections to clients and other nodes: from a cluster
- * file, or from another CA. The files may be replaced while it runs. Thread-safe.
+ * The certificate with which a node encrypts connections to clients and other nodes. It comes from
+ * a cluster file or from an external CA. The files may be replaced while the node runs.
+ * Thread-safe.
  *
- * @param cluster the cluster's own CA; null: the certificate is of another one
+ * @param cluster the cluster's own CA; null: the certificate is from an external CA
  * @param keys the node's own certificate
- * @param trust recognises the other nodes
- * @param fault why the files are not used as they are now; empty when they are
+ * @param trust verifies the certificates of other nodes
+ * @param fault why the current files cannot be used; empty when they are in use
  */
 public record NodeTls(
     @Nullable Supplier<ClusterFile> cluster,
@@ -27,7 +28,10 @@ public record NodeTls(
     NodeTrust trust,
     Supplier<String> fault) {
 
-  /** With this and a name as its token, who shows a node's certificate is an administrator. */
+  /**
+   * A token prefix, followed by a name. A caller that sends such a token and presents a node's
+   * certificate is an administrator.
+   */
   public static final String KEY_HOLDER = "flotilla-key-holder.";
 
   private static final Pattern NAME = Pattern.compile("node(\\.[a-z0-9-]+)?\\.flotilla");
@@ -37,9 +41,9 @@ public record NodeTls(
   private record Foreign(CertifiedKey key, Authorities authorities) {}
 
   /**
-   * The node issues its certificates by a cluster file.
+   * The node issues its own certificates with the CA in a cluster file.
    *
-   * @param names DNS names and addresses under which the node is called now
+   * @param names the node's current DNS names and addresses
    * @throws IllegalArgumentException when the file cannot be used
    */
   public static NodeTls issued(Path clusterFile, Supplier<Set<String>> names, Clock clock) {
@@ -59,8 +63,8 @@ public record NodeTls(
   }
 
   /**
-   * The node has a certificate of another CA. Nodes are those with the same name of the form {@code
-   * node.flotilla} or {@code node.NAME.flotilla}.
+   * The node uses a certificate from an external CA. All nodes' certificates must have the same
+   * name, of the form {@code node.flotilla} or {@code node.NAME.flotilla}.
    *
    * @throws IllegalArgumentException when the files cannot be used
    */
@@ -88,7 +92,7 @@ public record NodeTls(
     return fitting.get(0);
   }
 
-  /** Refuses what other nodes with the same CA would refuse. */
+  /** Parses the files. Rejects a certificate that other nodes with the same CA would reject. */
   private static Foreign foreign(List<String> texts, String name) throws GeneralSecurityException {
     CertifiedKey own = CertifiedKey.parse(texts.get(0), texts.get(1));
     Authorities authorities = Authorities.of(Pem.someCertificates(texts.get(2)));
@@ -102,7 +106,7 @@ public record NodeTls(
           "the CA must have signed the certificate, for servers and for clients: " + e.getMessage(),
           e);
     }
-    // The CA is sent along: flotilla login learns it so.
+    // Include the CA in the chain, because flotilla login reads it from there.
     Stream<X509Certificate> root =
         authorities.certificates().stream()
             .filter(ca -> signs(ca, shown[shown.length - 1]))

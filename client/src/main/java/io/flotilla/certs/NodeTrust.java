@@ -21,17 +21,17 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Trusts the nodes of one cluster: whoever has a certificate of its CA with the nodes' name,
- * usually {@value #NODE}. Under which address a node was called does not matter, so nodes may move,
- * and may be reached through a tunnel or a load balancer. Clients also trust a certificate of that
- * CA for the host that they called. Thread-safe.
+ * Trusts the nodes of one cluster. A node's certificate is signed by the cluster's CA and has a
+ * name that all nodes share, usually {@value #NODE}. The address that was called does not matter,
+ * so nodes may move, and may be reached through a tunnel or a load balancer. Clients also trust a
+ * certificate of that CA for the host that they called. Thread-safe.
  */
 public final class NodeTrust extends X509ExtendedTrustManager {
 
-  /** The DNS name that nodes' certificates have, unless their CA serves several clusters. */
+  /** The DNS name in node certificates, unless their CA serves several clusters. */
   public static final String NODE = "node.flotilla";
 
-  /** Kinds of alternative names: RFC 5280, 4.2.1.6. */
+  /** Types of subject alternative names: RFC 5280, 4.2.1.6. */
   public static final int DNS_NAME = 2;
 
   public static final int URI_NAME = 6;
@@ -45,7 +45,7 @@ public final class NodeTrust extends X509ExtendedTrustManager {
   private final @Nullable Supplier<Authorities> users;
 
   /**
-   * @param authorities certificates of the CA; several while it is being replaced
+   * @param authorities the CA certificates; several during a rotation
    */
   public NodeTrust(List<X509Certificate> authorities) {
     this(Optional.of(Authorities.of(authorities))::get, NODE);
@@ -72,8 +72,8 @@ public final class NodeTrust extends X509ExtendedTrustManager {
   }
 
   /**
-   * As {@link #of}, but stays with the cluster that the file names now. It takes a changed file
-   * only if that has one of the CAs that are trusted, as in each step to a new CA.
+   * Like {@link #of}, but pinned to the file's current cluster. A changed file is accepted only if
+   * it contains a CA that is already trusted, as in each step of a rotation.
    */
   public static NodeTrust pinned(Path file) {
     AtomicReference<List<X509Certificate>> known = new AtomicReference<>();
@@ -89,17 +89,17 @@ public final class NodeTrust extends X509ExtendedTrustManager {
     return new NodeTrust(new WatchedFiles<>(sameCluster, file), NODE, true, null);
   }
 
-  /** For a node's client port: also lets in clients with a certificate of these CAs. */
+  /** For a node's client port: also accepts clients with a certificate from these CAs. */
   public NodeTrust orUsers(Supplier<Authorities> ofUsers) {
     return new NodeTrust(authorities, name, hosts, ofUsers);
   }
 
-  /** The CAs of nodes that are trusted now. */
+  /** The currently trusted CAs for node certificates. */
   public List<X509Certificate> authorities() {
     return authorities.get().certificates();
   }
 
-  /** What people compare to know a CA: {@code sha256:} and 64 hexadecimal digits. */
+  /** The fingerprint of a CA: {@code sha256:} and 64 hexadecimal digits. */
   public static String fingerprint(X509Certificate authority) {
     try {
       byte[] hash = MessageDigest.getInstance("SHA-256").digest(authority.getEncoded());
@@ -109,7 +109,7 @@ public final class NodeTrust extends X509ExtendedTrustManager {
     }
   }
 
-  /** A certificate as a PEM file has it. */
+  /** Encodes a certificate as PEM. */
   public static String pem(X509Certificate certificate) {
     try {
       return Pem.write(Pem.CERTIFICATE, certificate.getEncoded());
@@ -118,7 +118,7 @@ public final class NodeTrust extends X509ExtendedTrustManager {
     }
   }
 
-  /** The alternative names of one kind in a certificate. */
+  /** The subject alternative names of one type in a certificate. */
   public static List<String> names(X509Certificate certificate, int kind) {
     try {
       return Stream.ofNullable(certificate.getSubjectAlternativeNames())
@@ -131,7 +131,7 @@ public final class NodeTrust extends X509ExtendedTrustManager {
     }
   }
 
-  /** Whether a client is a node. The name alone does not tell: a CA of users may sign any. */
+  /** Whether a client is a node. The name is not enough, because a user CA can sign any name. */
   public boolean isNode(X509Certificate[] chain) {
     return hasName(chain) && authorities.get().signed(chain);
   }
@@ -185,7 +185,7 @@ public final class NodeTrust extends X509ExtendedTrustManager {
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
       throws CertificateException {
-    // The JDK compares the host only if the engine asks for that.
+    // The JDK verifies the host name only if the engine is configured for it.
     if (hosts
         && !hasName(chain)
         && "HTTPS".equals(engine.getSSLParameters().getEndpointIdentificationAlgorithm())) {
@@ -195,7 +195,7 @@ public final class NodeTrust extends X509ExtendedTrustManager {
     }
   }
 
-  /** None are named: clients would otherwise hold back certificates of a CA that is new. */
+  /** Returns none. Otherwise clients would not send certificates from a new CA. */
   @Override
   public X509Certificate[] getAcceptedIssuers() {
     return new X509Certificate[0];

@@ -44,7 +44,7 @@ final class Pem {
     return certificates;
   }
 
-  /** All certificates, and at least one. */
+  /** All certificates; throws if there is none. */
   static List<X509Certificate> someCertificates(String text) throws GeneralSecurityException {
     List<X509Certificate> all = certificates(text);
     if (all.isEmpty()) {

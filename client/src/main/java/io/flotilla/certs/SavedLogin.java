@@ -14,29 +14,30 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@code flotilla login} or {@code flotilla up} has saved for one server. The Java client and
- * the command line both read it here. Never writes. Immutable.
+ * The login that {@code flotilla login} or {@code flotilla up} has saved for one server. The Java
+ * client and the command line both read it here. Never writes. Immutable.
  *
- * @param folder {@code flotilla/logins/HOST_PORT} among the user's settings; need not exist
+ * @param folder {@code flotilla/logins/HOST_PORT} in the user's configuration folder; need not
+ *     exist
  */
 public record SavedLogin(Path folder) {
 
-  /** The folder with Flotilla's settings, of the user to whom the environment belongs. */
+  /** The user's Flotilla settings folder, according to the environment. */
   public static Path settings(Map<String, String> environment) {
     String config = environment.getOrDefault("XDG_CONFIG_HOME", "");
     String home = environment.getOrDefault("HOME", System.getProperty("user.home"));
     return (config.isEmpty() ? Path.of(home, ".config") : Path.of(config)).resolve("flotilla");
   }
 
-  /** Where the login of a server belongs. This machine has many names, and one login. */
+  /** The login of a server. localhost, 127.0.0.1 and [::1] share one login. */
   public static SavedLogin of(Map<String, String> environment, String server) {
     String name = server.strip().replaceFirst("^(localhost|\\[::1]):", "127.0.0.1:");
     return new SavedLogin(settings(environment).resolve("logins").resolve(name.replace(':', '_')));
   }
 
   /**
-   * That of the first server which has a login or {@link #isOpen is open}. Null: there is none, or
-   * the user has no home that can be read.
+   * The login of the first server that has one or {@link #isOpen is open}. Null if there is none,
+   * or if the user has no readable home folder.
    */
   public static @Nullable SavedLogin find(Map<String, String> environment, List<String> servers) {
     try {
@@ -46,7 +47,7 @@ public record SavedLogin(Path folder) {
           .findFirst()
           .orElse(null);
     } catch (InvalidPathException e) {
-      return null; // Such as a home with letters that the locale lacks.
+      return null; // For example, a home path that the locale cannot encode.
     }
   }
 
@@ -55,7 +56,7 @@ public record SavedLogin(Path folder) {
     return folder.resolve("ca.pem");
   }
 
-  /** A link whose file is gone counts: that login must fail, and not give way to plain text. */
+  /** Also true for a broken link: such a login must fail, not fall back to plaintext. */
   private boolean hasCa() {
     return Files.exists(ca(), LinkOption.NOFOLLOW_LINKS);
   }
@@ -75,23 +76,23 @@ public record SavedLogin(Path folder) {
     return folder.resolve("key.pem");
   }
 
-  /** An empty file, by which {@code flotilla up} marks its open nodes. */
+  /** An empty file with which {@code flotilla up} marks nodes that run without security. */
   public Path openMark() {
     return folder.resolve("open");
   }
 
-  /** Nobody logs in there. */
+  /** Whether the server runs without security, so no login is needed. */
   public boolean isOpen() {
     return Files.exists(openMark()) && !hasCa();
   }
 
-  /** A certificate says who calls, and there is no token. */
+  /** Whether the user authenticates with a certificate instead of a token. */
   public boolean byCertificate() {
     return Files.isSymbolicLink(key());
   }
 
   /**
-   * Trusts the cluster of this login, and never one that is saved here later.
+   * Trusts only the cluster of this login, even if another login is saved here later.
    *
    * @throws IllegalArgumentException when the CA cannot be read
    */
@@ -104,11 +105,11 @@ public record SavedLogin(Path folder) {
   }
 
   /**
-   * Reads the token each time it is asked. While the file is gone the last token stays, so that a
-   * program outlives a restart of {@code flotilla up}. Fails with an IllegalStateException while
-   * the folder has the login of another cluster: one whose CAs are all different.
+   * Returns a supplier that reads the token on each call. While the file is missing it returns the
+   * last token, so that a program survives a restart of {@code flotilla up}. It throws
+   * IllegalStateException while the folder holds the login of a cluster with no CA in common.
    *
-   * @param trust from {@link #trust}: that of the connections which carry these tokens
+   * @param trust the result of {@link #trust}, used by the connections that send these tokens
    */
   public Supplier<String> tokens(NodeTrust trust) {
     AtomicReference<String> last = new AtomicReference<>();

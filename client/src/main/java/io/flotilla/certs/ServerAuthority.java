@@ -21,7 +21,7 @@ public final class ServerAuthority {
 
   private ServerAuthority() {}
 
-  /** The last certificate that the server sends: nodes send their CA's. */
+  /** The last certificate in the server's chain. For a node, this is the CA's certificate. */
   public static X509Certificate of(String server) throws IOException {
     int colon = server.lastIndexOf(':');
     String host = server.substring(0, colon).replaceAll("^\\[|]$", "");
@@ -50,7 +50,7 @@ public final class ServerAuthority {
     }
   }
 
-  /** Nothing is entrusted to whoever answers. */
+  /** A trust manager that accepts any certificate. No secret is sent over its connection. */
   private static final class Anybody extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type) {}

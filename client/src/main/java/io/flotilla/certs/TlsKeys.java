@@ -17,10 +17,10 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The certificate that this side of a connection presents, and its key. Each handshake asks anew,
- * so both can be replaced without a restart. A handshake first chooses an alias, then asks for its
- * certificate and its key. So each pair has an alias of its own, and the last few are kept.
- * Thread-safe.
+ * The certificate that this side of a connection presents, and its key. They are looked up for each
+ * handshake, so both can be replaced without a restart. A handshake first chooses an alias, then
+ * requests its certificate and its key. So that the two always match, each pair has its own alias,
+ * and the last few pairs are kept. Thread-safe.
  */
 public final class TlsKeys extends X509ExtendedKeyManager {
 
@@ -34,14 +34,14 @@ public final class TlsKeys extends X509ExtendedKeyManager {
     this.source = source;
   }
 
-  /** Those in two PEM files, which are read again when they change. */
+  /** The certificate and key in two PEM files, which are reloaded when they change. */
   public static TlsKeys of(Path certificate, Path key) {
     return new TlsKeys(
         new WatchedFiles<>(
             texts -> CertifiedKey.parse(texts.get(0), texts.get(1)), certificate, key));
   }
 
-  /** The certificate in use now, then those that signed it. */
+  /** The current certificate, followed by its issuers. */
   public List<X509Certificate> chain() {
     return source.get().chain();
   }

@@ -15,15 +15,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The parsed content of small files that may be replaced while the process runs. They are read
- * again when somebody asks, once a second at most, and compared by content: Kubernetes replaces
- * files by moving a link. While they cannot be used, the last good value stays. Thread-safe.
+ * again on demand, at most once a second. They are compared by content, because Kubernetes replaces
+ * files by moving a link. While they cannot be used, the last valid value is kept. Thread-safe.
  */
 public final class WatchedFiles<T> implements Supplier<T> {
 
   private static final Logger LOG = LoggerFactory.getLogger(WatchedFiles.class);
   private static final long EVERY_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** Makes the value from the texts, in the order of the files. */
+  /** Parses the contents of the files, given in the order of the files. */
   @FunctionalInterface
   public interface Parser<T> {
     T parse(List<String> texts) throws GeneralSecurityException;
@@ -79,7 +79,7 @@ public final class WatchedFiles<T> implements Supplier<T> {
     return value;
   }
 
-  /** Why the files are not used as they are now; empty when they are. */
+  /** Why the current content of the files was rejected; empty if it is in use. */
   public synchronized String fault() { // guards fault
     refresh();
     return fault;
@@ -100,7 +100,7 @@ public final class WatchedFiles<T> implements Supplier<T> {
       fault = "";
     } catch (IllegalArgumentException e) {
       if (!fault.equals(e.getMessage())) {
-        LOG.error("{}; what was read before stays in use", e.getMessage());
+        LOG.error("{}; keeping the previously loaded contents", e.getMessage());
       }
       fault = String.valueOf(e.getMessage());
     }

@@ -5,67 +5,68 @@ import io.flotilla.proto.types.v1.Resource;
 import java.util.List;
 
 /**
- * Manages users, their tokens and what they may do. Fails with SECURITY_OFF where nobody has to log
- * in. Every call blocks at most for the client's request timeout, and fails with a {@link
- * FlotillaClientException}. Thread-safe.
+ * Manages users, their tokens and their permissions. Fails with SECURITY_OFF on a cluster that
+ * requires no login. Every call blocks at most for the client's request timeout, and fails with a
+ * {@link FlotillaClientException}. Thread-safe.
  */
 public interface Access {
 
-  /** Who this client is. */
+  /** Returns the identity of this client. */
   Identity whoAmI();
 
   /**
    * Creates a user.
    *
-   * @return its token, which the cluster does not store: nobody can look it up later
+   * @return its token, which the cluster does not store, so it cannot be retrieved later
    */
   String createUser(String name, List<String> roles, List<AccessRule> rules);
 
-  /** Makes another token for a user, who may have two. */
+  /** Creates another token for a user. A user may have two tokens. */
   String createToken(String user);
 
   /**
-   * Makes a token with which one new node fetches the cluster file, within 30 minutes. For
-   * administrators alone. Fails with NO_JOIN_TOKENS where there is none, or nodes only observe.
+   * Creates a token with which one new node can fetch the cluster file, within 30 minutes. For
+   * administrators only. Fails with NO_JOIN_TOKENS if there is no cluster file, or if the security
+   * mode is not {@code enforce}.
    */
   String createJoinToken();
 
-  /** Makes a token invalid at once. Refused if the user has no token of this id. */
+  /** Revokes a token immediately. Fails if the user has no token with this id. */
   void deleteToken(String user, String tokenId);
 
-  /** Locks a user out, or lets it in again. Its streams end within five seconds. */
+  /** Locks or unlocks a user. The streams of a locked user end within five seconds. */
   void lockUser(String user, boolean locked);
 
-  /** Gives a user roles, and takes others away. */
+  /** Adds roles to a user, and removes others. */
   void changeRoles(String user, List<String> add, List<String> remove);
 
   /**
-   * Changes what a user may do.
+   * Adds and removes access rules.
    *
-   * @param who a user, {@code role:NAME}, or {@code *} for everybody
+   * @param who a user, {@code role:NAME}, or {@code *} for all users
    */
   void changeRules(String who, List<AccessRule> add, List<AccessRule> remove);
 
   /**
-   * Changes the limits that are set in {@code change}; 0 removes one. Holds for open streams, too.
+   * Changes the limits that are set in {@code change}; 0 removes one. Also applies to open streams.
    *
-   * @param who a user; {@code role:NAME} or {@code *}: each user of the role, or each user
+   * @param who a user, {@code role:NAME} for each user with the role, or {@code *} for each user
    */
   void changeQuota(String who, Quota change);
 
   /** Deletes a user with its tokens and rules. */
   void deleteUser(String user);
 
-  /** All users, and roles with rules or a quota, by name. */
+  /** Lists all users, and the roles that have rules or a quota, sorted by name. */
   List<UserDescription> listUsers();
 
   /**
-   * Whether a user may do something.
+   * Checks whether a user may perform an operation on a resource.
    *
    * @param name of the resource; empty for the cluster
    */
   AccessCheck check(String user, Operation operation, Resource resource, String name);
 
-  /** How each node is secured, and what it would refuse; by node id. */
+  /** Returns how each node is secured and which calls it would reject, sorted by node id. */
   List<SecurityDescription> describeSecurity();
 }

@@ -1,9 +1,9 @@
 package io.flotilla.client;
 
 /**
- * Whether a user may do something.
+ * The result of an access check.
  *
- * @param allowed it may
- * @param because the rule that decides, in words
+ * @param allowed whether the user may perform the operation
+ * @param because the rule that decides, as text
  */
 public record AccessCheck(boolean allowed, String because) {}

@@ -4,11 +4,13 @@ import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
 
 /**
- * Allows something, or denies it. What no rule allows is denied, and a rule that denies wins.
+ * Allows or denies an operation on a resource. Anything that no rule allows is denied, and a deny
+ * rule wins over an allow rule.
  *
- * @param operation what is done
- * @param resource to what
- * @param name of the resource; with * at its end all names that begin so; empty for the cluster
- * @param deny true: it is denied
+ * @param operation the operation
+ * @param resource the type of resource
+ * @param name of the resource; a trailing * matches all names with that prefix; empty for the
+ *     cluster
+ * @param deny true for a deny rule
  */
 public record AccessRule(Operation operation, Resource resource, String name, boolean deny) {}

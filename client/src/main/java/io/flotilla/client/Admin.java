@@ -6,7 +6,7 @@ import java.util.Map;
 
 /**
  * Manages topics and consumer groups, and describes the cluster. Every call blocks at most for the
- * client's request timeout, asks other servers when one does not answer, and fails with a {@link
+ * client's request timeout, tries other servers when one does not answer, and fails with a {@link
  * FlotillaClientException}. Thread-safe.
  */
 public interface Admin {
@@ -16,195 +16,207 @@ public interface Admin {
 
   /**
    * Creates a topic, and waits within the request timeout until its partitions have leaders. Safe
-   * to repeat: without a request id of the caller's the client chooses one.
+   * to repeat: if the caller gives no request id, the client chooses one.
    */
   TopicDescription createTopic(NewTopic topic);
 
   /**
-   * Creates many topics at once. One that is refused does not keep the others from being created;
-   * answers one result for each, in order. Safe to repeat, as {@link #createTopic}.
+   * Creates many topics in one call. If one is rejected, the others are still created. Returns one
+   * result for each, in order. Safe to repeat, like {@link #createTopic}.
    *
    * @param topics 5,000 at most
    */
   List<TopicResult> createTopics(List<NewTopic> topics);
 
-  /** All topics by name, without their partitions. */
+  /** Lists all topics, sorted by name, without their partitions. */
   List<TopicDescription> listTopics();
 
-  /** The topics whose names begin with the prefix, without their partitions. */
+  /** Lists the topics whose names begin with the prefix, without their partitions. */
   List<TopicDescription> listTopics(String prefix);
 
-  /** A topic with its partitions. */
+  /** Describes a topic with its partitions. */
   TopicDescription describeTopic(String topic);
 
   /**
-   * Changes settings of a topic while it runs, or adds partitions; the topic as it is then, without
-   * its partitions. Safe to repeat.
+   * Changes the settings of a topic that is in use, or adds partitions. Returns the changed topic,
+   * without its partitions. Safe to repeat.
    */
   TopicDescription alterTopic(TopicChange change);
 
   /**
-   * Deletes the events of a partition before an offset, on all replicas and for good. Safe to
+   * Permanently deletes the events of a partition before an offset, on all replicas. Safe to
    * repeat. Returns the first offset that is kept.
    *
-   * @param beforeOffset 0 to the end of the log; {@link #END} = all events that there are
+   * @param beforeOffset 0 to the end of the log; {@link #END} deletes all events
    */
   long trimPartition(String topic, int partition, long beforeOffset);
 
   /**
-   * Makes a node's replica the preferred leader of a partition, for good, and hands leadership to
-   * it as soon as it is fit; waits for that, within the request timeout, for 10 s at most. Safe to
-   * repeat. INVALID_ARGUMENT: the node has no replica of it.
+   * Permanently makes a node's replica the preferred leader of a partition. Leadership is
+   * transferred as soon as the replica is reachable and has nearly caught up. Waits for that within
+   * the request timeout, for 10 s at most. Safe to repeat. Fails with INVALID_ARGUMENT if the node
+   * has no replica of the partition.
    *
    * @param dryRun check everything, change nothing
    */
   LeaderMove moveLeader(String topic, int partition, int nodeId, boolean dryRun);
 
   /**
-   * Deletes a topic; its name is free afterwards. Returns the id it had. When the connection is
-   * lost on the way the exception's kind is UNKNOWN: look with {@link #describeTopic}.
+   * Deletes a topic and returns the id it had. Its name can then be reused. If the connection is
+   * lost during the call, the exception's kind is UNKNOWN: check with {@link #describeTopic}.
    */
   long deleteTopic(String topic);
 
   /**
-   * Deletes many topics at once. One that is refused does not keep the others from being deleted;
-   * answers one result for each, in order. When the connection is lost on the way the exception's
-   * kind is UNKNOWN.
+   * Deletes many topics in one call. If one is rejected, the others are still deleted. Returns one
+   * result for each, in order. If the connection is lost during the call, the exception's kind is
+   * UNKNOWN.
    *
    * @param topics 5,000 at most
    */
   List<TopicResult> deleteTopics(List<String> topics);
 
-  /** The cluster; with replicas, every node is asked for the state of its own. */
+  /**
+   * Describes the cluster. With {@code includeReplicas}, every node is queried for the state of its
+   * replicas.
+   */
   ClusterDescription describeCluster(boolean includeReplicas);
 
   /**
-   * Has everything go on that lost the majority of its replicas for good: the most complete copy
-   * that is left becomes the only one, and is given to the other nodes again. Events that only the
-   * lost replicas had are gone. Safe to repeat.
+   * Recovers every Raft group that has permanently lost the majority of its replicas. The most
+   * complete remaining copy becomes the only one, and is replicated to the other nodes again.
+   * Events that only the lost replicas had are lost. Safe to repeat.
    *
-   * @param lostNodes the nodes that are given up, exactly as a dry run names them; others are
-   *     refused with INVALID_ARGUMENT
-   * @param dryRun look, change nothing
+   * @param lostNodes the nodes to give up, exactly as a dry run lists them; any other list is
+   *     rejected with INVALID_ARGUMENT
+   * @param dryRun return the plan, change nothing
    */
   ClusterRecovery recoverCluster(List<Integer> lostNodes, boolean dryRun);
 
   /**
-   * Moves all replicas on some nodes to other nodes, so that they can be taken away, and gives them
-   * no new ones until {@link #cancelDrain}. Returns at once with what they still hold: call it
-   * again to see how far it is. Refused with TOO_FEW_NODES when a topic has more replicas than
-   * there would be nodes; then nothing has changed.
+   * Moves all replicas off the given nodes, so that the nodes can be removed. They get no new
+   * replicas until {@link #cancelDrain}. Returns immediately with what they still hold; call it
+   * again to see the progress. Fails with TOO_FEW_NODES, and changes nothing, if a topic has more
+   * replicas than there would be nodes.
    *
-   * @param nodeIds nodes that were removed are left out
-   * @param dryRun look, change nothing
+   * @param nodeIds the nodes to drain; nodes that were already removed are ignored
+   * @param dryRun report only, change nothing
    */
   NodeDrain drainNodes(List<Integer> nodeIds, boolean dryRun);
 
-  /** The same for all nodes with higher ids than this one, if there are any. */
+  /** Like {@link #drainNodes}, for all nodes whose id is higher than {@code nodeId}, if any. */
   NodeDrain drainNodesAbove(int nodeId, boolean dryRun);
 
-  /** Nodes are to hold replicas again. Returns what they hold now. */
+  /** Cancels the drain, so that the nodes get replicas again. Returns what they hold now. */
   NodeDrain cancelDrain(List<Integer> nodeIds);
 
   /**
-   * Removes a drained node from the cluster for good, also one that is lost. Its process ends.
-   * Refused with NODE_NOT_EMPTY while it holds replicas. Safe to repeat.
+   * Permanently removes a drained node from the cluster, even if the node is lost. Its process
+   * exits. Fails with NODE_NOT_EMPTY while it holds replicas. Safe to repeat.
    */
   void removeNode(int nodeId);
 
   /**
-   * Which replicas move to other nodes, which are to, so that all nodes are equally loaded, and
-   * which cannot. Has the next ones begin, a few at a time: call it again while one has no
-   * obstacle.
+   * Starts the next few replica moves that balance the load of the nodes. Returns the moves that
+   * are running, planned or blocked. Call it again as long as one of them has no obstacle.
    *
-   * @param dryRun look, change nothing
+   * @param dryRun report only, change nothing
    */
   List<ReplicaMove> balanceReplicas(boolean dryRun);
 
   /**
-   * Why replicas move, or should, and how much is left; at most 1,000. An operation that has ended
-   * is not listed, except for a drain: that is done until its node is removed.
+   * Lists why replicas are moving or should move, and how much is left; at most 1,000 operations.
+   * An operation that has ended is not listed. The exception is a drain, which is listed as done
+   * until its node is removed.
    */
   List<ClusterOperation> listOperations();
 
   /**
-   * Ends a drain, or takes back the moves of {@code balance} and pauses automatic balancing for
-   * {@code partitions.balance-after}. Other ids are refused with INVALID_ARGUMENT; the message says
-   * what to do instead.
+   * Cancels a drain, or cancels the moves of {@code balance} and pauses automatic balancing for
+   * {@code partitions.balance-after}. Other ids are rejected with INVALID_ARGUMENT; the message
+   * says what to do instead.
    */
   void cancelOperation(String id);
 
   /**
-   * Allows the features of the newest version that a node runs. Afterwards no node can go back to
-   * an older version. Refused with FEATURE_LEVEL while another node runs one. Answers the levels
-   * after it. Safe to repeat.
+   * Enables the features of the newest version that a node runs. Afterwards no node can be
+   * downgraded. Fails with FEATURE_LEVEL while another node runs an older version. Returns the
+   * resulting feature levels. Safe to repeat.
    *
-   * @param dryRun look, change nothing
+   * @param dryRun report only, change nothing
    */
   FeatureLevels upgradeCluster(boolean dryRun);
 
   /**
-   * Compares all replicas of a partition byte by byte, from log start to its end at the time of the
-   * call, and checks every batch; writing goes on meanwhile. Blocks until it is done, at most for
-   * the time given instead of the request timeout. Begins anew when the server that does it goes.
+   * Compares all replicas of a partition byte by byte, and checks every batch. The range is from
+   * the log start to the log end at the time of the call. Writes continue meanwhile. Blocks until
+   * it is done, at most for the given time instead of the request timeout. Restarts if the server
+   * that runs it becomes unavailable.
    */
   PartitionVerification verifyPartition(
       String topic, int partition, Duration within, PartitionVerification.Progress progress);
 
-  /** The offset of a position in every partition of a topic. */
+  /** Returns the offset of a position in every partition of a topic. */
   List<PartitionOffsetInfo> listOffsets(String topic, StartPosition position);
 
-  /** All consumer groups by name, without their members and partitions. */
+  /** Lists all consumer groups, sorted by name, without their members and partitions. */
   default List<GroupDescription> listGroups() {
     return listGroups("");
   }
 
-  /** The consumer groups whose names begin with the prefix, without members and partitions. */
+  /**
+   * Lists the consumer groups whose names begin with the prefix, without members and partitions.
+   */
   List<GroupDescription> listGroups(String prefix);
 
-  /** A consumer group with its members, how far it is in each partition, and what happened last. */
+  /**
+   * Describes a consumer group: its members, its progress in each partition, and its latest
+   * changes.
+   */
   GroupDescription describeGroup(String group);
 
   /**
-   * Moves what a group that has no members has committed in a topic; one that does not exist yet
-   * begins there. Answers where it was and where it is then. Safe to repeat. GROUP_NOT_EMPTY: stop
-   * its members first.
+   * Resets a group's committed offsets in a topic. A group that does not exist yet will start at
+   * the new offsets. Returns the old and the new offsets. Safe to repeat. Fails with
+   * GROUP_NOT_EMPTY if the group has members: stop them first.
    *
-   * @param partitions which ones; empty: all
-   * @param to where to; a time beyond the last event is the end
-   * @param dryRun check and tell everything, change nothing
+   * @param partitions the partitions to reset; empty: all
+   * @param to the new position; a time after the last event means the end of the log
+   * @param dryRun check everything and return the result, change nothing
    */
   List<GroupReset> resetGroup(
       String group, String topic, List<Integer> partitions, StartPosition to, boolean dryRun);
 
-  /** Deletes a group that has no members, with what it has committed. */
+  /** Deletes a group that has no members, with its committed offsets. */
   default void deleteGroup(String group) {
     deleteGroup(group, false);
   }
 
   /**
-   * As {@link #deleteGroup(String)}. When the connection is lost on the way the exception's kind is
-   * UNKNOWN: look with {@link #describeGroup}.
+   * Like {@link #deleteGroup(String)}. If the connection is lost during the call, the exception's
+   * kind is UNKNOWN: check with {@link #describeGroup}.
    *
    * @param dryRun check everything, delete nothing
    */
   void deleteGroup(String group, boolean dryRun);
 
   /**
-   * Deletes what a group has committed in one topic, so that it begins anew there. GROUP_NOT_EMPTY
-   * while a member reads the topic; others may go on. Safe to repeat.
+   * Deletes a group's committed offsets in one topic, so that it starts over there. Fails with
+   * GROUP_NOT_EMPTY while a member reads the topic. Members that read other topics may keep
+   * running. Safe to repeat.
    *
    * @param dryRun checks everything and changes nothing
    */
   void deleteGroupTopic(String group, String topic, boolean dryRun);
 
   /**
-   * Commits offsets, each the next event to process, for those who share partitions out themselves.
-   * GROUP_NOT_EMPTY while the group has members. A lower offset than is committed changes nothing.
-   * Safe to repeat; one that is refused does not keep the others from being committed.
+   * Commits offsets, for applications that assign partitions themselves. Each offset is that of the
+   * next event to process. Fails with GROUP_NOT_EMPTY while the group has members. An offset below
+   * the committed one changes nothing. If one offset is rejected, the others are still committed.
+   * Safe to repeat.
    */
   void commitOffsets(String group, Map<TopicPartition, Long> offsets);
 
-  /** What a group has committed in each partition of a topic. */
+  /** Returns a group's committed offset in each partition of a topic. */
   List<CommittedOffset> committedOffsets(String group, String topic);
 }

@@ -1,11 +1,16 @@
 package io.flotilla.client;
 
-/** How a consumer group's partitions are assigned. The choice of most members wins. */
+/**
+ * How a consumer group's partitions are assigned. The group uses the assignor that most members
+ * request.
+ */
 public enum Assignor {
-  /** Evenly, over all topics, and nothing moves that need not. */
+  /** Assigns evenly over all topics, and moves as few partitions as possible. */
   STICKY,
-  /** Topic by topic: the same numbers of several topics meet in one member. */
+  /** Assigns topic by topic: the same partition numbers of several topics go to the same member. */
   RANGE,
-  /** As sticky, but among equally even ways the one where members have replicas in their rack. */
+  /**
+   * Like sticky. Among equally balanced assignments, prefers members with a replica in their rack.
+   */
   RACK_AWARE
 }

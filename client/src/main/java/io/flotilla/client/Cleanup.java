@@ -2,10 +2,10 @@ package io.flotilla.client;
 
 /** A topic's cleanup policy: what happens to old events. */
 public enum Cleanup {
-  /** They go by retention time and size. */
+  /** Events are deleted by retention time and size. */
   DELETE,
-  /** They go when their key has a newer one; the last event of each key stays. */
+  /** An event is deleted when its key has a newer one. The last event of each key is kept. */
   COMPACT,
-  /** Either. */
+  /** Both retention and compaction delete events. */
   BOTH
 }

@@ -7,25 +7,25 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of the cluster at one moment.
  *
- * @param clusterId chosen at its first start
- * @param revision of the metadata
- * @param nodes by id
+ * @param clusterId the id chosen at the cluster's first start
+ * @param revision the metadata revision
+ * @param nodes the nodes, by id
  * @param metadataLeader the node that leads the metadata; 0 when none is known
  * @param metadataTerm the term in which it leads
  * @param topicCount how many topics
  * @param partitionCount how many partitions
- * @param replicas by topic, partition and node; empty unless asked for
+ * @param replicas sorted by topic, partition and node; empty unless requested
  * @param answeredBy the node that answered
- * @param topicAutoCreate it is there for development: producers create topics that are not there
+ * @param topicAutoCreate whether producers create missing topics; meant for development
  * @param metadataVoters the nodes whose votes count for the metadata; one with a new or damaged
  *     disk is missing until it has caught up
- * @param clock that of the node that answered, when it did; null unless replicas were asked for
- * @param features which ones may be used
- * @param runningMoves which replicas are on their way to other nodes, in words; empty unless
- *     replicas were asked for
- * @param stuckMoves which replicas cannot move that should, or are missing, and why, in words;
- *     empty unless replicas were asked for
- * @param securityWarnings such as a certificate that ends; empty unless replicas were asked for
+ * @param clock the time on the node that answered; null unless replicas were requested
+ * @param features which features may be used
+ * @param runningMoves the replicas that are moving to other nodes, as text; empty unless replicas
+ *     were requested
+ * @param stuckMoves the replicas that are missing, or should move but cannot, with the reasons, as
+ *     text; empty unless replicas were requested
+ * @param securityWarnings such as an expiring certificate; empty unless replicas were requested
  */
 public record ClusterDescription(
     String clusterId,

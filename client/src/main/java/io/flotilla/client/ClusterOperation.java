@@ -1,19 +1,20 @@
 package io.flotilla.client;
 
 /**
- * The moves of replicas that have one cause.
+ * A set of replica moves with one cause: a drain, a node replacement, a change of a replication
+ * factor, or balancing.
  *
  * @param id {@code drain-NODE}, {@code replace-NODE}, {@code replicas-TOPIC} or {@code balance}
- * @param goal what it is to reach, in words
- * @param groups Raft groups that are left; balancing plans only a few at a time
- * @param replicaBytes of one replica of each of them, as of the last minute
- * @param waiting none of them can go on now
- * @param obstacle why it waits, or why one of its groups does; empty: none does
+ * @param goal the goal of the operation, as text
+ * @param groups Raft groups that still have to move; balancing plans only a few at a time
+ * @param replicaBytes the size of one replica of each of these groups, as of the last minute
+ * @param waiting whether all of these groups are blocked now
+ * @param obstacle why the operation or one of its groups is blocked; empty: none is blocked
  */
 public record ClusterOperation(
     String id, String goal, int groups, long replicaBytes, boolean waiting, String obstacle) {
 
-  /** Nothing is left. */
+  /** Whether nothing is left to move. */
   public boolean isDone() {
     return groups == 0;
   }

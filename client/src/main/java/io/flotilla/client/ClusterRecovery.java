@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of {@link Admin#recoverCluster}, or its plan.
  *
- * @param partitions those that lost the majority of their replicas, by topic and partition
- * @param lostNodes the nodes whose replicas are given up, in ascending order
- * @param metadataNode the node whose copy of the metadata counts; null: the metadata has its
+ * @param partitions the partitions that lost the majority of their replicas, by topic and partition
+ * @param lostNodes the nodes whose replicas are discarded, in ascending order
+ * @param metadataNode the node whose copy of the metadata is used; null: the metadata has its
  *     majority
  * @param forgottenTopics topics that are newer than that copy: they are deleted with all their
  *     events
@@ -26,17 +26,17 @@ public record ClusterRecovery(
     forgottenTopics = List.copyOf(forgottenTopics);
   }
 
-  /** Nothing can be recovered, or has to be. */
+  /** Whether there is nothing that can be or has to be recovered. */
   public boolean isEmpty() {
     return lostNodes.isEmpty();
   }
 
   /**
-   * The copy of a partition that goes on.
+   * The copy of a partition that the recovery keeps.
    *
-   * @param nodeId where it is; null: there is none left
-   * @param endOffset the first offset behind its events
-   * @param newestEvent when the last of them was appended, what came later is lost; null: it has no
+   * @param nodeId the node that holds it; null: no copy is left
+   * @param endOffset the offset after its last event
+   * @param newestEvent when its last event was appended (later events are lost); null: it has no
    *     events
    */
   public record Copy(

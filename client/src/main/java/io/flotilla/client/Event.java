@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param key decides the partition; events with equal keys keep their order. Null: any partition
  * @param value the content; null is a tombstone, which is not the same as empty
  * @param headers at most 100
- * @param timestamp when it happened; null: when it is handed to the producer
+ * @param timestamp when it happened; null: the time when it is passed to the producer
  */
 @SuppressWarnings("ArrayRecordComponent") // equality by content is written out below
 public record Event(
@@ -35,12 +35,15 @@ public record Event(
     return of(null, utf8(value));
   }
 
-  /** An event with a key, both in UTF-8. Null as key: none; as value: a tombstone. */
+  /**
+   * An event with a key and a value, both in UTF-8. A null key is no key; a null value is a
+   * tombstone.
+   */
   public static Event of(@Nullable String key, @Nullable String value) {
     return of(utf8(key), utf8(value));
   }
 
-  /** A key without a value: on a compacted topic it removes what the key had. */
+  /** A key without a value. On a compacted topic it deletes the key's earlier events. */
   public static Event tombstone(String key) {
     Arguments.notNull("the key of a tombstone", key);
     return of(utf8(key), null);
@@ -50,7 +53,7 @@ public record Event(
     return text == null ? null : text.getBytes(StandardCharsets.UTF_8);
   }
 
-  /** An event of bytes; either may be null. */
+  /** An event with a binary key and value; either may be null. */
   public static Event of(byte @Nullable [] key, byte @Nullable [] value) {
     return new Event(key, value, List.of(), null);
   }
@@ -71,7 +74,7 @@ public record Event(
     return withHeader(Header.of(headerKey, headerValue));
   }
 
-  /** The same event at this time; null: when it is handed to the producer. */
+  /** The same event with this timestamp; null: the time when it is passed to the producer. */
   public Event withTimestamp(@Nullable Instant time) {
     return new Event(key, value, headers, time);
   }

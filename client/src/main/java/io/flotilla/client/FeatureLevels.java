@@ -1,10 +1,10 @@
 package io.flotilla.client;
 
 /**
- * Which features a cluster uses. During an upgrade nodes of two versions run side by side; features
- * that the older one does not know wait until {@link Admin#upgradeCluster}.
+ * Which features a cluster uses. During an upgrade nodes of two versions run side by side. Features
+ * that the older version does not support stay disabled until {@link Admin#upgradeCluster}.
  *
- * @param inForce the level at which the cluster works
- * @param known the highest that all nodes know
+ * @param inForce the cluster's current feature level
+ * @param known the highest level that all nodes support
  */
 public record FeatureLevels(int inForce, int known) {}

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection to a cluster: knows its servers and hands out {@link Producer}, {@link Subscriber},
- * {@link GroupConsumer} and {@link Admin}, which share its connections. Connects lazily: the first
- * call says whether anybody is there. Thread-safe; one client serves a process.
+ * A connection to a cluster. It creates {@link Producer}, {@link Subscriber}, {@link GroupConsumer}
+ * and {@link Admin}, which share its connections. Connects lazily: the first call shows whether the
+ * cluster is reachable. Thread-safe; one client per process is enough.
  */
 public final class FlotillaClient implements AutoCloseable {
 
@@ -57,21 +57,24 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Connects to {@code host:port,host:port}; any node of the cluster will do. These are for the
-   * first contact: the client learns of the other nodes then, and goes on when the given ones are
-   * gone. It waits for a cluster that is about to start, each call as long as it may take. It uses
-   * the {@linkplain Builder#useSavedLogin saved login} of these servers, if there is one.
+   * Connects to {@code host:port,host:port}; any node of the cluster will do. These are bootstrap
+   * servers: the client discovers the other nodes through them, and keeps working when they are
+   * gone. If the cluster has not started yet, each call waits for it until the call's timeout. The
+   * client uses the {@linkplain Builder#useSavedLogin saved login} of these servers, if there is
+   * one.
    */
   public static FlotillaClient connect(String servers) {
     return builder(servers).build();
   }
 
-  /** As {@link #connect}, with settings. */
+  /** Like {@link #connect}, with settings. */
   public static Builder builder(String servers) {
     return new Builder(servers);
   }
 
-  /** Settings for a client of other servers that trusts the same CA, and is the same user. */
+  /**
+   * Returns a builder for a client of other servers, with the same trusted CA and the same user.
+   */
   public Builder sameUser(String otherServers) {
     Builder other = new Builder(otherServers).useSavedLogin(false);
     other.trust = credentials.trust();
@@ -80,20 +83,21 @@ public final class FlotillaClient implements AutoCloseable {
     return other;
   }
 
-  /** A producer with the default options. */
+  /** Creates a producer with the default options. */
   public Producer producer() {
     return producer(ProducerOptions.defaults());
   }
 
-  /** A producer; close it to send what it holds. */
+  /** Creates a producer. Close it to send its buffered events. */
   public Producer producer(ProducerOptions options) {
     Arguments.notNull("options", options);
     return parts.producer(options);
   }
 
   /**
-   * Begins reading. Blocks until the cluster has said where, at most for the request timeout; if it
-   * could not, {@link Subscriber#poll} tries again as long as it may take, and then says why not.
+   * Starts reading. Blocks until the start offsets are known, at most for the request timeout. If
+   * they are still unknown, {@link Subscriber#poll} retries for as long as it may block, and then
+   * reports the error.
    */
   public Subscriber subscribe(SubscribeOptions options) {
     Arguments.notNull("options", options);
@@ -101,32 +105,32 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Takes part in a consumer group. Joins in the background; what keeps it from joining, {@link
-   * GroupConsumer#poll} says. While no server can be reached it goes on trying.
+   * Joins a consumer group, in the background. {@link GroupConsumer#poll} reports errors that
+   * prevent joining. While no server can be reached, the consumer keeps retrying.
    */
   public GroupConsumer join(GroupOptions options) {
     Arguments.notNull("options", options);
     return parts.join(options);
   }
 
-  /** Topics and the cluster. */
+  /** Returns the API that manages topics and the cluster. */
   public Admin admin() {
     return parts.admin();
   }
 
-  /** Users, and what they may do. */
+  /** Returns the API that manages users and their permissions. */
   public Access access() {
     return parts.access();
   }
 
-  /** The servers given at the beginning, as {@code host:port}. */
+  /** The bootstrap servers, as {@code host:port}. */
   public List<String> servers() {
     return servers;
   }
 
   /**
-   * Closes producers, subscribers and group consumers, then the connections. Fails as {@link
-   * Producer#close} does when events were given up.
+   * Closes producers, subscribers and group consumers, then the connections. Fails like {@link
+   * Producer#close} if events were not acknowledged in time.
    */
   @Override
   public void close() {
@@ -151,7 +155,7 @@ public final class FlotillaClient implements AutoCloseable {
       this.servers = Address.parseAll(servers);
     }
 
-    /** Shown in the servers' logs beside the client's version. */
+    /** Sets the name that the servers log next to the client's version. */
     public Builder clientName(String name) {
       Arguments.notNull("name", name);
       this.clientName = name;
@@ -159,8 +163,8 @@ public final class FlotillaClient implements AutoCloseable {
     }
 
     /**
-     * Encrypts all connections, and talks to nodes alone that the cluster's CA has certified.
-     * Default: that of a {@linkplain #useSavedLogin saved login}, or else no encryption.
+     * Encrypts all connections, and accepts only nodes with a certificate from the cluster's CA.
+     * Default: the CA of a {@linkplain #useSavedLogin saved login}, or else no encryption.
      *
      * @param ca a PEM file with the CA's certificate: {@code flotilla certs ca} writes it. It is
      *     read again when it changes.
@@ -171,7 +175,7 @@ public final class FlotillaClient implements AutoCloseable {
       return trust(NodeTrust.of(ca));
     }
 
-    /** As {@link #trust(Path)}, for who has read the CA already. */
+    /** Like {@link #trust(Path)}, for a CA that is already loaded. */
     public Builder trust(NodeTrust nodes) {
       Arguments.notNull("nodes", nodes);
       this.trust = nodes;
@@ -179,9 +183,9 @@ public final class FlotillaClient implements AutoCloseable {
     }
 
     /**
-     * Proves who this client is by a certificate of the nodes' {@code security.user-ca}. Both PEM
-     * files are read again when they change. Needs {@link #trust}. If there is a token, too, the
-     * token counts.
+     * Authenticates this client with a certificate from the nodes' {@code security.user-ca}. Both
+     * PEM files are read again when they change. Needs {@link #trust}. If a token is also set, the
+     * token takes precedence.
      *
      * @param key RSA or ECDSA, in PKCS#8, without a password
      * @throws IllegalArgumentException when the files cannot be used
@@ -194,9 +198,10 @@ public final class FlotillaClient implements AutoCloseable {
     }
 
     /**
-     * Is an administrator by a node's certificate and key, as commands on a node's machine are.
+     * Authenticates as an administrator with a node's certificate and key, as commands on a node's
+     * machine do.
      *
-     * @param who as the audit log is to name the caller
+     * @param who the caller's name in the audit log
      */
     public Builder administrator(NodeTls node, String who) {
       this.keys = node.keys();
@@ -204,8 +209,9 @@ public final class FlotillaClient implements AutoCloseable {
     }
 
     /**
-     * Proves who this client is. Asked for again at each call, so that a token can be replaced
-     * while the program runs. Needs {@link #trust}: a token is never sent without encryption.
+     * Authenticates this client with a token. The supplier is called for each request, so that a
+     * token can be replaced while the program runs. Needs {@link #trust}: a token is never sent
+     * without encryption.
      */
     public Builder token(Supplier<String> source) {
       Arguments.notNull("source", source);
@@ -217,14 +223,14 @@ public final class FlotillaClient implements AutoCloseable {
      * True (the default): a client without {@link #trust} uses the login that {@code flotilla
      * login} or {@code flotilla up --secure} has saved for one of its servers. {@link #build} looks
      * for it in {@code flotilla/logins} of {@code XDG_CONFIG_HOME} or {@code ~/.config}. False:
-     * only what the program gives counts.
+     * only the program's own settings are used.
      */
     public Builder useSavedLogin(boolean use) {
       this.useSavedLogin = use;
       return this;
     }
 
-    /** How long a call of {@link Admin} may take, retries included; 30 s. */
+    /** The timeout of an {@link Admin} call, including retries. Default: 30 s. */
     public Builder requestTimeout(Duration timeout) {
       Arguments.duration("requestTimeout", timeout, Duration.ofMillis(1));
       this.requestTimeout = timeout;
@@ -232,10 +238,10 @@ public final class FlotillaClient implements AutoCloseable {
     }
 
     /**
-     * How long a call looks for a server while none can be reached, before it fails with {@link
-     * FlotillaClientException.Kind#UNREACHABLE}. Default: as long as the call itself may take, for
-     * the nodes may be about to start. Short where somebody sits and waits; each server is tried
-     * once even so, for 3 s at most.
+     * How long a call keeps trying while no server can be reached, before it fails with {@link
+     * FlotillaClientException.Kind#UNREACHABLE}. Default: the call's own timeout, because the nodes
+     * may be about to start. Use a short timeout in interactive programs. Each server is still
+     * tried once, for 3 s at most.
      */
     public Builder connectTimeout(Duration timeout) {
       Arguments.duration("connectTimeout", timeout, Duration.ZERO);
@@ -244,8 +250,9 @@ public final class FlotillaClient implements AutoCloseable {
     }
 
     /**
-     * True (the default): learn where leaders are and talk to them. False: everything goes through
-     * the given servers, for example when only a load balancer can be reached.
+     * True (the default): discover the partition leaders and connect to them directly. False:
+     * everything goes through the given servers, for example when only a load balancer can be
+     * reached.
      */
     public Builder routeToLeaders(boolean route) {
       this.routeToLeaders = route;
@@ -253,8 +260,9 @@ public final class FlotillaClient implements AutoCloseable {
     }
 
     /**
-     * Told of events that cannot be read, beside a warning in the log, whoever of this client
-     * reads. Called by the reading thread, which must not be held up.
+     * Sets a callback for events that are skipped because they cannot be read. It applies to all
+     * readers of this client. A warning is logged as well. The callback runs in the reading thread
+     * and must not block.
      */
     public Builder onSkipped(Consumer<SkippedEvents> told) {
       Arguments.notNull("told", told);

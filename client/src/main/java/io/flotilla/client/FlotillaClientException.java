@@ -6,24 +6,26 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why something did not work. {@link #kind} says what to do about it, {@link #reason} exactly why
- * when the cluster said so. Immutable.
+ * An error of a client operation. {@link #kind} shows how to handle it. {@link #reason} is the
+ * exact cause, if the cluster reported one. Immutable.
  */
 public final class FlotillaClientException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
-  /** What to do about it. */
+  /** The category of an error, which shows how to handle it. */
   public enum Kind {
-    /** Nothing was written; elsewhere or later it may work. Retries were exhausted. */
+    /**
+     * Nothing was written. The client's retries are exhausted, but it may work later or elsewhere.
+     */
     RETRY,
-    /** The cluster refuses: the request, or the state it meets, must change first. */
+    /** The cluster rejected the request. The request or the cluster's state must change first. */
     REFUSED,
-    /** It may or may not have happened. */
+    /** The operation may or may not have taken effect. */
     UNKNOWN,
     /** No server could be reached: see {@link #attempts}. */
     UNREACHABLE,
-    /** What was read does not match its checksum. */
+    /** The data that was read does not match its checksum. */
     DATA_LOSS
   }
 
@@ -46,13 +48,13 @@ public final class FlotillaClientException extends RuntimeException {
   }
 
   /**
-   * What came with a refusal.
+   * The details of an error.
    *
-   * @param reason from the catalogue; null when none came
+   * @param reason from the error catalogue; null when the cluster sent none
    * @param code name of the gRPC status code, such as UNAVAILABLE
-   * @param metadata facts for programs, such as log_start
+   * @param metadata machine-readable details, such as log_start
    * @param leaderHint where the leader is; null when not known
-   * @param attempts how far the call came with each server
+   * @param attempts how far the call got with each server
    */
   public record Details(
       @Nullable ErrorReason reason,
@@ -65,7 +67,7 @@ public final class FlotillaClientException extends RuntimeException {
       attempts = List.copyOf(attempts);
     }
 
-    /** Only a code. */
+    /** Details that have only a status code. */
     public static Details of(String code) {
       return new Details(null, code, Map.of(), null, List.of());
     }
@@ -75,7 +77,7 @@ public final class FlotillaClientException extends RuntimeException {
     return kind;
   }
 
-  /** The reason from the catalogue; null when none came, as when nobody answered. */
+  /** The reason from the error catalogue; null if there is none, as when no server answered. */
   public @Nullable ErrorReason reason() {
     return reason;
   }
@@ -85,7 +87,7 @@ public final class FlotillaClientException extends RuntimeException {
     return code;
   }
 
-  /** Facts for programs, such as "log_start" and "end" of OFFSET_OUT_OF_RANGE. */
+  /** Machine-readable details, such as "log_start" and "end" of OFFSET_OUT_OF_RANGE. */
   public Map<String, String> metadata() {
     return metadata;
   }
@@ -95,7 +97,7 @@ public final class FlotillaClientException extends RuntimeException {
     return leaderHint;
   }
 
-  /** How far the call came with each server that was tried, the latest attempt of each. */
+  /** How far the call got with each server that was tried, in the latest attempt on that server. */
   public List<ServerAttempt> attempts() {
     return attempts;
   }

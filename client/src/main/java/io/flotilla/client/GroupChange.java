@@ -3,10 +3,10 @@ package io.flotilla.client;
 import java.time.Instant;
 
 /**
- * Something that happened to a consumer group.
+ * A change in a consumer group.
  *
- * @param generation the generation that it made
- * @param time when
- * @param what in words: "consumer-1 joined"
+ * @param generation the generation that the change created
+ * @param time when it happened
+ * @param what a description, such as "consumer-1 joined"
  */
 public record GroupChange(long generation, Instant time, String what) {}

@@ -10,19 +10,18 @@ import java.util.function.Consumer;
 
 /**
  * A member of a consumer group. It reads the partitions assigned to it, in order within each, and
- * commits its offsets. Nothing is committed by itself unless {@code commitOnNextPoll} is set or
- * {@link #run} is used; an event that was not committed is delivered again, to whoever has its
- * partition next.
+ * commits its offsets. Nothing is committed automatically unless {@code commitOnNextPoll} is set or
+ * {@link #run} is used. An event that was not committed is delivered again to the next owner of its
+ * partition.
  *
- * <p>For one thread, which polls, commits, seeks and pauses; only {@code close}, {@code assignment}
- * and {@code positions} may come from any. The membership needs no polling: threads of the client
- * keep it alive, however long the processing of events takes. But a partition that is to go to
- * another member is let go by {@code poll} (or between two events of {@code run}) only, unless
- * nothing of it was handed out; if a revoke timeout is set, a thread that does not poll within it
- * loses it.
+ * <p>Use one thread to poll, commit, seek and pause. Any thread may call {@code close}, {@code
+ * assignment} and {@code positions}. The membership does not depend on polling: the client's
+ * threads keep it alive, however long processing takes. But a revoked partition is released only in
+ * {@code poll}, or between two events of {@code run}, unless none of its events was delivered. If a
+ * revoke timeout is set, a member that does not poll in time loses the partition.
  *
- * <p>A commit says that everything before it is processed. Whoever works on events of a partition
- * in parallel polls some, waits until all of them are done, and commits then:
+ * <p>A commit marks all earlier events as processed. To process the events of a partition in
+ * parallel, poll some, wait until all of them are done, and then commit:
  *
  * <pre>{@code
  * List<ReceivedEvent> events = consumer.poll(Duration.ofSeconds(1), 500);
@@ -34,80 +33,100 @@ import java.util.function.Consumer;
  * consumer.commit();
  * }</pre>
  *
- * <p>Events of one key that must keep their order belong into one task.
+ * <p>Events of one key that must keep their order belong in one task.
  *
- * <p>A lost connection is replaced by one to another server; reading goes on meanwhile, and when
- * the membership is over the consumer joins anew, after {@link GroupListener#lost}. What no retry
- * can heal surfaces from {@code poll} as a {@link FlotillaClientException}: INSTANCE_FENCED,
- * another consumer has taken the instance id; INVALID_ARGUMENT, GROUP_LIMIT; and kind DATA_LOSS for
- * a batch that does not match its checksum, until the partition is moved by {@code seek}, paused or
- * gone.
+ * <p>When the connection is lost, the consumer connects to another server, and reading continues
+ * meanwhile. If the membership has ended, the consumer calls {@link GroupListener#lost} and joins
+ * again.
+ *
+ * <p>{@code poll} throws non-retriable errors as a {@link FlotillaClientException}. These are
+ * INSTANCE_FENCED (another consumer has taken the instance id), INVALID_ARGUMENT and GROUP_LIMIT. A
+ * batch that does not match its checksum causes kind DATA_LOSS, until the partition is moved by
+ * {@code seek}, paused or no longer assigned.
  */
 public interface GroupConsumer extends AutoCloseable {
 
   /**
-   * The next events, 1,000 at most, and at least one unless the timeout passes or the consumer is
-   * closed. With {@code commitOnNextPoll}, what the previous poll returned counts as processed and
-   * its commit is sent without waiting for the answer; a commit that fails is reported by a later
-   * poll. In a thread that is interrupted it waits no longer, and may return nothing: a loop looks
-   * at {@code Thread.currentThread().isInterrupted()}, as {@link #run} does.
+   * Returns the next events, 1,000 at most. Returns at least one, unless the timeout passes or the
+   * consumer is closed.
+   *
+   * <p>With {@code commitOnNextPoll}, the events of the previous poll count as processed, and are
+   * committed asynchronously. A later poll reports a commit that failed.
+   *
+   * <p>In an interrupted thread it stops waiting, and may return no events. A poll loop should
+   * check {@code Thread.currentThread().isInterrupted()}, as {@link #run} does.
    */
   default List<ReceivedEvent> poll(Duration timeout) {
     return poll(timeout, Integer.MAX_VALUE);
   }
 
-  /** As {@link #poll(Duration)}, with at most so many events; the others come next. */
+  /**
+   * Like {@link #poll(Duration)}, but returns at most {@code eventsMax} events. Later polls return
+   * the rest.
+   */
   List<ReceivedEvent> poll(Duration timeout, int eventsMax);
 
   /**
-   * Hands every event to the handler until the consumer is closed or the thread is interrupted.
-   * Commits processed events as it goes, with each request for more and at the end; what the
-   * handler throws is thrown; the event it failed at is not committed, and handed out next.
+   * Passes every event to the handler until the consumer is closed or the thread is interrupted.
+   * Commits the processed events before each fetch and at the end. An exception from the handler is
+   * rethrown. The event that caused it is not committed, and is delivered next.
    */
   void run(Consumer<ReceivedEvent> handler);
 
   /**
-   * Commits everything that was handed out, and waits for the answer, at most for the client's
-   * request timeout. MEMBER_FENCED (kind REFUSED): some of it belonged to partitions that were
-   * lost; the rest is committed.
+   * Commits all delivered events, and waits for the response, at most for the client's request
+   * timeout. Fails with MEMBER_FENCED (kind REFUSED) if some belong to partitions that were lost.
+   * The rest is still committed.
    */
   void commit();
 
   /**
-   * Commits these offsets, each the next event to process. A lower one than is committed changes
-   * nothing. MEMBER_FENCED for partitions that are not this member's; the rest is committed.
+   * Commits these offsets. Each is the offset of the next event to process. An offset below the
+   * committed one changes nothing. Fails with MEMBER_FENCED for partitions that this member does
+   * not own. The rest is still committed.
    */
   void commit(Map<TopicPartition, Long> offsets);
 
-  /** As {@link #commit()}, without waiting. */
+  /** Like {@link #commit()}, without waiting. */
   CompletableFuture<Void> commitAsync();
 
-  /** The next event of the partition to hand out is the one at the offset, or the next after it. */
+  /**
+   * Continues reading the partition at the event with this offset, or else at the next one after
+   * it.
+   */
   void seek(TopicPartition partition, long offset);
 
-  /** Hands out nothing more of the partitions; what was read ahead is dropped, and read again. */
+  /**
+   * Stops delivering events of the partitions. Prefetched events are dropped, and fetched again
+   * later.
+   */
   void pause(Collection<TopicPartition> partitions);
 
-  /** Goes on with paused partitions. One that is revoked and comes back is not paused. */
+  /**
+   * Resumes paused partitions. A partition that is revoked and assigned again is no longer paused.
+   */
   void resume(Collection<TopicPartition> partitions);
 
-  /** The partitions that this member has, as far as the listener was told. */
+  /** The partitions assigned to this member, as far as the listener has been notified. */
   Set<TopicPartition> assignment();
 
-  /** For each partition of the assignment the next offset to hand out. */
+  /** The next offset to deliver, for each assigned partition. */
   Map<TopicPartition, Long> positions();
 
-  /** The id that the group knows this member by; empty until it has joined. */
+  /** This member's id in the group; empty until it has joined. */
   String memberId();
 
   /**
-   * Leaves the group, so that its partitions go to others at once, and waits up to three seconds
-   * until the group has taken note, whoever coordinates it by then; with an instance id the
-   * membership is kept for the session timeout, for a successor with the same id. Waits, a few
-   * seconds at most, for a {@link #run} in another thread to finish its event. What {@code run}
-   * processed is committed; what the last {@code poll} returned is not, for nobody said that it was
-   * processed: {@code commit} before closing. Several threads may close it, such as a shutdown
-   * hook: each waits until that is done.
+   * Leaves the group, so that its partitions are reassigned immediately. Waits up to three seconds
+   * for the coordinator to confirm, even if the coordinator changes. With an instance id, the
+   * membership is kept for the session timeout, for a successor with the same id.
+   *
+   * <p>Waits a few seconds at most for a {@link #run} in another thread to finish its current
+   * event. Events that {@code run} processed are committed. Events that the last {@code poll}
+   * returned are not, because they may be unprocessed: call {@code commit} before closing.
+   *
+   * <p>Several threads may call this, for example a shutdown hook. Each waits until the consumer is
+   * closed.
    */
   @Override
   void close();

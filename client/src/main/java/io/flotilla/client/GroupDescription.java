@@ -8,15 +8,15 @@ import org.jspecify.annotations.Nullable;
  * A consumer group.
  *
  * @param name its name
- * @param state what it is doing
- * @param generation rises with each change of who should have what
- * @param assignor how partitions are shared out
+ * @param state its state
+ * @param generation increases with each change of the target assignment
+ * @param assignor how partitions are assigned
  * @param memberCount how many members
- * @param created when it was made
+ * @param created when it was created
  * @param coordinator the node that leads its coordinator; null when none is known
  * @param members its members, by id; empty in lists
  * @param partitions every partition that is assigned or has a committed offset; empty in lists
- * @param changes what happened to it last, newest first; empty in lists
+ * @param changes its latest changes, newest first; empty in lists
  */
 public record GroupDescription(
     String name,
@@ -30,15 +30,15 @@ public record GroupDescription(
     List<GroupPartitionDescription> partitions,
     List<GroupChange> changes) {
 
-  /** What a group is doing. */
+  /** The state of a group. */
   public enum State {
-    /** Not said, or newer than this client. */
+    /** Not reported, or a state that this client version does not support. */
     UNKNOWN,
     /** It has no members. */
     EMPTY,
-    /** Every partition is where it should be. */
+    /** Every partition is with the member that should have it. */
     STABLE,
-    /** Some partitions are on their way from one member to another. */
+    /** Some partitions are moving from one member to another. */
     REBALANCING
   }
 

@@ -6,43 +6,49 @@ import org.jspecify.annotations.Nullable;
 /**
  * Is notified when a group consumer's partitions are assigned, revoked or lost. It is always called
  * by the thread that polls, inside {@link GroupConsumer#poll} or between two events of {@link
- * GroupConsumer#run}. What it throws, {@code poll} throws. It may commit, seek, pause and close,
+ * GroupConsumer#run}. {@code poll} rethrows its exceptions. It may commit, seek, pause and close,
  * but not poll.
  */
 public interface GroupListener {
 
-  /** The partitions are this member's; none of their events has been handed out yet. */
+  /**
+   * Called when partitions are assigned to this member, before any of their events is delivered.
+   */
   default void assigned(Set<TopicPartition> partitions) {}
 
   /**
-   * The partitions go to other members when this returns: none of their events is handed out any
-   * more, those that were can still be committed here.
+   * Called when partitions are revoked. They go to other members when this returns. No more of
+   * their events are delivered. Events that were already delivered can still be committed here.
    */
   default void revoked(Set<TopicPartition> partitions) {}
 
-  /** The partitions may be another member's already: commits of them are refused. */
+  /**
+   * Called when partitions are lost. Another member may already own them, and commits for them are
+   * rejected.
+   */
   default void lost(Set<TopicPartition> partitions) {}
 
   /**
-   * The group has committed nothing in these of its partitions, or it was forgotten after nobody
-   * had read the topic for the server's {@code groups.offset-retention}: reading begins where
-   * {@link GroupOptions.Builder#from} says, and passes over what was published before that.
+   * Called for assigned partitions in which the group has no committed offset. Either it never
+   * committed one, or the offset expired because the topic was not read for the server's {@code
+   * groups.offset-retention}. Reading starts at {@link GroupOptions.Builder#from}, and skips the
+   * events before that position.
    */
   default void begins(Set<TopicPartition> partitions) {}
 
   /**
-   * A topic that this member asks for does not exist yet: it is waited for.
+   * Called when a topic that this member subscribes to does not exist yet. The member waits for it.
    *
-   * @param topic the name, or a pattern that matches none
-   * @param similar the topic that exists with nearly this name; null: none
+   * @param topic the name, or a pattern that matches no topic
+   * @param similar an existing topic with a similar name; null: none
    */
   default void missing(String topic, @Nullable String similar) {}
 
   /**
-   * The event to read next is no longer kept: reading goes on at the first one that is.
+   * Called when the next event to read has been deleted. Reading continues at the log start.
    *
-   * @param from the offset that is gone
-   * @param to where reading goes on
+   * @param from the offset that was deleted
+   * @param to the offset at which reading continues
    */
   default void reset(TopicPartition partition, long from, long to) {}
 }

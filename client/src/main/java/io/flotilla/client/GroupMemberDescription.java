@@ -9,16 +9,16 @@ import org.jspecify.annotations.Nullable;
  * A member of a consumer group.
  *
  * @param memberId its id
- * @param instanceId across restarts; empty: none
- * @param clientId as it called itself
+ * @param instanceId identifies it across restarts; empty: none
+ * @param clientId the id that the client gave itself
  * @param host where it connects from, as the serving node sees it
- * @param rack its rack; empty: not said
+ * @param rack its rack; empty: not set
  * @param node the node that serves it; null: its connection is lost
- * @param topics what it wants, names and patterns
+ * @param topics the topic names and patterns that it subscribes to
  * @param joined when it joined
- * @param partitions what it has
- * @param revoking what it is to let go, part of what it has
- * @param sessionTimeout how long it outlives a lost connection
+ * @param partitions the partitions that it owns
+ * @param revoking the owned partitions that it has to release
+ * @param sessionTimeout how long the membership lasts after a connection is lost
  */
 public record GroupMemberDescription(
     String memberId,

@@ -8,22 +8,23 @@ import org.jspecify.annotations.Nullable;
 /**
  * Options of a consumer group's member. Immutable.
  *
- * @param group the group's name; it exists from its first member on
+ * @param group the group's name; the group is created when its first member joins
  * @param topics names of topics, or patterns in which {@code *} stands for any characters
  * @param from where to begin in partitions for which the group has no committed offset: earliest,
  *     latest or a time
- * @param instanceId names this member across restarts; empty: none
- * @param sessionTimeout how long the membership outlives a lost connection; zero: the cluster's
- *     default, 1.5 s, with an instance id 45 s
- * @param revokeTimeout how long a revoked partition may be kept to finish what was handed out,
- *     since its last commit; then others do it again. Zero: without limit
- * @param assignor how partitions are shared out
- * @param rack where this member stands, for {@link Assignor#RACK_AWARE}; empty: not said
- * @param clientId for people, in descriptions
- * @param bufferBytes bytes of batches that are read ahead, over all partitions; 4 MiB. A larger
- *     batch still comes through
+ * @param instanceId identifies this member across restarts; empty: none
+ * @param sessionTimeout how long the membership lasts after a connection is lost; zero: the
+ *     cluster's default, which is 1.5 s, or 45 s with an instance id
+ * @param revokeTimeout how long the member may keep a revoked partition to finish processing
+ *     delivered events, counted from its last commit. After that, another member processes them
+ *     again. Zero: no limit
+ * @param assignor how partitions are assigned
+ * @param rack this member's rack, for {@link Assignor#RACK_AWARE}; empty: not set
+ * @param clientId a name that is shown in group descriptions
+ * @param bufferBytes bytes of batches that are prefetched, over all partitions; default 4 MiB. A
+ *     larger batch is still delivered
  * @param commitOnNextPoll each poll commits what the previous one returned
- * @param listener is told what becomes of partitions
+ * @param listener is notified when partitions are assigned, revoked or lost
  */
 public record GroupOptions(
     String group,
@@ -39,7 +40,7 @@ public record GroupOptions(
     boolean commitOnNextPoll,
     GroupListener listener) {
 
-  /** Told nothing. */
+  /** A listener that ignores all notifications. */
   public static final GroupListener NO_LISTENER = new GroupListener() {};
 
   public GroupOptions {
@@ -78,7 +79,7 @@ public record GroupOptions(
     return new Builder();
   }
 
-  /** Builds options; group, topics and from are needed. */
+  /** Builds options; group, topics and from are required. */
   public static final class Builder {
     private String group = "";
     private List<String> topics = List.of();

@@ -10,11 +10,12 @@ import org.jspecify.annotations.Nullable;
  * @param partition the partition
  * @param memberId the member that has it; empty: none
  * @param committedOffset the next event to process; null: nothing is committed
- * @param committed when that was committed; null: nothing is
+ * @param committed when that was committed; null: nothing is committed
  * @param progress where the partition ends and how far behind the group is; null when its leader
- *     could not tell
+ *     could not report it
  * @param problem why progress is missing; null when it is there
- * @param unread the group has members, and none of them reads the topic: nothing here is lag
+ * @param unread true if the group has members but none reads the topic. The topic's events then do
+ *     not count as lag
  */
 public record GroupPartitionDescription(
     TopicPartition partition,
@@ -26,18 +27,18 @@ public record GroupPartitionDescription(
     boolean unread) {
 
   /**
-   * The distance between what is committed and the end.
+   * The lag: the distance between the committed offset and the end of the log.
    *
    * @param logStartOffset the first event that is kept
-   * @param endOffset behind the last event
+   * @param endOffset the offset after the last event
    * @param lagEvents offsets between the committed one and the end
    * @param lag how long the oldest unprocessed event has been waiting; zero: nothing waits
    * @param oldestUnprocessed when that event was appended; null: nothing waits
-   * @param consumedPerSecond events a second that the group commits, of late
-   * @param publishedPerSecond events a second that are published, of late
-   * @param catchUp when the lag will be gone at these rates; null: not at these rates, nothing
-   *     waits, or they are not known
-   * @param fallingBehind something waits, and at these rates it will not be caught up with
+   * @param consumedPerSecond the recent rate at which the group commits events
+   * @param publishedPerSecond the recent rate at which events are published
+   * @param catchUp when the lag will reach zero at these rates; null: never, there is no lag, or
+   *     the rates are unknown
+   * @param fallingBehind there is lag, and the group will not catch up at these rates
    */
   public record Progress(
       long logStartOffset,

@@ -3,10 +3,10 @@ package io.flotilla.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a consumer group was moved in a partition, or would be.
+ * The result of resetting a consumer group's offset in a partition, or of a dry run.
  *
  * @param partition the partition's number
- * @param oldOffset where it was; null: nothing was committed
- * @param newOffset where it is, or would be
+ * @param oldOffset the committed offset before the reset; null: nothing was committed
+ * @param newOffset the committed offset after the reset
  */
 public record GroupReset(int partition, @Nullable Long oldOffset, long newOffset) {}

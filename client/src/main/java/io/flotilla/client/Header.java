@@ -5,8 +5,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * A name with a value beside an event's own value; order and repetition are kept. The bytes are not
- * copied: do not change them afterwards.
+ * A key and a value attached to an event. Headers keep their order, and keys may repeat. The bytes
+ * are not copied: do not change them afterwards.
  *
  * @param key 1 to 200 characters
  * @param value any bytes

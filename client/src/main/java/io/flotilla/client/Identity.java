@@ -5,9 +5,9 @@ import java.util.List;
 /**
  * The caller's identity, as the cluster sees it.
  *
- * @param name of the user; {@code file:} and a login name for who has the cluster file; {@code
- *     anybody} where nobody has to log in
- * @param roles that the user has
+ * @param name the user name. For a caller with the cluster file it is {@code file:} followed by a
+ *     login name. On a cluster that requires no login it is {@code anybody}
+ * @param roles the user's roles
  */
 public record Identity(String name, List<String> roles) {
   public Identity {

@@ -5,11 +5,11 @@ import java.util.List;
 /**
  * The result of {@link Admin#moveLeader}.
  *
- * @param leads the node leads now; false: it is the preferred leader, and leads as soon as it
- *     answers and has nearly everything
- * @param partitions the partitions of the topic that moved together, in ascending order: those of
+ * @param leads whether the node leads now; false: it is the preferred leader, and will lead as soon
+ *     as it is reachable and has nearly caught up
+ * @param partitions the partitions of the topic that moved together, in ascending order; they share
  *     one Raft group
- * @param otherPartitions how many partitions of other topics share that group, and moved along
+ * @param otherPartitions how many partitions of other topics share that group, and moved with it
  */
 public record LeaderMove(boolean leads, List<Integer> partitions, int otherPartitions) {
 

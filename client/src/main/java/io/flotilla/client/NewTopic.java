@@ -7,12 +7,13 @@ import io.flotilla.client.internal.common.Arguments;
  *
  * @param name letters, digits, {@code . _ -}; at most 200
  * @param partitions 1 to 5,000; 0: the cluster's default, 1
- * @param replicationFactor 1 to 7; 0: the cluster's default, the smaller of 3 and its nodes
+ * @param replicationFactor 1 to 7; 0: the cluster's default, the smaller of 3 and the number of
+ *     nodes
  * @param validateOnly check everything, create nothing
- * @param requestId repeating a request with the same id answers as the first time; empty: the
- *     client chooses one, which covers its own retries
- * @param settings what the topic sets itself; the rest is the cluster's default
- * @param ownGroups no other topic shares its Raft groups, so busy neighbours do not slow it
+ * @param requestId repeating a request with the same id returns the first result; empty: the client
+ *     chooses one, which covers its own retries
+ * @param settings the topic's own settings; the others have the cluster's defaults
+ * @param ownGroups no other topic shares its Raft groups, so busy topics do not slow it down
  */
 public record NewTopic(
     String name,
@@ -29,7 +30,7 @@ public record NewTopic(
     Arguments.notNull("settings", settings);
   }
 
-  /** A topic with the cluster's default of replicas. */
+  /** A topic with the cluster's default replication factor. */
   public static NewTopic of(String name, int partitions) {
     return new NewTopic(name, partitions, 0, false, "", TopicSettings.NONE, false);
   }

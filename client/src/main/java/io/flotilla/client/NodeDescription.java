@@ -9,18 +9,18 @@ import org.jspecify.annotations.Nullable;
  * @param nodeId its configured id
  * @param host host of its client port, as advertised
  * @param port its client port
- * @param state whether it answers
+ * @param state whether it is reachable
  * @param incarnation changes when its disk was replaced
  * @param version of its software
- * @param rack where it stands; empty: not said
+ * @param rack its rack; empty: not set
  * @param leaderCount how many partitions it leads
  * @param replicaCount how many replicas it holds
- * @param diskState how full its disk is; told with replicas only
+ * @param diskState how full its disk is; reported only if replicas were requested
  * @param diskFreeBytes bytes that it can still write; 0 when the state is unknown
  * @param diskTotalBytes bytes of its disk; 0 when the state is unknown
- * @param load its clock and how near it is to its limits; null when it did not tell
- * @param silent how long the node that answered has not heard of it; null: it answers, or that is
- *     not known
+ * @param load its clock offset and resource usage; null when it did not report them
+ * @param silent time since the responding node last had contact with this node; null: this node is
+ *     reachable, or the time is unknown
  * @param draining its replicas move to other nodes, and it gets no new ones
  * @param observer it follows the metadata without a vote, because five other nodes vote
  */
@@ -43,7 +43,7 @@ public record NodeDescription(
     boolean observer) {
 
   /**
-   * What a node told beside its disk.
+   * A node's clock offset and resource usage.
    *
    * @param clockAhead by how much its clock is ahead of that of the node that answered
    * @param groups Raft groups that it holds
@@ -51,7 +51,7 @@ public record NodeDescription(
    * @param replicasMax replicas that it may hold
    * @param openFiles files and sockets that it has open; 0 when it is not known there
    * @param openFilesMax files and sockets that it may have open; 0 when it is not known there
-   * @param doings its elections and its console; null when it is a node of before, which told
+   * @param doings its election counters and console address; null for an older node, which reports
    *     neither
    */
   public record Load(
@@ -64,30 +64,31 @@ public record NodeDescription(
       @Nullable Doings doings) {}
 
   /**
-   * What a node told of Raft, and of its console.
+   * A node's Raft election counters and its console address.
    *
-   * @param elections elections that its replicas stood in since its process began, won or not
+   * @param elections elections in which its replicas were candidates since its process started, won
+   *     or not
    * @param leaderships times that one of its replicas became the leader since then
-   * @param consoleAddress where its web console answers, as {@code host:port}; a loopback address:
-   *     for its own machine alone; empty: it has none
+   * @param consoleAddress the address of its web console, as {@code host:port}; a loopback address:
+   *     reachable only from its own machine; empty: it has no console
    */
   public record Doings(long elections, long leaderships, String consoleAddress) {}
 
   /** How full a node's disk is. */
   public enum DiskState {
-    /** Nobody knows. */
+    /** The state is not known. */
     UNKNOWN,
-    /** Enough is free. */
+    /** Enough space is free. */
     NORMAL,
-    /** Little is free. */
+    /** Free space is low. */
     WARN,
-    /** Publishing to its partitions is refused until space is freed. */
+    /** Publishing to its partitions is rejected until space is freed. */
     FULL
   }
 
-  /** How a node is. */
+  /** Whether a node is reachable. */
   public enum State {
-    /** Nobody knows. */
+    /** The state is not known. */
     UNKNOWN,
     /** It answers. */
     UP,

@@ -6,10 +6,11 @@ import java.util.List;
  * The progress of a drain: what the drained nodes still hold.
  *
  * @param nodes their ids
- * @param groups Raft groups with replicas on them; 0: they can be taken away
- * @param replicas replicas of partitions, which they carry
- * @param obstacles why some of them cannot move now, in words
- * @param draining they are to; false: nobody asked for it, or that was taken back
+ * @param groups Raft groups with replicas on them; 0: the nodes can be removed
+ * @param replicas partition replicas in these Raft groups
+ * @param obstacles why some replicas cannot move now, as text
+ * @param draining whether the nodes are being drained; false: no drain was requested, or it was
+ *     cancelled
  */
 public record NodeDrain(
     List<Integer> nodes, int groups, int replicas, List<String> obstacles, boolean draining) {
@@ -19,7 +20,7 @@ public record NodeDrain(
     obstacles = List.copyOf(obstacles);
   }
 
-  /** They hold nothing. */
+  /** Whether the nodes hold no more replicas. */
   public boolean isDone() {
     return groups == 0;
   }

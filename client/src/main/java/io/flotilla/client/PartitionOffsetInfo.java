@@ -4,10 +4,10 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An offset that was asked for.
+ * The result of an offset lookup in one partition.
  *
  * @param partition the partition
- * @param offset null when no event is at or after the time asked for
+ * @param offset null when no event is at or after the requested time
  * @param timestamp of the event found by time; null otherwise
  */
 public record PartitionOffsetInfo(

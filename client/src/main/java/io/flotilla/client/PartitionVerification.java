@@ -9,7 +9,7 @@ import java.util.List;
  * @param partition the partition
  * @param fromOffset where the comparison began: the log start
  * @param endOffset where it ended; everything between was compared byte by byte
- * @param replicas one for each replica that there should be, by node
+ * @param replicas one result for each expected replica, by node
  */
 public record PartitionVerification(
     String topic,
@@ -18,20 +18,20 @@ public record PartitionVerification(
     long endOffset,
     List<ReplicaVerification> replicas) {
 
-  /** Every replica answered, and holds the same to the end. */
+  /** Whether every replica answered and has the same data up to the end offset. */
   public boolean equal() {
     return replicas.stream()
         .allMatch(replica -> replica.verdict() == ReplicaVerification.Verdict.EQUAL);
   }
 
-  /** How far a verification is. */
+  /** Receives the progress of a verification. */
   @FunctionalInterface
   public interface Progress {
     /**
      * Runs in the calling thread, about twice a second.
      *
      * @param fromOffset where it began
-     * @param reachedOffset everything below is compared
+     * @param reachedOffset all lower offsets have been compared
      * @param endOffset where it will end
      */
     void reached(long fromOffset, long reachedOffset, long endOffset);

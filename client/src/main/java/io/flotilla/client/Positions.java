@@ -8,10 +8,10 @@ import java.util.TreeMap;
 /**
  * A subscriber's read positions, to resume from later: save both parts.
  *
- * @param topicId the topic's id: a topic that is deleted and made again has another, and its
- *     offsets mean other events
- * @param offsets for each partition the next offset to read; a partition is missing until its begin
- *     is known
+ * @param topicId the topic's id: a topic that is deleted and recreated has a new id, and its
+ *     offsets refer to other events
+ * @param offsets for each partition the next offset to read; a partition is missing until its start
+ *     offset is known
  */
 public record Positions(long topicId, Map<Integer, Long> offsets) {
 

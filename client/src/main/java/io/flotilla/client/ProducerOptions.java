@@ -5,24 +5,26 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Options of a producer. Immutable; {@link #defaults()} suits most.
+ * Options of a producer. Immutable; {@link #defaults()} suits most applications.
  *
- * @param name a name gives the producer a lasting identity: opening it again fences the earlier
- *     holder. Null: a new identity each time
- * @param batchBytes aim for the size of a batch as it is sent; 128 KiB. How the latest batches were
- *     compressed tells how many events fit, at most four times as many bytes. While earlier batches
- *     of its partition wait to be sent, a batch takes four times as many bytes of events, however
- *     they compress. Larger: more throughput; smaller: less memory
- * @param linger how long to wait for more events before a batch is sent; 0: a batch is sent at once
- *     while nothing of its partition is in flight, and gathers meanwhile otherwise
+ * @param name gives the producer a persistent identity: opening it again fences the earlier
+ *     producer with that name. Null: a new identity each time
+ * @param batchBytes target size of a batch as it is sent; default 128 KiB. The compression ratio of
+ *     recent batches decides how many events fit, up to four times this size before compression.
+ *     While earlier batches of its partition wait to be sent, a batch may hold four times this size
+ *     before compression, whatever the ratio. Larger: more throughput; smaller: less memory
+ * @param linger how long to wait for more events before a batch is sent. With 0, a batch is sent
+ *     immediately if nothing is in flight for its partition; otherwise it collects events meanwhile
  * @param compression of batches. Null, the default: zstd, or none where its native code cannot be
  *     loaded, which is logged. Batches that would not get smaller are never compressed
- * @param inFlightBatches batches in flight at once in a partition, 1 to 5
- * @param bufferBytes bytes of events that wait or are in flight, before compression; 32 MiB
- * @param maxBlock how long {@code publish} may block at that limit before it fails the future; 30 s
- * @param deliveryTimeout how long an event may take altogether, to a fifth of a second; 120 s
- * @param closeTimeout how long {@code close} waits for answers, and a process that ends without it;
- *     10 s
+ * @param inFlightBatches batches in flight per partition, 1 to 5
+ * @param bufferBytes bytes of events that wait or are in flight, before compression; default 32 MiB
+ * @param maxBlock how long {@code publish} may block on a full buffer before it fails the future;
+ *     default 30 s
+ * @param deliveryTimeout the total time allowed for delivering an event, accurate to 0.2 s; default
+ *     120 s
+ * @param closeTimeout how long {@code close} waits for responses. A process that exits without
+ *     {@code close} waits equally long; default 10 s
  */
 public record ProducerOptions(
     @Nullable String name,
@@ -36,11 +38,11 @@ public record ProducerOptions(
     Duration closeTimeout) {
 
   /**
-   * The cluster remembers this many batches of a producer in a partition, so no more may be open.
+   * The cluster tracks this many batches per producer and partition, so no more may be in flight.
    */
   public static final int IN_FLIGHT_BATCHES_MAX = 5;
 
-  /** Batches above this many bytes help nobody and no server accepts them. */
+  /** The maximum batch size in bytes. No server accepts larger batches. */
   public static final int BATCH_BYTES_MAX = 8 << 20;
 
   public ProducerOptions {

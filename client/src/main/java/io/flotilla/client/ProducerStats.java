@@ -1,12 +1,12 @@
 package io.flotilla.client;
 
 /**
- * Counters of a producer since it was made.
+ * Counters of a producer since it was created.
  *
  * @param eventsAcknowledged events known to be written
  * @param eventsFailed events whose future failed
- * @param batchesSent batches handed to the network, repetitions included
- * @param batchesResent repetitions among them
+ * @param batchesSent batches sent, including retries
+ * @param batchesResent batches that were retries
  * @param duplicates batches the cluster recognised as written by an earlier attempt
  * @param bytesSent payload bytes of batches sent
  * @param reconnects publishing streams opened after the first one of each node

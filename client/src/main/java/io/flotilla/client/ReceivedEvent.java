@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param appendTime when the leader appended it, by the leader's clock
  * @param key null: it has none
  * @param value null: a tombstone
- * @param headers in the order of the producer
- * @param origin which producer sent it; null: one without identity
+ * @param headers in the order in which the producer added them
+ * @param origin which producer sent it; null: a producer without identity
  */
 @SuppressWarnings("ArrayRecordComponent") // equality by content is written out below
 public record ReceivedEvent(
@@ -35,8 +35,8 @@ public record ReceivedEvent(
   /**
    * The producer that sent an event, as the cluster knows it.
    *
-   * @param producerId its id, from 1 on
-   * @param epoch rises each time that a producer of the same name begins anew
+   * @param producerId its id, 1 or higher
+   * @param epoch increases each time a producer with the same name is opened
    */
   public record Origin(long producerId, int epoch) {}
 

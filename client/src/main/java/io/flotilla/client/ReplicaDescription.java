@@ -24,7 +24,7 @@ public record ReplicaDescription(
     long lagEvents,
     long appliedIndex) {
 
-  /** What a replica is in its Raft group. */
+  /** The role of a replica in its Raft group. */
   public enum Role {
     /** Its node does not answer, or has not opened it yet. */
     UNKNOWN,
@@ -32,11 +32,11 @@ public record ReplicaDescription(
     LEADER,
     /** It follows. */
     FOLLOWER,
-    /** It asks to be elected. */
+    /** It is a candidate in an election. */
     CANDIDATE,
     /** It is being rebuilt on a new or damaged disk, and has no vote until it has caught up. */
     JOINING,
-    /** What it had stored turned out to be wrong: it serves no reader and is being rebuilt. */
+    /** Its stored data is corrupt. It serves no reads and is being rebuilt. */
     DAMAGED
   }
 }

@@ -5,12 +5,12 @@ import java.util.List;
 /**
  * A planned or running move of a Raft group's replicas to other nodes.
  *
- * @param what the partitions that it carries, in words
- * @param from the nodes that have them
- * @param to the nodes that are to have them; the same: they cannot move
- * @param underWay it has begun
- * @param obstacle why it cannot go on now; empty: it can
- * @param replicaBytes of each replica; 0: not known yet
+ * @param what the partitions of the Raft group, as text
+ * @param from the nodes that hold the replicas now
+ * @param to the target nodes; equal to {@code from} if the replicas cannot move
+ * @param underWay whether the move has started
+ * @param obstacle why the move is blocked now; empty: it is not blocked
+ * @param replicaBytes the size of each replica; 0: not known yet
  */
 public record ReplicaMove(
     String what,

@@ -3,19 +3,19 @@ package io.flotilla.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a verification found out about one replica of a partition.
+ * The result of a verification for one replica of a partition.
  *
  * @param nodeId the node that holds it
- * @param verdict in one word
+ * @param verdict the result
  * @param logStartOffset the first offset it keeps
  * @param highWatermark the first offset it cannot read yet
  * @param batches batches compared
  * @param events events compared
  * @param bytes stored bytes compared
- * @param chain hash chain of all that was ever appended to it, at its high watermark, in
+ * @param chain hash chain of everything that was ever appended to it, at its high watermark, in
  *     hexadecimal digits; empty when it holds nothing
  * @param badOffset the first offset that differs or cannot be read; null when there is none
- * @param detail the verdict in words; empty when it is equal
+ * @param detail the verdict as text; empty when it is equal
  */
 public record ReplicaVerification(
     int nodeId,
@@ -29,15 +29,15 @@ public record ReplicaVerification(
     @Nullable Long badOffset,
     String detail) {
 
-  /** What a verification says of a replica. */
+  /** The result of verifying a replica. */
   public enum Verdict {
-    /** As the others, to the end. */
+    /** Equal to the other replicas up to the end offset. */
     EQUAL,
-    /** Holds something else than most others; or, when there is no majority, than another. */
+    /** Differs from the majority of replicas or, if there is no majority, from another replica. */
     DIFFERENT,
     /** Holds a batch that cannot be read, or fails its checksum. */
     CORRUPT,
-    /** Equal as far as it has applied: not to the end, or the last step of compaction. */
+    /** Equal so far, but has not yet applied the log up to the end, or the last compaction step. */
     BEHIND,
     /** Its node does not answer, or has not opened the replica. */
     UNREACHABLE

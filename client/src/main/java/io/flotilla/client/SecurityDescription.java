@@ -9,10 +9,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param nodeId its id
  * @param mode {@code none}, {@code observe} or {@code enforce}; empty when it does not answer
- * @param certificateUntil when its certificate ends; null when it has none
+ * @param certificateUntil when its certificate expires; null when it has none
  * @param authorities fingerprints of the CAs that it trusts, in the order of its file
- * @param warnings what an operator should look at
- * @param refusals what it served only because its mode is {@code observe}; 500 at most
+ * @param warnings problems that an operator should check
+ * @param refusals calls that it served in mode {@code observe} but would reject in mode {@code
+ *     enforce}; 500 at most
  */
 public record SecurityDescription(
     int nodeId,
@@ -29,12 +30,12 @@ public record SecurityDescription(
   }
 
   /**
-   * Calls that would be refused.
+   * Calls that would be rejected in the mode {@code enforce}.
    *
    * @param user who called; {@code anonymous} when that is not known
-   * @param address from where
-   * @param message why, and what would allow them
-   * @param last when that was seen last
+   * @param address the caller's address
+   * @param message why they would be rejected, and what would allow them
+   * @param last when such a call was last seen
    */
   public record WouldRefuse(String user, String address, String message, Instant last) {}
 }

@@ -1,21 +1,21 @@
 package io.flotilla.client;
 
 /**
- * How far a call came with one server before it failed.
+ * How far a call got with one server before it failed.
  *
  * @param server {@code host:port}
  * @param reached the last step that worked
- * @param problem what happened then, for humans
+ * @param problem what failed after that step, as text
  */
 public record ServerAttempt(String server, Reached reached, String problem) {
 
-  /** The steps to an answer, in order. */
+  /** The steps of a call, in order. */
   public enum Reached {
-    /** Not even the name could be resolved. */
+    /** The host name could not be resolved. */
     NOTHING,
-    /** The name has an address, but nobody who is trusted accepted a connection there. */
+    /** The host name was resolved, but no trusted server accepted a connection there. */
     NAME_RESOLVED,
-    /** Somebody accepted a connection, but did not speak gRPC, or left before answering. */
+    /** A server accepted the connection, but did not speak gRPC, or closed it before answering. */
     CONNECTED,
     /** A gRPC server answered. */
     GRPC_ANSWERED

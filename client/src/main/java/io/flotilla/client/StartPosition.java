@@ -3,7 +3,7 @@ package io.flotilla.client;
 import io.flotilla.client.internal.common.Arguments;
 import java.time.Instant;
 
-/** Where to begin reading, or which offset to ask for. Immutable. */
+/** Where to begin reading, or which offset to look up. Immutable. */
 public sealed interface StartPosition {
 
   /** The oldest event that is kept. */
@@ -26,8 +26,8 @@ public sealed interface StartPosition {
   }
 
   /**
-   * The first event whose timestamp is not before a time. A timestamp in the future counts as when
-   * the event arrived.
+   * The first event whose timestamp is not before a time. For an event with a timestamp in the
+   * future, its arrival time is used.
    *
    * @param time the time, 1970 to 9999
    */
@@ -40,7 +40,7 @@ public sealed interface StartPosition {
     }
   }
 
-  /** The last time that events may carry. */
+  /** The latest timestamp that an event may have. */
   Instant LAST_TIME = Instant.ofEpochMilli(253_402_300_799_999L);
 
   static StartPosition earliest() {

@@ -10,16 +10,18 @@ import org.jspecify.annotations.Nullable;
  * Options of a subscriber: what to read. Immutable.
  *
  * @param topic the topic's name
- * @param partitions which ones; empty: all, and with untilEnd only those that there are
- * @param from where to begin; needed unless every partition has an entry in {@code resume}
+ * @param partitions the partitions to read; empty: all. With untilEnd, partitions that are added
+ *     later are not read
+ * @param from where to begin; required unless every partition has an entry in {@code resume}
  * @param resume the next offset of partitions that were read before
- * @param topicId which topic of this name the offsets are of; 0: whichever has it now
- * @param untilEnd stop at the ends that the partitions have when the subscription begins
- * @param passOverRemoved when events are removed by retention before they are read, go on at the
- *     oldest that is kept; {@link Subscriber#missed} counts them. Otherwise {@code poll} fails then
+ * @param topicId the id of the topic that the offsets belong to; 0: the topic that has this name
+ *     now
+ * @param untilEnd stop at each partition's end offset as of the start of the subscription
+ * @param passOverRemoved if retention deletes events before they are read, continue at the log
+ *     start; {@link Subscriber#missed} counts them. If false, {@code poll} fails in that case
  * @param maxEvents stop after this many events; 0: never
- * @param bufferBytes bytes of batches that are read ahead; 4 MiB. A larger batch still comes
- *     through
+ * @param bufferBytes bytes of batches that are prefetched; default 4 MiB. A larger batch is still
+ *     delivered
  */
 public record SubscribeOptions(
     String topic,
@@ -32,7 +34,7 @@ public record SubscribeOptions(
     long maxEvents,
     long bufferBytes) {
 
-  /** More is never granted to a server at once. */
+  /** The maximum prefetch buffer. A server is never granted more credit at one time. */
   public static final long BUFFER_BYTES_MAX = 64L << 20;
 
   public SubscribeOptions {
@@ -62,7 +64,7 @@ public record SubscribeOptions(
     return new Builder();
   }
 
-  /** Builds options; topic and from are needed. */
+  /** Builds options; topic and from are required. */
   public static final class Builder {
     private String topic = "";
     private List<Integer> partitions = List.of();
@@ -96,8 +98,9 @@ public record SubscribeOptions(
     }
 
     /**
-     * Goes on where a subscriber was. If the topic was deleted since, and made again, {@code poll}
-     * fails with WRONG_TOPIC_INCARNATION: begin anew, with {@link #from}.
+     * Resumes from a subscriber's saved positions. If the topic has since been deleted and
+     * recreated, {@code poll} fails with WRONG_TOPIC_INCARNATION. In that case, start over with
+     * {@link #from}.
      */
     public Builder resume(Positions saved) {
       Arguments.notNull("saved", saved);
@@ -105,7 +108,7 @@ public record SubscribeOptions(
       return resume(saved.offsets());
     }
 
-    /** Begins at offsets that came from elsewhere. */
+    /** Starts at the given offsets, which came from another source. */
     public Builder resume(Map<Integer, Long> nextOffsets) {
       this.resume = nextOffsets;
       return this;
@@ -116,7 +119,10 @@ public record SubscribeOptions(
       return this;
     }
 
-    /** Goes on, and counts, when retention was faster than this reader. Default: false. */
+    /**
+     * Whether to skip and count events that retention deleted before they were read. Default:
+     * false.
+     */
     public Builder passOverRemoved(boolean goOn) {
       this.passOverRemoved = goOn;
       return this;

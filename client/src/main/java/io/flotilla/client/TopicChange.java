@@ -7,12 +7,13 @@ import java.util.Set;
  * A change of a topic.
  *
  * @param topic its name
- * @param set what the topic sets from now on
- * @param reset what goes back to the cluster's default
- * @param partitions how many partitions it has then, at least as many as now; 0 = as now. Most keys
- *     then belong to another partition, so readers may see a key's newer events before older ones
- * @param replicas how many replicas its partitions are to have: 1 to 7, and no more than there are
- *     nodes; 0 = as now. They are copied, or given up, after the answer
+ * @param set the settings to set on the topic
+ * @param reset the settings to reset to the cluster's default
+ * @param partitions the new partition count, at least the current one; 0 = unchanged. After an
+ *     increase most keys belong to another partition, so readers may see a key's newer events
+ *     before older ones
+ * @param replicas the new replication factor: 1 to 7, and at most the number of nodes; 0 =
+ *     unchanged. Replicas are added or removed after the call returns
  * @param validateOnly check everything, change nothing
  */
 public record TopicChange(
@@ -30,7 +31,7 @@ public record TopicChange(
     reset = Set.copyOf(reset);
   }
 
-  /** Sets, and changes nothing else. */
+  /** A change that only sets the given settings. */
   public static TopicChange of(String topic, TopicSettings set) {
     return new TopicChange(topic, set, Set.of(), 0, 0, false);
   }

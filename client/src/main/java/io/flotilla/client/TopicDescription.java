@@ -12,10 +12,10 @@ import java.util.List;
  * @param replicationFactor how many replicas each has
  * @param created when it was created
  * @param partitions its partitions in order; empty in lists
- * @param settings those in force, by its own word or the cluster's
- * @param ownSettings what it sets itself
- * @param earlierPartitionCounts how many partitions it had before some were added, each time; older
- *     events of a key are where {@link KeyPartition} says for those
+ * @param settings the effective settings: the topic's own, or else the cluster's defaults
+ * @param ownSettings the settings that are set on the topic itself
+ * @param earlierPartitionCounts its partition count before each increase. Use {@link KeyPartition}
+ *     with these counts to find the older events of a key
  */
 public record TopicDescription(
     String name,
@@ -33,7 +33,7 @@ public record TopicDescription(
     earlierPartitionCounts = List.copyOf(earlierPartitionCounts);
   }
 
-  /** Every partition has a leader; false in lists, which know nothing of partitions. */
+  /** Whether every partition has a leader; false in lists, which do not include partitions. */
   public boolean ready() {
     return !partitions.isEmpty() && partitions.stream().allMatch(p -> p.leader() != null);
   }

@@ -22,7 +22,7 @@ public record TopicPartition(String topic, int partition) implements Comparable<
     Arguments.range("a partition", partition, 0, Integer.MAX_VALUE);
   }
 
-  /** By topic, then by number. */
+  /** Compares by topic, then by partition number. */
   @Override
   public int compareTo(TopicPartition other) {
     return ORDER.compare(this, other);

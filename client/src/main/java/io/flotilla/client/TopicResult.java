@@ -5,9 +5,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result for one topic of a call that creates or deletes several.
  *
- * @param topicId the id that it has, or had; 0 when it was refused or only checked
- * @param topic as it was created; null when it was refused, or is deleted
- * @param refusal why not; null when it was done
+ * @param topicId the id of the created or deleted topic; 0 when it was rejected or only validated
+ * @param topic the created topic; null when it was rejected or deleted
+ * @param refusal the error; null on success
  */
 public record TopicResult(
     String name,

@@ -4,17 +4,18 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settings of a topic; null where one is not set. Begin with {@link #NONE}.
+ * Settings of a topic; null where one is not set. Start with {@link #NONE}.
  *
- * @param retentionTime events are kept at least this long, 1 s to 100 years; {@link #FOR_EVER}
- * @param retentionBytes the oldest events of a partition go while at least so many bytes remain, 1
- *     MiB to 1 PiB; {@link #UNLIMITED}
- * @param cleanup what becomes of old events
- * @param compactionLagMin compaction leaves an event alone for so long, 0 to 100 years
- * @param compactionLagMax an event waits no longer for compaction, 1 s to 100 years; {@link
- *     #FOR_EVER}
- * @param compactionDirtyPercent compact when so much of a partition is new, 0 to 100
- * @param tombstoneRetention a tombstone stays so long after compaction has seen it, 0 to 100 years
+ * @param retentionTime events are kept at least this long, 1 s to 100 years, or {@link #FOR_EVER}
+ * @param retentionBytes the oldest events of a partition are deleted as long as at least this many
+ *     bytes remain, 1 MiB to 1 PiB, or {@link #UNLIMITED}
+ * @param cleanup the cleanup policy
+ * @param compactionLagMin the minimum age of an event before it is compacted, 0 to 100 years
+ * @param compactionLagMax the longest time that an event waits for compaction, 1 s to 100 years, or
+ *     {@link #FOR_EVER}
+ * @param compactionDirtyPercent compact when this percentage of a partition is new, 0 to 100
+ * @param tombstoneRetention how long a tombstone is kept after compaction first saw it, 0 to 100
+ *     years
  */
 public record TopicSettings(
     @Nullable Duration retentionTime,
@@ -25,17 +26,17 @@ public record TopicSettings(
     @Nullable Integer compactionDirtyPercent,
     @Nullable Duration tombstoneRetention) {
 
-  /** As a time: no event goes for its age, or none is compacted for it. */
+  /** No time limit: events are not deleted, or not compacted, because of their age. */
   public static final Duration FOR_EVER = Duration.ofMillis(-1);
 
-  /** As retention bytes: no event goes for its size. */
+  /** No size limit: events are not deleted because of the partition's size. */
   public static final long UNLIMITED = -1;
 
-  /** Nothing is said. */
+  /** No setting is set. */
   public static final TopicSettings NONE =
       new TopicSettings(null, null, null, null, null, null, null);
 
-  /** The settings there are. */
+  /** The names of the settings. */
   public enum Name {
     RETENTION_TIME,
     RETENTION_BYTES,
@@ -85,12 +86,12 @@ public record TopicSettings(
         changed == Name.TOMBSTONE_RETENTION ? (Duration) value : tombstoneRetention);
   }
 
-  /** One of them is said. */
+  /** Whether the setting is set. */
   public boolean has(Name name) {
     return get(name) != null;
   }
 
-  /** What is said of one; null = nothing. */
+  /** The value of the setting; null if it is not set. */
   public @Nullable Object get(Name name) {
     return switch (name) {
       case RETENTION_TIME -> retentionTime;

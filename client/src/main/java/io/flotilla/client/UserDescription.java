@@ -6,13 +6,13 @@ import java.util.List;
 /**
  * A user, or a role with rules or a quota.
  *
- * @param name a user's name, {@code role:NAME}, or {@code *} for everybody
- * @param roles that it has
- * @param locked it is locked out
- * @param tokens that are valid
- * @param rules of its own
- * @param quota of its own
- * @param created when
+ * @param name a user's name, {@code role:NAME}, or {@code *} for all users
+ * @param roles the user's roles
+ * @param locked whether the user is locked out
+ * @param tokens the user's valid tokens
+ * @param rules the rules set directly on this user or role
+ * @param quota the quota set directly on this user or role
+ * @param created when it was created
  */
 public record UserDescription(
     String name,
@@ -32,8 +32,8 @@ public record UserDescription(
   /**
    * A token, without its secret.
    *
-   * @param id stands in the token behind {@code flt_}
-   * @param created when
+   * @param id the part of the token that follows {@code flt_}
+   * @param created when it was created
    */
   public record Token(String id, Instant created) {}
 }

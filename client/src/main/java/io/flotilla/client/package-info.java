@@ -1,6 +1,6 @@
 /**
- * The Java client. {@link io.flotilla.client.FlotillaClient} is the entry point; what it hands out
- * is safe for use by many threads unless its own comment says otherwise. Nobody outside imports
+ * The Java client. {@link io.flotilla.client.FlotillaClient} is the entry point. The objects that
+ * it returns are thread-safe unless their own comment says otherwise. Applications must not import
  * {@code internal}.
  */
 @NullMarked

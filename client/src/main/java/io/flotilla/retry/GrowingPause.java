@@ -4,17 +4,17 @@ import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Exponential backoff with jitter. The pause before the next attempt doubles with each failure, up
- * to a ceiling. A random part of up to half is taken off, so that callers do not all retry at once
- * (AWS Architecture Blog, "Exponential Backoff And Jitter"). Immutable.
+ * to a ceiling. A random part of up to half is taken off, so that callers do not all retry at the
+ * same time (AWS Architecture Blog, "Exponential Backoff And Jitter"). Immutable.
  *
  * @param firstMs the longest pause after the first failure
- * @param lastMs the longest of all
+ * @param lastMs the maximum pause
  */
 public record GrowingPause(long firstMs, long lastMs) {
 
   private static final int DOUBLINGS_MAX = 10;
 
-  /** The pause after this many failures in a row, at least 1. */
+  /** The pause after a number of consecutive failures (at least 1). */
   public long afterMs(int failures) {
     long full = Math.min(lastMs, firstMs << Math.min(failures - 1, DOUBLINGS_MAX));
     return full / 2 + ThreadLocalRandom.current().nextLong(full / 2 + 1);

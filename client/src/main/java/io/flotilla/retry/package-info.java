@@ -1,6 +1,6 @@
 /**
- * When something is tried again, by clients and nodes alike. Not for applications: it changes
- * without notice. Any thread.
+ * Retry backoff, shared by clients and nodes. Not for applications: it changes without notice.
+ * Thread-safe.
  */
 @NullMarked
 package io.flotilla.retry;

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Batches that are stored as their producer made them, and that nobody can open. */
+/** Tests batches that are stored as the producer sent them but cannot be decoded. */
 @Timeout(60)
 class UnreadableBatchTest {
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What one may do in a callback of {@code publish}. */
+/** Tests which calls are allowed in a callback of {@code publish}. */
 @Timeout(15)
 class CallbacksTest {
 

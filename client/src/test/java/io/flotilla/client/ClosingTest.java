@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What becomes of published events when a producer, a client or a process ends. */
+/** Tests what happens to published events when a producer, a client or a process ends. */
 @Timeout(60)
 class ClosingTest {
 

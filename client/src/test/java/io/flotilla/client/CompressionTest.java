@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What producers do to have small batches. */
+/** Tests how producers compress batches. */
 @Timeout(60)
 class CompressionTest {
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** A node keeps its name and gets another address, as a pod that is restarted does. */
+/** A node keeps its name but gets a new address, like a restarted pod. */
 @Timeout(60)
 @Isolated("replaces the name resolver of the whole process")
 class MovedNodeTest {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What is null is taken as the Javadoc says, or refused by its name. */
+/** A null argument is handled as the Javadoc describes, or rejected with the argument's name. */
 @Timeout(60)
 class NullsTest {
 

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * The client in an application whose framework brings older libraries than ours: protobuf-java and
- * gRPC of late 2024. Newer ones run older generated code by their promise.
+ * Runs the client with older libraries than ours, as an application's framework may bring them:
+ * protobuf-java and gRPC of late 2024. Newer versions guarantee that they run older generated code.
  */
 @Timeout(60)
 class OlderLibrariesTest {

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** A producer keeps to the window that a node grants. */
+/** A producer stays within the window that a node grants. */
 class PublishWindowTest {
 
   private static final int PARTITIONS = 40;

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Which nodes a client goes to, and how long it waits for one. */
+/** Tests which nodes a client connects to, and how long it waits for one. */
 @Timeout(60)
 class ServersTest {
 

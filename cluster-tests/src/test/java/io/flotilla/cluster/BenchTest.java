@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** {@code flotilla bench} measures what it says it does; how much comes out is not judged here. */
+/** {@code flotilla bench} measures what it claims to. The size of the results is not checked. */
 @Tag("campaign")
 class BenchTest {
   private static final Duration MAX = Duration.ofSeconds(60);

@@ -33,8 +33,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A node that was away while the Raft log was purged behind it is rebuilt from its peers, whatever
- * happens to it meanwhile, and nobody notices but the log.
+ * A node that was down while the Raft log was purged is rebuilt from its peers, even if it fails
+ * during the rebuild. Clients do not notice; only the log shows it.
  */
 @Tag("campaign")
 class CatchUpTest {

@@ -32,7 +32,7 @@ import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the chart's first container does, with a server that answers as that of Kubernetes. */
+/** Tests the chart's first container against a fake Kubernetes API server. */
 class CertsSecretTest {
 
   static final String EXAMPLE = "flotilla certs secret prod-flotilla-cluster";

@@ -38,7 +38,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** get, search, top and --watch on a real node; what they find is compared with a plain list. */
+/**
+ * Runs get, search, top and --watch on a real node, and compares their results with a plain list.
+ */
 @Tag("long")
 class CommandsTest {
   private static final Duration SOON = Duration.ofSeconds(30);

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Of each key the last event stays, on all replicas, through a leader's death. */
+/** Compaction keeps the last event of each key on all replicas, even when a leader is killed. */
 @Tag("long")
 class CompactedTopicTest {
   private static final Duration SOON = Duration.ofSeconds(90);

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A reader meets events that a disk has falsified: it is told, and the next one finds them whole.
+ * A reader gets an error for events that are corrupt on disk. The next reader finds them repaired.
  */
 @Tag("campaign")
 class CorruptReadTest {

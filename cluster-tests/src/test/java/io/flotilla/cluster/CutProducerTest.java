@@ -26,7 +26,9 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A producer loses its connection in the middle, cannot know what was written, and sends again. */
+/**
+ * A producer loses its connection while publishing. It cannot know what was written, and retries.
+ */
 class CutProducerTest {
   private static final Duration SOON = Duration.ofSeconds(60);
   private static final int ROUNDS = 5;

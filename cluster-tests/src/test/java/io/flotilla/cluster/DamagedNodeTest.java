@@ -23,9 +23,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * One node's disk loses or falsifies what the node had confirmed. It used to start with what was
- * left, and vote: with another node away, what that one and the damaged one had acknowledged was
- * gone. Or it never started again.
+ * One node's disk loses or corrupts data that the node had acknowledged. Earlier, the node either
+ * never started again, or started with the remaining data and voted. If a second node was down
+ * then, the events that only these two had acknowledged were lost.
  */
 @Tag("campaign")
 class DamagedNodeTest {

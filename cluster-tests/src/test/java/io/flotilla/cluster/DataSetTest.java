@@ -33,7 +33,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A real data set goes in and comes out again: equal, in order by key, and found by time. */
+/**
+ * A real data set is published and read back: unchanged, in order per key, and searchable by time.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("long")
 class DataSetTest {

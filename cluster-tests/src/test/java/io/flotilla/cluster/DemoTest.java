@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The demo tells the truth: it kills a leader, loses nothing, and says so in its last line. */
+/** The demo kills a leader, loses nothing, and reports that correctly in its last line. */
 @Tag("long")
 class DemoTest {
   private static final Duration DEMO_MAX = Duration.ofSeconds(90);

@@ -13,8 +13,9 @@ import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 
 /**
- * The story of a leader that lives on and leads nobody for a while. Clients, who hear from it of
- * all nodes who leads, go on with another one, and what it says when it is back is true.
+ * A scenario in which a leader keeps running but is cut off from its followers for a while. It is
+ * also the node from which clients get the topology. Clients must continue with another node, and
+ * the old leader's responses must be correct when it is back.
  */
 final class DeposedLeader {
   private static final Duration LASTS = Duration.ofSeconds(9);

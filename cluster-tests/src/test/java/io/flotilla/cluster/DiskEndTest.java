@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A node that cannot write any more, because its disk is full to the last byte (with the guard
- * switched off) or fails, ends at once and says why; the others go on, and it comes back.
+ * A node cannot write any more: its disk fails, or is completely full (with the guard switched
+ * off). The node exits immediately and reports why. The others continue, and it rejoins later.
  */
 @Tag("long")
 class DiskEndTest {
@@ -90,7 +90,7 @@ class DiskEndTest {
       // A new leader begins another file of the Raft log; the preferred one stays.
       Await.until("the preferred leader leads", SOON, () -> cluster.leaderOf(topic, 0) == victim);
       try (SyncFault fault = SyncFault.on(cluster.node(victim), newest(victim, folder, prefix))) {
-        assertEndsSaying(victim, "look at the disk");
+        assertEndsSaying(victim, "check the disk");
       }
       workload.awaitAcknowledged(SOME, SOON);
 
@@ -107,7 +107,7 @@ class DiskEndTest {
     List<String> log = cluster.node(node).lastLogLines(60);
     String why =
         log.stream()
-            .filter(line -> line.contains("stops at once"))
+            .filter(line -> line.contains("stops immediately"))
             .reduce((before, last) -> last)
             .orElseThrow();
     System.out.printf("after %d ms: %s%n", (System.nanoTime() - begin) / 1_000_000, why);

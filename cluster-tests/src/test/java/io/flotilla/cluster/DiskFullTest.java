@@ -32,9 +32,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Disks fill up: writes are refused before that harms anything, everything else goes on, and writes
- * are accepted again by themselves. Each node has a disk of 400 MiB, of which it warns below 75
- * MiB, refuses below 50 MiB and keeps 25 MiB in reserve.
+ * Disks fill up. Writes are rejected before that does harm, and everything else continues. Later,
+ * writes are accepted again automatically. Each node has a disk of 400 MiB. It warns below 75 MiB,
+ * rejects writes below 50 MiB and keeps 25 MiB in reserve.
  */
 @Tag("long")
 class DiskFullTest {

@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Machines with local disks are renewed one after the other: whoever waits for {@code /ready}, or
- * for a node to stop by itself, loses nothing.
+ * Machines with local disks are replaced one after the other. No data is lost if the operator waits
+ * for {@code /ready}, or for a node to stop by itself.
  */
 @Tag("long")
 class DisksInTurnTest {
@@ -82,7 +82,7 @@ class DisksInTurnTest {
 
     System.out.printf("node 2 stopped after %d ms%n", took.toMillis());
     assertThat(ReadyPage.obstacle(cluster, 3)).as("what node 3 still waits for").isEmpty();
-    assertThat(cluster.node(2).log()).content().contains("node stops when the replicas of others");
+    assertThat(cluster.node(2).log()).content().contains("until other replicas catch up");
     publish("orders", 1);
     assertThat(read("orders")).isEqualTo(EVENTS + 1);
     delete("orders");

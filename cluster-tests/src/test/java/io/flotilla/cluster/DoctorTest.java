@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** {@code flotilla doctor} finds what was done to a cluster, and nothing when nothing was. */
+/** {@code flotilla doctor} finds the injected faults, and nothing in a healthy cluster. */
 @Tag("campaign")
 class DoctorTest {
   private static final Duration SOON = Duration.ofSeconds(60);

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The Java client's examples, which the README quotes, do what they say. */
+/** The Java client's examples, which the README quotes, work as described. */
 @Tag("long")
 class ExamplesTest {
   private static final String JAVA_EXAMPLES = "client/src/test/java/io/flotilla/client/examples";

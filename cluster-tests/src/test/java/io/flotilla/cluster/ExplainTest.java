@@ -21,8 +21,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * {@code flotilla explain} and {@code cluster health} name what was done to a cluster, and say
- * plainly when nothing was.
+ * {@code flotilla explain} and {@code cluster health} name the faults injected into a cluster, and
+ * state clearly when there are none.
  */
 @Tag("long")
 class ExplainTest {

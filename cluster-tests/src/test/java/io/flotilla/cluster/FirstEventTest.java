@@ -34,9 +34,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The README's first three commands, read from it and run as they stand: from nothing to the first
- * event. Only the ports are others, by the environment, for somebody may use the usual ones here.
- * On secured nodes its other commands are run, too, but for Maven's and the demo.
+ * Reads the README's first three commands and runs them unchanged, up to the first event. Only the
+ * ports are changed, through the environment, because the default ports may be in use. On secured
+ * nodes the README's other commands run too, except Maven and the demo.
  */
 class FirstEventTest {
   /** Most takes a second; much more would be somebody's first impression. */

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Five nodes form a cluster; each partition lives on three of them. */
+/** Five nodes form a cluster. Each partition has replicas on three of them. */
 @Tag("campaign")
 class FiveNodesTest {
   private static final Duration SOON = Duration.ofSeconds(60);

@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Whoever reads from a node that does not lead sees an event of a quiet topic soon. */
+/** A client that reads from a follower soon sees a new event of an idle topic. */
 class FollowerReadTest {
   private static final String TOPIC = "quiet";
   private static final int EVENTS = 20;

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The faults are real: what is killed is gone, what is paused is silent, what is cut is cut. */
+/** The harness injects real faults: it really kills and pauses nodes, and cuts connections. */
 @Tag("campaign")
 class HarnessTest {
   private static final Duration SOON = Duration.ofSeconds(20);

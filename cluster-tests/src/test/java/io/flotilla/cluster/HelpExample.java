@@ -10,7 +10,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** An example that a help shows: its words as a shell would hand them on, and its kind. */
+/** An example from a help text: its arguments as a shell would pass them, and its kind. */
 record HelpExample(String text) {
   /** How an example is run. */
   enum Kind {

@@ -40,9 +40,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Every example of every help is run, on three nodes where it needs a cluster, and does what it is
- * an example of. Only server, folder, ports, file and offset are put in the place of those that it
- * names, and measurements are short.
+ * Runs every example of every help text and checks its effect, on three nodes if it needs a
+ * cluster. Only server, folder, ports, file and offset are replaced, and measurements are
+ * shortened.
  */
 @Tag("long")
 class HelpExamplesTest {

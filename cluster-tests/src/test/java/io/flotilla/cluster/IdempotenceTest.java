@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Sequences are judged by the log, not by a leader's memory: with generated stubs only. */
+/** Sequences are checked against the log, not a leader's memory. Uses generated stubs only. */
 @Tag("long")
 class IdempotenceTest {
   private static final Duration SOON = Duration.ofSeconds(30);

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A leader hears of no other node for a while, and clients reach it. */
+/** A leader is isolated from all other nodes for a while, but clients still reach it. */
 @Tag("campaign")
 class IsolatedLeaderTest {
   @RegisterExtension static final TestCluster cluster = TestCluster.of(3).onNetwork();

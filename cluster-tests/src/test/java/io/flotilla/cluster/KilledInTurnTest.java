@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A kill damages nothing: nodes come back as who they were, with busy and with idle partitions. */
+/** Killed nodes restart undamaged and keep their identity, with busy and with idle partitions. */
 @Tag("campaign")
 class KilledInTurnTest {
   private static final Duration SOON = Duration.ofSeconds(30);

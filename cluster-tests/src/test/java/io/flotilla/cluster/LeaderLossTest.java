@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The leader of a partition is killed under load, and its place is taken at once. */
+/** The leader of a partition is killed under load, and a new leader takes over immediately. */
 class LeaderLossTest {
   private static final Duration PAUSE_MAX = Duration.ofSeconds(3);
   private static final Duration SOON = Duration.ofSeconds(30);

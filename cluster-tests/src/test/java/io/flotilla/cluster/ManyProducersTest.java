@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** More producers in one process than a node lets calls run on one connection. */
+/** One process has more producers than a node allows concurrent calls on one connection. */
 @Tag("long")
 class ManyProducersTest {
   private static final int PRODUCERS = 1_100;

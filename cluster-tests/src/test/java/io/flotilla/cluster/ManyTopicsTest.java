@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Many topics come and go in few Raft groups, and none loses anything by it. */
+/** Many topics are created and deleted in a few Raft groups, and no topic loses data. */
 class ManyTopicsTest {
 
   private static final Duration SOON = Duration.ofSeconds(60);

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A node's name is unknown for a while and then has another address, as that of a pod that is made
- * anew. The others find it without a restart. Each node has a hosts file in the place of DNS.
+ * A node's host name does not resolve for a while and then has a new address, as for a recreated
+ * pod. The other nodes find it without a restart. Each node uses a hosts file instead of DNS.
  */
 @Tag("campaign")
 class NameMovesTest {

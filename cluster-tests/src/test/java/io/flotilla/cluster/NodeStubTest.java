@@ -22,9 +22,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The Node.js example, a stock stub in another language, publishes and subscribes through a node
- * that has nothing of the topic. Needs node and npm: without them it fails in CI and is skipped
- * elsewhere.
+ * The Node.js example, a generated stub in another language, publishes and subscribes through a
+ * node that has no replica of the topic. Needs node and npm. Without them the test fails in CI and
+ * is skipped elsewhere.
  */
 class NodeStubTest {
   private static final Duration INSTALL_MAX = Duration.ofMinutes(3);

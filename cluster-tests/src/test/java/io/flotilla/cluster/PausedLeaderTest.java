@@ -6,8 +6,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A leader stands still for a while, as in a long pause of its JVM, and wakes up deposed. No
- * connection breaks.
+ * A leader is paused for a while, as in a long JVM pause, and is no longer the leader when it
+ * resumes. No connection breaks.
  */
 @Tag("campaign")
 class PausedLeaderTest {

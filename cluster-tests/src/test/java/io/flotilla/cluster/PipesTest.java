@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The command line as one of several in a shell: readers that have enough, and slow ones. */
+/**
+ * Tests the command line in shell pipelines, with readers that exit early and with slow readers.
+ */
 @Tag("long")
 class PipesTest {
   private static final Duration SOON = Duration.ofSeconds(60);

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Nodes are restarted by a loop that waits for nothing, and by machines that reboot at the same
- * moment: each stops only when the others are whole, and nobody who publishes notices.
+ * Tests rolling restarts by a loop that does not wait, and machines that reboot at the same moment.
+ * Each node stops only when the others have caught up, and producers do not notice.
  */
 @Tag("campaign")
 class RestartInTurnTest {

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Old events go by themselves or by command, on all replicas alike, and readers are told. */
+/** Retention or a command deletes old events on all replicas alike, and readers are notified. */
 @Tag("long")
 class RetentionTest {
   private static final Duration SOON = Duration.ofSeconds(60);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A disk falsifies events that nobody reads: they are found and repaired before anybody does. */
+/** A disk corrupts events that no client reads. They are found and repaired before one does. */
 @Tag("long")
 class ScrubTest {
   private static final Duration SOON = Duration.ofSeconds(60);
@@ -43,7 +43,7 @@ class ScrubTest {
       Await.until(
           "node " + node + " hears that it is damaged, and is rebuilt",
           SOON,
-          () -> told(node, "replica here is damaged") && told(node, "rebuild is complete"));
+          () -> told(node, "local replica is damaged") && told(node, "rebuild is complete"));
       workload.awaitAcknowledged(SOME, SOON);
       cluster.awaitWhole();
       Verdict.sound(cluster, workload);

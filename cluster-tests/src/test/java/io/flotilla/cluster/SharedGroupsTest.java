@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Partitions of a topic share Raft groups, and lose nothing by it. */
+/** Partitions of a topic share Raft groups without losing data. */
 @Tag("campaign")
 class SharedGroupsTest {
   private static final Duration SOON = Duration.ofSeconds(90);

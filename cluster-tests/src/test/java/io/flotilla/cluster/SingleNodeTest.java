@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** One node is a whole cluster, for development, and keeps its promises. */
+/** A single node is a complete cluster for development, and keeps its guarantees. */
 @Tag("long")
 class SingleNodeTest {
   private static final Duration SOON = Duration.ofSeconds(30);

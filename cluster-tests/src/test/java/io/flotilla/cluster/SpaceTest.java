@@ -21,9 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * What is deleted gives its space back within a minute, whatever was written beside it, and a node
- * that was full takes events again by itself. One node on a disk of 1 GiB, of which it refuses
- * below 128 MiB.
+ * Deleted data frees its disk space within a minute, regardless of what else was written. A node
+ * that was full accepts events again automatically. Uses one node on a disk of 1 GiB, which rejects
+ * writes below 128 MiB.
  */
 @Tag("campaign")
 class SpaceTest {

@@ -19,7 +19,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What every gRPC tool expects of a server is there: health and reflection. */
+/** A node has the standard services that gRPC tools expect: health and reflection. */
 class StandardServicesTest {
   private static final Duration SOON = Duration.ofSeconds(10);
 

@@ -27,7 +27,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * All nodes are killed at once, as by a power cut that spares the page cache, and started again.
+ * All nodes are killed at the same time and restarted. Unlike in a power cut, the page cache
+ * survives.
  */
 @Tag("campaign")
 class TotalLossTest {

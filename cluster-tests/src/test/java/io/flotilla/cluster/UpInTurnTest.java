@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Somebody starts the nodes of a folder by hand, in terminals of their own. */
+/** A user starts the nodes of a folder by hand, each in its own terminal. */
 @Tag("campaign")
 class UpInTurnTest {
   private static final Duration SOON = Duration.ofMinutes(2);

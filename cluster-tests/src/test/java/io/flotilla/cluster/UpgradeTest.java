@@ -29,9 +29,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Nodes of two versions run side by side, under load. Until somebody allows the new features every
- * node can go back to the older version. No publish fails. The older one is this build, or the one
- * in the folder {@code -Dflotilla.older.lib}; either is made to know only the feature level before.
+ * Nodes of two versions run side by side under load, and no publish fails. Every node can be
+ * downgraded until an operator enables the new features. The older version is this build, or the
+ * one in the folder {@code -Dflotilla.older.lib}. Either is limited to the previous feature level.
  */
 @Tag("long")
 class UpgradeTest {

@@ -32,8 +32,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The faults of network, disks and clocks are real: what is isolated is isolated, what lost its
- * power has lost what was not synced. Each heals.
+ * The injected network, disk and clock faults are real. An isolated node is unreachable, and a
+ * power loss drops unsynced data. Each fault can be healed.
  */
 @Tag("campaign")
 class VerbsTest {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** An operator asks whether the replicas agree, and is told the truth by the exit code. */
+/** An operator verifies that the replicas agree, and the exit code reports the correct result. */
 @Tag("long")
 class VerifyTest {
   private static final Duration SOON = Duration.ofSeconds(30);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A node comes back with an empty disk: it used to be refused for ever. */
+/** A node restarts with an empty disk. Earlier, such a node was rejected permanently. */
 @Tag("campaign")
 class WipedNodeTest {
   private static final Duration SOON = Duration.ofSeconds(90);

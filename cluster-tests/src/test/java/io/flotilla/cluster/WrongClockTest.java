@@ -21,7 +21,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A node whose clock was far ahead once is right about times again when its clock is. */
+/**
+ * A node's clock is far ahead for a while. Once the clock is corrected, so are the node's times.
+ */
 @Tag("campaign")
 class WrongClockTest {
   private static final Duration SOON = Duration.ofSeconds(60);

@@ -1,4 +1,4 @@
-/** Tests against real processes, one class per story. Runs on JUnit's thread. */
+/** Tests against real processes, one class per scenario. Runs on JUnit's thread. */
 @NullMarked
 package io.flotilla.cluster;
 

@@ -33,15 +33,15 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The training run for a node's class-data archive (JEP 350), which halves the processor time of a
- * start. It starts three nodes in a temporary folder and passes one event through them. One node
- * alone would load nothing of replication. Java writes the archive when this ends.
+ * The training run for a node's class data sharing archive (JEP 350), which halves the CPU time of
+ * startup. It starts three nodes in a temporary folder and passes one event through them. One node
+ * alone would not load the replication classes. Java writes the archive when the process exits.
  */
 public final class ArchiveRun {
 
   private static final String TOPIC = "first";
 
-  /** Whoever waits for this start must not wait for ever. */
+  /** A timeout, so that the training run cannot hang. */
   private static final long SECONDS_MAX = 60;
 
   private ArchiveRun() {}
@@ -70,7 +70,7 @@ public final class ArchiveRun {
     } finally {
       delete(folder);
     }
-    // Threads of libraries that end later are not waited for.
+    // Exit without waiting for library threads.
     System.exit(0);
   }
 
@@ -95,7 +95,7 @@ public final class ArchiveRun {
     return ConfigLoader.load(file, Map.of());
   }
 
-  /** Founders wait for each other. */
+  /** Starts the nodes concurrently, because bootstrap members wait for each other. */
   private static void startTogether(List<FlotillaNode> nodes)
       throws InterruptedException, ExecutionException {
     List<FutureTask<FlotillaNode>> starts = new ArrayList<>();
@@ -118,7 +118,10 @@ public final class ArchiveRun {
     throw new IllegalStateException(what, why);
   }
 
-  /** By streams and with compression: a node that was restarted meets those at full load. */
+  /**
+   * Publishes and reads with streams and compression. A restarted node needs these classes
+   * immediately, at full load.
+   */
   private static void useOnce(String server, ClusterFile cluster) {
     FlotillaClient.Builder administrator =
         FlotillaClient.builder(server)

@@ -28,10 +28,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The training run for the class-data archive of the command line. The start script runs it once
- * for each build. It prints nothing, changes nothing, and needs no cluster. It calls a closed port,
- * and then a small server of its own that knows one topic. That loads the classes for connecting
- * and for reading a response.
+ * The training run for the command line's class data sharing (CDS) archive, which shortens JVM
+ * startup. The start script runs it once for each build. It prints nothing, changes nothing, and
+ * needs no cluster. It calls a closed port, and then a small built-in server that has one topic.
+ * That loads the classes for connecting and for reading a response.
  */
 final class CommandArchiveRun {
 
@@ -46,7 +46,7 @@ final class CommandArchiveRun {
           List.of("search", "orders", "--key", "x"),
           List.of("top"));
 
-  /** A server, as far as it is needed here. */
+  /** A minimal server for the training run. */
   private static final class Topics extends AdminServiceGrpc.AdminServiceImplBase {
     @Override
     public void listTopics(
@@ -100,7 +100,7 @@ final class CommandArchiveRun {
     }
   }
 
-  /** What it takes beside to log in. */
+  /** Runs a command over TLS, to load the classes that a login needs. */
   private static void askEncrypted() throws IOException {
     Path folder = Files.createTempDirectory("flotilla-archive-");
     Path file = folder.resolve(ClusterFile.NAME);

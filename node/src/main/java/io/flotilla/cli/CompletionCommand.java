@@ -16,8 +16,8 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code flotilla completion SHELL}: a script that has the shell complete commands, options, and
- * the names of topics and groups. Bash's is picocli's, and zsh's too: it runs there by zsh's own
+ * {@code flotilla completion SHELL}: prints a shell completion script for commands, options, and
+ * the names of topics and groups. Bash and zsh use picocli's script. Zsh runs it through
  * bashcompinit.
  */
 @Command
@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
     seeAlso = {"flotilla help"})
 final class CompletionCommand extends Action {
 
-  /** The shells there are scripts for. */
+  /** The supported shells. */
   enum Shell {
     BASH("source <(flotilla completion bash)", "~/.bashrc"),
     ZSH("source <(flotilla completion zsh)", "~/.zshrc, after compinit"),
@@ -44,18 +44,18 @@ final class CompletionCommand extends Action {
       this.file = file;
     }
 
-    /** As it is typed, completed and complained about. */
+    /** The name as it is typed, and as completion and errors show it. */
     @Override
     public String toString() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
-  /** The answer. */
+  /** The command's output. */
   @Doc("A script for a shell.")
   record Answer(
       @Doc("bash, zsh or fish.") String shell,
-      @Doc("How to have it in every new shell.") String use,
+      @Doc("How to load the script in every new shell.") String use,
       @Doc("The script.") String script) {}
 
   @Spec CommandSpec spec = CommandSpec.create();
@@ -65,7 +65,7 @@ final class CompletionCommand extends Action {
 
   @Override
   protected boolean outputByProfile() {
-    return false; // A shell is to read it.
+    return false; // The output is for a shell.
   }
 
   @Override

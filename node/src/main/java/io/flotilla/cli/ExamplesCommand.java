@@ -16,7 +16,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code flotilla examples [COMMAND...]}: the examples that each help begins with, together. */
+/** {@code flotilla examples [COMMAND...]}: lists the examples from the help of each command. */
 @Command
 @Examples(
     value = {"flotilla examples", "flotilla examples group", "flotilla examples publish -o json"},
@@ -24,7 +24,7 @@ import picocli.CommandLine.Spec;
 final class ExamplesCommand extends Action {
 
   /** One example. */
-  @Doc("A command line that works as it stands.")
+  @Doc("An example that runs without changes.")
   record Row(
       @Doc("The command that it shows.") String command,
       @Doc("What that command does.") String summary,
@@ -35,7 +35,7 @@ final class ExamplesCommand extends Action {
   @Parameters(
       paramLabel = "COMMAND",
       arity = "0..*",
-      description = "Only of this command, word by word, and of those below it.")
+      description = "Only this command and its subcommands.")
   List<String> words = List.of();
 
   @Override
@@ -62,7 +62,7 @@ final class ExamplesCommand extends Action {
     command.getSubcommands().values().forEach(each -> collect(each, rows));
   }
 
-  /** A comment that says what a command does, then its examples: it can be pasted into a shell. */
+  /** Formats each command as a comment and its examples, which can be pasted into a shell. */
   private static List<String> text(List<Row> rows) {
     List<String> lines = new ArrayList<>();
     String command = "";

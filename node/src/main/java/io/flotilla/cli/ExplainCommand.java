@@ -5,7 +5,10 @@ import io.flotilla.cli.doctor.ExplainGroupCommand;
 import io.flotilla.cli.doctor.ExplainPartitionCommand;
 import java.util.List;
 
-/** {@code flotilla explain}: the parent of its subcommands. A reason alone is one of an error. */
+/**
+ * {@code flotilla explain}: the parent of its subcommands. Without a subcommand, the argument is an
+ * error reason.
+ */
 final class ExplainCommand {
 
   private ExplainCommand() {}
@@ -19,15 +22,15 @@ final class ExplainCommand {
             List.of("flotilla doctor"))
         .with(
             "partition",
-            "Says whether a partition can be written to, and if not why and what to do.",
+            "Checks whether a partition is writable. If not, shows the cause and the fix.",
             () -> new ExplainPartitionCommand())
         .with(
             "group",
-            "Says whether a consumer group keeps up, and if not why and what to do.",
+            "Checks whether a consumer group keeps up. If not, shows the cause and the fix.",
             () -> new ExplainGroupCommand())
         .with(
             "error",
-            "Explains the reason that an error names: why it happens and what to do.",
+            "Explains an error reason: why it happens and what to do.",
             () -> new ExplainErrorCommand())
         .unsaid("error");
   }

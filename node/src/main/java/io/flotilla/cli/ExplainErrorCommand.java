@@ -22,8 +22,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code flotilla explain error [REASON...]}: what the protocol's error catalogue says, and of the
- * few reasons that only the command line gives.
+ * {@code flotilla explain error [REASON...]}: shows entries of the protocol's error catalogue. Also
+ * explains the few reasons that only the command line reports.
  */
 @Command
 @Examples(
@@ -36,15 +36,15 @@ import picocli.CommandLine.Parameters;
 final class ExplainErrorCommand extends Action {
 
   /** One reason. */
-  @Doc("A reason for which something was refused.")
+  @Doc("An error reason.")
   record Row(
-      @Doc("Its name, as an error has it in brackets.") String reason,
-      @Doc("The gRPC status of the call; null when only this program gives the reason.")
+      @Doc("Its name, as shown in brackets in an error message.") String reason,
+      @Doc("The gRPC status of the call; null if only the command line reports this reason.")
           @Nullable String status,
-      @Doc("The exit code of a command that ends with it.") int exitCode,
+      @Doc("The exit code of a command that fails with it.") int exitCode,
       @Doc("Why it happens.") String because,
       @Doc("What to do about it.") String hint,
-      @Doc("Whether to repeat the call.") String retry) {}
+      @Doc("Whether to retry the call.") String retry) {}
 
   private static final String PREFIX = "ERROR_REASON_";
   private static final String NEVER = "no: what was asked for, or the state, must change first";
@@ -85,7 +85,9 @@ final class ExplainErrorCommand extends Action {
   @Parameters(
       paramLabel = "REASON",
       arity = "0..*",
-      description = "A name that an error has in brackets, in any case; none: all of them.")
+      description =
+          "The name in brackets in an error message, in upper or lower case. Default: all"
+              + " reasons.")
   List<String> reasons = List.of();
 
   @Override

@@ -6,8 +6,8 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Fish's completion of all commands and options: a line for each, with its sentence, offered once
- * the words before it have been typed. Stateless.
+ * Generates the fish completion script: one line for each command and option, with its description.
+ * Each is offered only after its parent command has been typed. Stateless.
  */
 final class FishCompletion {
 
@@ -34,7 +34,7 @@ final class FishCompletion {
     }
   }
 
-  /** All words of the command are there, and none of a command below it yet. */
+  /** The start of a completion line. It applies once the command is typed, but no subcommand. */
   private static String line(CommandLine command, List<String> words) {
     List<String> conditions = new ArrayList<>();
     words.forEach(word -> conditions.add("__fish_seen_subcommand_from " + word));

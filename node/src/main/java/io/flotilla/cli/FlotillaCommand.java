@@ -30,29 +30,29 @@ import java.util.List;
 import picocli.CommandLine;
 
 /**
- * The table of all commands, and the parser made of it. Stateless. Lambdas, not constructor
- * references: the latter load their class as soon as the table is made.
+ * The table of all commands, and the parser built from it. Stateless. It uses lambdas, because
+ * constructor references would load their classes as soon as the table is built.
  */
 final class FlotillaCommand {
 
-  /** Commands that look at all commands. */
+  /** Commands that need the parsers of all commands. */
   private static final List<String> ABOUT_ALL = List.of("help", "examples", "completion");
 
   private FlotillaCommand() {}
 
-  /** What was typed, in full: {@code explain REASON} is {@code explain error REASON}. */
+  /** Inserts default subcommands: {@code explain REASON} is {@code explain error REASON}. */
   static List<String> spelledOut(String... args) {
     return table().spelledOut(List.of(args));
   }
 
-  /** The parser for these words. */
+  /** Builds the parser for these arguments. */
   static CommandLine parser(List<String> words, Terminal terminal) {
     boolean all = !words.isEmpty() && ABOUT_ALL.contains(words.get(0));
     CommandLine root = table().build(all ? CommandTable.EVERYTHING : words);
     root.getCommandSpec()
         .name("flotilla")
         .usageMessage()
-        .description("Runs and uses Flotilla, a clustered event broker.");
+        .description("The command line for Flotilla, a clustered event broker.");
     HelpLayout.apply(root, terminal);
     root.setCaseInsensitiveEnumValuesAllowed(true);
     root.setExpandAtFiles(false);
@@ -68,12 +68,12 @@ final class FlotillaCommand {
             List.of("flotilla help COMMAND"))
         .with(
             "demo",
-            "Starts three nodes, publishes, kills a leader: no event is lost or doubled.",
+            "Starts three nodes, publishes, kills a leader: no event is lost or duplicated.",
             () -> new DemoCommand())
-        .with("up", "Starts a cluster on this machine and keeps it up.", () -> new UpCommand())
+        .with("up", "Starts a cluster on this machine and keeps it running.", () -> new UpCommand())
         .with(
             "node",
-            "Runs one node in this process, or moves everything away from one.",
+            "Runs one node in this process, or drains, removes or replaces nodes.",
             () -> NodeCommand.table())
         .with(
             "publish",
@@ -81,55 +81,55 @@ final class FlotillaCommand {
             () -> new PublishCommand())
         .with(
             "subscribe",
-            "Shows the events of a topic: those that are stored, then live, until Ctrl-C.",
+            "Shows the events of a topic, first stored ones and then live ones, until Ctrl-C.",
             () -> new SubscribeCommand())
-        .with("get", "Shows one event, with everything that it has.", () -> new GetCommand())
+        .with("get", "Shows one event with all its fields.", () -> new GetCommand())
         .with(
             "search",
-            "Finds events by key, header, content or time, and says where it has looked.",
+            "Finds events by key, header, content or time, and reports what it has scanned.",
             () -> new SearchCommand())
         .with("topic", "Creates, lists, describes and deletes topics.", () -> TopicCommand.table())
         .with(
             "group",
-            "Lists, describes, moves and deletes consumer groups.",
+            "Lists, describes, resets and deletes consumer groups.",
             () -> GroupCommand.table())
-        .with("cluster", "Looks at the cluster as a whole.", () -> ClusterCommand.table())
+        .with("cluster", "Inspects and manages the cluster.", () -> ClusterCommand.table())
         .with(
             "operation",
             "Lists, watches and cancels drains and other moves of replicas.",
             () -> OperationCommand.table())
         .with(
             "user",
-            "Creates, lists, locks and deletes users, and makes their tokens.",
+            "Creates, lists, locks and deletes users, and creates their tokens.",
             () -> UserCommand.table())
-        .with("acl", "Says who may do what.", () -> AclCommand.table())
+        .with("acl", "Manages access control rules (ACLs).", () -> AclCommand.table())
         .with(
             "login",
-            "Keeps a token for a server, for further commands to it.",
+            "Saves a token for a server, for use by later commands.",
             () -> new LoginCommand())
         .with("logout", "Deletes a saved login.", () -> new LogoutCommand())
         .with(
             "certs",
-            "Makes what nodes need to be encrypted and to know their callers.",
+            "Manages the certificates for encryption (TLS) and authentication.",
             () -> CertsCommand.table())
         .with("security", "Shows how the nodes are secured.", () -> SecurityCommand.table())
         .with(
             "top",
-            "Shows live what nodes, topics and consumer groups do; q quits.",
+            "Shows the live activity of nodes, topics and consumer groups; q quits.",
             () -> new TopCommand())
         .with(
             "verify", "Compares all replicas of a topic, byte by byte.", () -> new VerifyCommand())
         .with(
             "doctor",
-            "Says what is wrong with a cluster, and what to do about it.",
+            "Finds problems in a cluster, and suggests how to fix them.",
             () -> new DoctorCommand())
         .with(
             "bench",
-            "Measures throughput, latency, fail-over and partitions.",
+            "Measures throughput, latency, failover time and the cost of partitions.",
             () -> BenchCommand.table())
         .with(
             "profile",
-            "Keeps servers, time limits and output under names, and chooses among them.",
+            "Manages profiles: named settings for servers, timeout and output format.",
             () -> ProfileCommand.table())
         .with("help", "Shows the help of a command, as its --help does.", () -> new HelpCommand())
         .with(
@@ -142,15 +142,15 @@ final class FlotillaCommand {
             () -> ExplainCommand.table())
         .with(
             "generate",
-            "Writes files for the tools beside a cluster: Grafana and Prometheus.",
+            "Writes files for monitoring a cluster with Grafana and Prometheus.",
             () -> GenerateCommand.table())
         .with(
             "completion",
-            "Writes a script with which bash, zsh or fish completes commands and options.",
+            "Writes a shell completion script for bash, zsh or fish.",
             () -> new CompletionCommand())
         .with(
             "version",
-            "Shows the version of this program and of its Java.",
+            "Shows the version of this program and of its Java runtime.",
             () -> new VersionCommand());
   }
 }

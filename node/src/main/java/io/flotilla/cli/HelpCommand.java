@@ -27,18 +27,21 @@ import picocli.CommandLine.Spec;
     seeAlso = {"flotilla --help"})
 final class HelpCommand extends Action {
 
-  /** The answer. */
+  /** The command's output. */
   @Doc("A command.")
   record Answer(
       @Doc("Its full name.") String command,
       @Doc("What it does.") String summary,
-      @Doc("Command lines that work.") List<String> examples,
-      @Doc("The commands below it.") List<String> subcommands,
-      @Doc("The whole help.") String text) {}
+      @Doc("Example command lines.") List<String> examples,
+      @Doc("Its subcommands.") List<String> subcommands,
+      @Doc("The full help text.") String text) {}
 
   @Spec CommandSpec spec = CommandSpec.create();
 
-  @Parameters(paramLabel = "COMMAND", description = "The command, word by word.", arity = "0..*")
+  @Parameters(
+      paramLabel = "COMMAND",
+      description = "The command, such as topic create.",
+      arity = "0..*")
   List<String> words = List.of();
 
   @Override
@@ -61,7 +64,7 @@ final class HelpCommand extends Action {
     return ExitCode.DONE;
   }
 
-  /** The command of these words. */
+  /** The command that these words name. */
   static CommandLine named(CommandLine root, List<String> words) {
     CommandLine command = root;
     for (String word : words) {

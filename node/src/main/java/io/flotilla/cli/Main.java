@@ -25,19 +25,19 @@ import picocli.CommandLine.ParseResult;
 
 /**
  * The entry point: parses the command line, runs one command on the main thread, and exits with its
- * code. Everything that can go wrong is said here, once, in one form.
+ * code. All errors are printed here, in one format.
  */
 public final class Main {
 
   private Main() {}
 
   public static void main(String[] args) {
-    // Arabic, Persian and others have digits of their own, which no script and no log expects.
+    // Some locales, such as Arabic and Persian, have digits that scripts and logs do not expect.
     Locale.setDefault(Locale.ROOT);
     System.exit(run(args, Terminal.system()));
   }
 
-  /** Runs a command line; for tests, with streams of their own. */
+  /** Runs a command line. Tests pass their own streams. */
   public static int run(String[] args, Terminal terminal) {
     try {
       int code = parseAndRun(args, terminal);
@@ -97,7 +97,7 @@ public final class Main {
     }
   }
 
-  /** A file that is in the way; else nobody foresaw it, and it is a fault of this program. */
+  /** Reports a file system error as a local problem, and any other exception as a bug. */
   private static ErrorReport report(Exception e) {
     Throwable cause = e instanceof UncheckedIOException && e.getCause() != null ? e.getCause() : e;
     if (cause instanceof FileSystemException file && file.getFile() != null) {
@@ -115,7 +115,7 @@ public final class Main {
         null);
   }
 
-  /** What was written before may be cut in the middle. */
+  /** Reports a failed write to standard output. Earlier output may be truncated. */
   private static ErrorReport notWritten(OutputException e) {
     return CliException.local(
             "cannot write to standard output: " + e.getMessage(),
@@ -141,7 +141,7 @@ public final class Main {
     try {
       terminal.flush();
     } catch (BrokenPipeException | OutputException alsoLost) {
-      terminal.progress(""); // The error itself is what matters now.
+      terminal.progress(""); // Report the original error instead.
     }
     report.lines(format).forEach(terminal::note);
     return report.code();

@@ -2,12 +2,12 @@ package io.flotilla.cli;
 
 /**
  * Shell completion of names: topics, consumer groups and nodes from the cluster, profiles, and
- * error reasons. A shell asks the command line for them, the cluster for 300 ms at most, and keeps
- * the answer for two seconds; without a cluster nothing is offered. Stateless.
+ * error reasons. The shell runs {@code flotilla} to list them, and caches the result for two
+ * seconds. Calls to the cluster time out after 300 ms, and then no names are offered. Stateless.
  */
 final class NameCompletion {
 
-  /** Put behind picocli's script, whose function it calls first; for bash and zsh. */
+  /** For bash and zsh. Appended to picocli's script, whose function it calls first. */
   static final String BASH =
       """
 

@@ -12,10 +12,10 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Says what is wrong with a command line, and what was probably meant. Stateless. */
+/** Reports usage errors, and suggests a likely correction. Stateless. */
 final class UsageErrors {
 
-  /** What other brokers' tools call our commands. */
+  /** Maps command names of other brokers' tools to ours. */
   private static final Map<String, String> ELSEWHERE =
       Map.of(
           "consume", "subscribe",
@@ -42,8 +42,8 @@ final class UsageErrors {
   }
 
   /**
-   * Picocli refuses a repeated option, unless it stands under a heading of the help. There it
-   * silently drops the options of that heading that came before, such as {@code --server}.
+   * Rejects repeated options. Picocli does so itself, except for options under a help heading.
+   * There it silently drops earlier options of that heading, such as {@code --server}.
    */
   static void refuseRepeatedOptions(CommandLine command) {
     Set<String> given = new HashSet<>();
@@ -55,7 +55,7 @@ final class UsageErrors {
     }
   }
 
-  /** A group such as {@code topic} was named without what to do. */
+  /** The error for a command group, such as {@code topic}, without a subcommand. */
   static CliException verbMissing(CommandLine command) {
     String name = command.getCommandSpec().qualifiedName();
     String verbs = String.join(", ", command.getSubcommands().keySet());
@@ -65,7 +65,7 @@ final class UsageErrors {
         name + " --help");
   }
 
-  /** The format asked for, as far as it can be read off a line that did not parse. */
+  /** The requested format, as far as it can be read from arguments that did not parse. */
   static Format formatOf(String[] args) {
     for (int i = 0; i < args.length; i++) {
       Optional<Format> format = Optional.empty();

@@ -21,11 +21,11 @@ final class VersionCommand extends Action {
 
   private static final String BUILD = "/META-INF/maven/io.flotilla/flotilla-node/pom.properties";
 
-  /** The answer. */
-  @Doc("What is running.")
+  /** The command's output. */
+  @Doc("Version information.")
   record Answer(
       @Doc("Version of this program.") String version,
-      @Doc("Version of the Java that runs it.") String java,
+      @Doc("Version of the Java runtime.") String java,
       @Doc("Operating system and processor.") String platform) {}
 
   @Override

@@ -9,14 +9,14 @@ final class Welcome {
       List.of(
           "Flotilla: a clustered event broker, replicated by Raft.",
           "",
-          "  see it      flotilla demo",
-          "  start       flotilla up --dev                      (keep it open; then, elsewhere:)",
-          "  publish     echo hello | flotilla publish orders   (creates it, with --dev)",
+          "  try it      flotilla demo",
+          "  start       flotilla up --dev                      (keep it running; use a new shell)",
+          "  publish     echo hello | flotilla publish orders   (--dev creates the topic)",
           "  subscribe   flotilla subscribe orders --from earliest",
-          "  find        flotilla search orders --where value~hello",
-          "  look        flotilla cluster describe",
+          "  search      flotilla search orders --where value~hello",
+          "  inspect     flotilla cluster describe",
           "",
-          "flotilla --help lists all commands; each has examples in its own --help.");
+          "flotilla --help lists all commands. Each has examples in its own --help.");
 
   private Welcome() {}
 }

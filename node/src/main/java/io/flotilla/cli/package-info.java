@@ -1,7 +1,7 @@
 /**
- * The command line {@code flotilla}: the way in, and the table of its commands. It talks to
- * clusters through the public client only and must start fast: nothing of a node is loaded but by
- * {@code node}.
+ * The command line {@code flotilla}: the entry point and the table of commands. It calls clusters
+ * through the public client only. It must start fast, so only the {@code node} command loads node
+ * classes.
  */
 @NullMarked
 package io.flotilla.cli;

@@ -32,11 +32,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The console's side on the node: files, pages at {@code /api/pages/NAME}, events at {@code
- * /api/events} and {@code /api/event}, actions at {@code /api/actions/NAME}. A client of the
- * cluster like any other, connected to its own node when first asked. Requests are answered by four
- * threads {@code flotilla-console}, once the login is checked; what is too much is refused.
- * Thread-safe.
+ * The console's backend on the node. Serves static files, pages at {@code /api/pages/NAME}, events
+ * at {@code /api/events} and {@code /api/event}, and actions at {@code /api/actions/NAME}. It is an
+ * ordinary client of the cluster, and connects to its own node on first use. After the login check,
+ * four threads {@code flotilla-console} handle the requests. Requests are rejected when too many
+ * are waiting. Thread-safe.
  */
 public final class Console implements HttpHandler, AutoCloseable {
 
@@ -56,7 +56,7 @@ public final class Console implements HttpHandler, AutoCloseable {
 
   private final Sessions sessions;
 
-  /** Of all browsers, where nobody has to log in. */
+  /** The session that all browsers share when security is off; otherwise null. */
   private final Sessions.@Nullable Session everybody;
 
   private final ServingNode place;
@@ -85,7 +85,9 @@ public final class Console implements HttpHandler, AutoCloseable {
     threads.allowCoreThreadTimeOut(true);
   }
 
-  /** Sees everything, and does what all may do where nobody has to log in. */
+  /**
+   * The console's own client. It can read everything, and serves all users when security is off.
+   */
   private synchronized FlotillaClient client() {
     FlotillaClient open = client;
     if (open == null) {
@@ -96,9 +98,9 @@ public final class Console implements HttpHandler, AutoCloseable {
   }
 
   /**
-   * Through this node alone: it forwards, and sees the cluster as it does.
+   * Connects only to this node, which forwards calls. The client sees the cluster as it does.
    *
-   * @param token of a user; empty: the console's own
+   * @param token a user's token; empty: the console's own credentials
    */
   private FlotillaClient connect(String token) {
     FlotillaClient.Builder builder =
@@ -121,12 +123,15 @@ public final class Console implements HttpHandler, AutoCloseable {
     answer(exchange, () -> admit(exchange));
   }
 
-  /** Answers a request, or hands it on to another thread. */
+  /** Handles a request, or passes it to another thread. */
   private interface Step {
     boolean handsOn() throws IOException, InterruptedException;
   }
 
-  /** On the thread that brings the request: who has not logged in takes none of the console's. */
+  /**
+   * Authenticates on the HTTP server's thread, so that unauthenticated requests use none of the
+   * console's threads.
+   */
   private boolean admit(HttpExchange exchange) {
     originCheck.check(exchange);
     Sessions.Session session = session(exchange);
@@ -151,7 +156,7 @@ public final class Console implements HttpHandler, AutoCloseable {
     }
   }
 
-  /** Answers, or hands on to a stream; says which. */
+  /** Responds, or passes the exchange to a stream. Returns true in the second case. */
   private boolean route(HttpExchange exchange, Sessions.Session session)
       throws IOException, InterruptedException {
     String path = exchange.getRequestURI().getPath();
@@ -212,7 +217,7 @@ public final class Console implements HttpHandler, AutoCloseable {
     return false;
   }
 
-  /** Tells a page, unless the browser has it as of the last sample. */
+  /** Sends a page's data, unless the browser already has it for the latest sample. */
   private void page(HttpExchange exchange, String name, Params params)
       throws IOException, InterruptedException {
     ClusterSample sample = monitor.now();

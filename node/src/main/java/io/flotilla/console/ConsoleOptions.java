@@ -9,12 +9,12 @@ import org.jspecify.annotations.Nullable;
  * Options of the console.
  *
  * @param node the node that serves it
- * @param version of its software
- * @param server where that node answers clients, as {@code host:port}; asked for when first needed
- * @param hosts names by which browsers may call it, beside localhost and numeric addresses
- * @param actions whether it may change anything
- * @param tls of a node that wants to know its callers: browsers have to log in; null: nobody has to
- * @param logins asked for each request, where browsers have to log in
+ * @param version the node's software version
+ * @param server that node's client address, as {@code host:port}; resolved on first use
+ * @param hosts host names that browsers may use, in addition to localhost and numeric addresses
+ * @param actions whether the console may change the cluster
+ * @param tls set on a secured node, where browsers must log in; null: no login is needed
+ * @param logins checks each request if browsers must log in
  */
 public record ConsoleOptions(
     int node,
@@ -28,7 +28,7 @@ public record ConsoleOptions(
   /** Decides who may use the console. */
   @FunctionalInterface
   public interface LoginCheck {
-    /** Throws a {@code Refusal} unless this user may, whose browser is at this address. */
+    /** Throws a {@code Refusal} unless this user may use the console from this address. */
     void check(String name, String token, String address);
   }
 

@@ -16,17 +16,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The console's logged-in users, in a secured cluster. Browsers send a name and a token with each
- * request (RFC 7617); what they ask for is done by a client that is that user. The node checks the
- * login first, so strangers get no client. Thread-safe.
+ * request (RFC 7617). Each request runs on a client that is authenticated as that user. The node
+ * checks the login first, so unauthenticated callers get no client. Thread-safe.
  */
 final class Sessions implements AutoCloseable {
 
-  /** Clients with connections of their own; the one that was not used for longest goes. */
+  /**
+   * The maximum number of sessions, each with its own client. The least recently used is closed.
+   */
   private static final int OPEN_MAX = 20;
 
   private static final String BASIC = "Basic ";
 
-  /** What one user does. */
+  /** The session of one user. */
   static final class Session {
     final Events events;
     final Actions actions;
@@ -42,10 +44,10 @@ final class Sessions implements AutoCloseable {
   private final ConsoleOptions.LoginCheck logins;
   private final Function<String, FlotillaClient> clients;
   private final ClusterMonitor monitor;
-  private final Map<String, Session> open = new LinkedHashMap<>(16, 0.75f, true); // by this
+  private final Map<String, Session> open = new LinkedHashMap<>(16, 0.75f, true); // lock: this
 
   /**
-   * @param clients connects with a token
+   * @param clients creates a client for a token
    */
   Sessions(
       ConsoleOptions.LoginCheck logins,
@@ -56,7 +58,7 @@ final class Sessions implements AutoCloseable {
     this.monitor = monitor;
   }
 
-  /** The session of whoever asks; refuses until a browser has asked for name and token. */
+  /** The caller's session. Rejects a request without a name and token, so the browser prompts. */
   Session of(HttpExchange exchange) {
     String[] login = login(exchange.getRequestHeaders().getFirst("Authorization"));
     if (login == null) {
@@ -74,7 +76,7 @@ final class Sessions implements AutoCloseable {
     return session(login[1]);
   }
 
-  /** Name and token; null: there are none. */
+  /** Parses name and token from the header; null if they are missing. */
   private static String @Nullable [] login(@Nullable String header) {
     if (header == null || !header.startsWith(BASIC)) {
       return null;
@@ -82,7 +84,7 @@ final class Sessions implements AutoCloseable {
     try {
       byte[] decoded = Base64.getDecoder().decode(header.substring(BASIC.length()).strip());
       String both = new String(decoded, StandardCharsets.UTF_8);
-      int colon = both.lastIndexOf(':'); // Names such as oidc:anna have one, tokens do not.
+      int colon = both.lastIndexOf(':'); // Names like oidc:anna have a colon; tokens do not.
       String token = both.substring(colon + 1);
       return colon < 0 || token.isBlank() ? null : new String[] {both.substring(0, colon), token};
     } catch (IllegalArgumentException e) {
@@ -105,7 +107,7 @@ final class Sessions implements AutoCloseable {
     return session;
   }
 
-  /** A client connects at its first call, so this does not wait. */
+  /** Creates a session. Does not block, because a client connects at its first call. */
   private Session begin(String token) {
     FlotillaClient client = clients.apply(token);
     return new Session(() -> client, monitor);

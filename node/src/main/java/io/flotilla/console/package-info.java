@@ -1,6 +1,6 @@
 /**
- * The web console: pages, streams and actions for browsers, told by a client of the cluster like
- * any other.
+ * The web console: pages, streams and actions for browsers. It gets its data through an ordinary
+ * client of the cluster.
  */
 @NullMarked
 package io.flotilla.console;

@@ -6,8 +6,8 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * A health check. If an alert exists for it, both have the same advice and the same name; that of
- * the alert has the prefix "Flotilla".
+ * A health check. If a Prometheus alert exists for it, both give the same advice. The alert's name
+ * is the check's name with the prefix "Flotilla".
  */
 public enum Check {
   CONNECTION(
@@ -74,32 +74,32 @@ public enum Check {
     this.remedy = remedy;
   }
 
-  /** Its name, as the alert has it without Flotilla in front. */
+  /** Its name: the alert's name without the prefix Flotilla. */
   public String label() {
     return label;
   }
 
-  /** What to do when it is not well. */
+  /** What to do when the check fails. */
   public String remedy() {
     return remedy;
   }
 
-  /** Says whether it is well now. */
+  /** The command that runs this check again. */
   List<String> lookAgain() {
     return List.of("flotilla", "doctor", "--only", label);
   }
 
-  /** Whether Prometheus is given an alert of the name. */
+  /** Whether there is a Prometheus alert with this name. */
   public boolean hasAlert() {
     return alert;
   }
 
-  /** Where the runbook has it, from the repository's root; empty: it has not. */
+  /** The path of its runbook section, from the repository's root; empty if there is none. */
   public String runbook() {
     return alert ? RUNBOOK + "#flotilla" + label.toLowerCase(Locale.ROOT) : "";
   }
 
-  /** The check of a name, in any case; {@code IllegalArgumentException} when there is none. */
+  /** The check with this name, ignoring case; {@code IllegalArgumentException} if there is none. */
   public static Check of(String label) {
     return Arrays.stream(values())
         .filter(check -> check.label.equalsIgnoreCase(label))
@@ -107,7 +107,7 @@ public enum Check {
         .orElseThrow(() -> new IllegalArgumentException(label));
   }
 
-  /** All names, with commas between. */
+  /** All names, separated by commas. */
   public static String labels() {
     return Arrays.stream(values()).map(Check::label).collect(Collectors.joining(", "));
   }

@@ -12,7 +12,7 @@ public final class Checks {
 
   private Checks() {}
 
-  /** What each check found, the worst first. */
+  /** The findings of all checks, worst first. */
   public static List<Finding> all(Evidence evidence) {
     List<Finding> findings = new ArrayList<>(inOrder(evidence));
     findings.sort(Comparator.comparing(Finding::verdict).reversed());
@@ -31,7 +31,7 @@ public final class Checks {
       }
       return findings;
     }
-    findings.addAll(ReplicaChecks.all(cluster)); // First of all who cannot publish.
+    findings.addAll(ReplicaChecks.all(cluster)); // Unwritable partitions come first.
     findings.add(NodeChecks.down(cluster, evidence.nodes()));
     findings.add(NodeChecks.metadata(cluster));
     findings.add(NodeChecks.disks(cluster));
@@ -58,7 +58,7 @@ public final class Checks {
         String.join(", ", servers.keySet()) + ": name resolved, connected, gRPC ok, ready");
   }
 
-  /** How the worst came out; what could not be looked at is not wrong for that. */
+  /** The worst verdict. UNKNOWN counts as OK. */
   public static Verdict result(List<Finding> worstFirst) {
     Verdict worst = worstFirst.isEmpty() ? Verdict.OK : worstFirst.get(0).verdict();
     return worst == Verdict.UNKNOWN ? Verdict.OK : worst;

@@ -10,15 +10,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The data that the checks examine, collected once. Immutable.
  *
- * @param servers how the connection to each server that was given came out, by {@code host:port};
- *     null: it answers
- * @param nodes the same of the addresses that nodes advertise, those that were not given
- * @param cluster with replicas; null when no server could tell
- * @param clockAhead how much the clock of the node that answered is ahead of the one here; null
- *     when it did not say
+ * @param servers the connection error of each given server, by {@code host:port}; null: it responds
+ * @param nodes the connection error of each other address that the nodes advertise; null: it
+ *     responds
+ * @param cluster the cluster with its replicas; null if no server could describe it
+ * @param clockAhead how far the responding node's clock is ahead of the local clock; null if not
+ *     reported
  * @param groups the consumer groups, with their partitions
- * @param groupsLeft how many more there are, which were not asked for, or did not answer
- * @param groupsProblem why none could be listed; null: they were
+ * @param groupsLeft the number of consumer groups that were not queried or could not be described
+ * @param groupsProblem why the groups could not be listed; null: no error
  */
 public record Evidence(
     Map<String, @Nullable String> servers,

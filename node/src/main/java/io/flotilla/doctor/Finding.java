@@ -4,14 +4,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a check found. Immutable.
+ * The result of a check, with details. Immutable.
  *
- * @param what one sentence each, the first the most important; of a check that is well, what it saw
- * @param command what shows more of it, or whether it is over, word by word as a shell takes it
+ * @param what one sentence per problem, the most important first; for a passing check, what it
+ *     observed
+ * @param command the words of a command line that shows details, or shows whether the problem has
+ *     ended
  */
 public record Finding(Check check, Verdict verdict, List<String> what, List<String> command) {
 
-  /** As many sentences are told; the rest are counted. */
+  /** The maximum number of sentences shown. The rest are only counted. */
   private static final int TOLD_MAX = 5;
 
   public Finding {
@@ -19,7 +21,7 @@ public record Finding(Check check, Verdict verdict, List<String> what, List<Stri
     command = List.copyOf(command);
   }
 
-  /** Something has to be done. */
+  /** Whether the finding needs action. */
   public boolean wrong() {
     return verdict.compareTo(Verdict.UNKNOWN) > 0;
   }
@@ -32,7 +34,7 @@ public record Finding(Check check, Verdict verdict, List<String> what, List<Stri
     return new Finding(check, Verdict.UNKNOWN, List.of(why), check.lookAgain());
   }
 
-  /** Collects what is wrong with one thing; in the end it is well when nothing was. */
+  /** Collects the problems that one check finds. The check passes if there are none. */
   static final class Collector {
     private final Check check;
     private final List<String> failures = new ArrayList<>();
@@ -45,7 +47,7 @@ public record Finding(Check check, Verdict verdict, List<String> what, List<Stri
       command = check.lookAgain();
     }
 
-    /** What shows more of all that was found. */
+    /** Sets the command that shows more details. */
     Collector shownBy(String... words) {
       command = List.of(words);
       return this;
@@ -64,7 +66,7 @@ public record Finding(Check check, Verdict verdict, List<String> what, List<Stri
     }
 
     /**
-     * @param seen what to say when nothing is wrong
+     * @param seen the text to show if nothing is wrong
      */
     Finding orOk(String seen) {
       if (isEmpty()) {

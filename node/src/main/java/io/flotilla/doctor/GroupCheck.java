@@ -10,14 +10,14 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds consumer groups that have events waiting but no members, and those that lag and do not
- * catch up, as the alert does. Pure.
+ * Finds consumer groups that have events waiting but no members, and groups that lag and do not
+ * catch up. The Prometheus alert does the same. Pure.
  */
 final class GroupCheck {
 
   static final Duration LAG_WARN = Duration.ofMinutes(5);
 
-  /** A group without members is told as soon as a restart should be over. */
+  /** The lag at which a group without members is reported: enough time for a restart. */
   static final Duration ALONE_WARN = Duration.ofSeconds(10);
 
   private GroupCheck() {}
@@ -70,7 +70,7 @@ final class GroupCheck {
 
   private record Worst(GroupPartitionDescription partition, Progress progress) {}
 
-  /** The member that has the partition, if it has acknowledged nothing for as long. */
+  /** Names the partition's owner if it has not committed for {@link #LAG_WARN}; otherwise empty. */
   private static String silence(GroupDescription group, Worst worst) {
     Instant oldest = worst.progress().oldestUnprocessed();
     Instant committed = worst.partition().committed();

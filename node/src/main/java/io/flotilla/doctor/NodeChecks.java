@@ -17,12 +17,12 @@ import org.jspecify.annotations.Nullable;
 /** Health checks of nodes, based on what they report about themselves. Pure. */
 public final class NodeChecks {
 
-  /** Clocks that differ by less are as good as equal: asking takes as long. */
+  /** Smaller clock differences are ignored, because the request itself can take that long. */
   static final Duration CLOCK_WARN = Duration.ofSeconds(1);
 
   static final Duration CLOCK_FAIL = Duration.ofMinutes(1);
 
-  /** As the alert has it. */
+  /** The same threshold as in the Prometheus alert. */
   private static final double FREE_SHARE_WARN = 0.1;
 
   private static final double LIMIT_SHARE_WARN = 0.8;
@@ -32,9 +32,9 @@ public final class NodeChecks {
   private NodeChecks() {}
 
   /**
-   * Nodes that do not answer.
+   * Finds nodes that do not respond.
    *
-   * @param reached by server that was asked: why it could not be reached, null when it was
+   * @param reached for each server that was tried, why it was unreachable; null if it was reached
    */
   public static Finding down(ClusterDescription cluster, Map<String, @Nullable String> reached) {
     Finding.Collector found = new Finding.Collector(Check.NODE_DOWN).shownBy(DESCRIBE);
@@ -71,13 +71,13 @@ public final class NodeChecks {
         "node " + cluster.metadataLeader() + " leads it in term " + cluster.metadataTerm());
   }
 
-  /** Disks that are full or filling. */
+  /** Finds disks that are full or nearly full. */
   public static Finding disks(ClusterDescription cluster) {
     Finding.Collector found = new Finding.Collector(Check.DISK_FULL_SOON).shownBy(DESCRIBE);
     double least = 1;
     for (NodeDescription node : cluster.nodes()) {
       if (node.diskState() == DiskState.UNKNOWN) {
-        continue; // It does not answer, which is another check's to tell.
+        continue; // Another check reports nodes that do not respond.
       }
       double share = (double) node.diskFreeBytes() / Math.max(1, node.diskTotalBytes());
       least = Math.min(least, share);

@@ -14,12 +14,12 @@ import java.util.TreeMap;
 /** Health checks of partitions, based on what nodes report about their replicas. Pure. */
 public final class ReplicaChecks {
 
-  /** Events that a follower may be behind while much is published. */
+  /** The follower lag, in events, that is tolerated under heavy load. */
   static final long BEHIND_WARN = 10_000;
 
   private ReplicaChecks() {}
 
-  /** What is wrong with its partitions and their replicas, a finding for each check. */
+  /** Checks the cluster's partitions and replicas. Returns one finding per check. */
   public static List<Finding> all(ClusterDescription cluster) {
     Map<TopicPartition, List<ReplicaDescription>> partitions = new LinkedHashMap<>();
     for (ReplicaDescription replica : cluster.replicas()) {
@@ -37,7 +37,7 @@ public final class ReplicaChecks {
         behind(cluster, seen));
   }
 
-  /** Answers hold 10,000 replicas at most. */
+  /** Describes how many partitions were checked. A response holds at most 10,000 replicas. */
   private static String seen(ClusterDescription cluster, int looked) {
     int left = cluster.partitionCount() - looked;
     return DisplayFormat.count(looked, "partition")
@@ -70,7 +70,7 @@ public final class ReplicaChecks {
     return found.orOk(seen);
   }
 
-  /** By node, since a node that is down is one thing and not a thousand. */
+  /** Groups missing replicas by node, so that a node that is down is reported only once. */
   private static Finding missing(
       ClusterDescription cluster,
       Map<TopicPartition, List<ReplicaDescription>> partitions,

@@ -4,16 +4,16 @@ import java.util.Locale;
 
 /** The result of a check, by increasing severity. */
 public enum Verdict {
-  /** As it should be. */
+  /** No problem. */
   OK,
-  /** It could not be looked at, and another check says why. */
+  /** The check could not run. Another check reports why. */
   UNKNOWN,
-  /** It works, but something wants to be done within the day. */
+  /** The cluster works, but needs attention within a day. */
   WARN,
   /** Something does not work. */
   FAIL;
 
-  /** In lower case. */
+  /** The name in lower case. */
   public String text() {
     return name().toLowerCase(Locale.ROOT);
   }

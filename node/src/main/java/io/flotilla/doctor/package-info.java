@@ -1,6 +1,6 @@
 /**
- * What is wrong with a cluster, and what to do about it: judged from what its nodes tell, for the
- * command line and the console alike. Pure: whoever asks hands in what was answered.
+ * Health checks and suggested fixes, shared by the command line and the console. They are based on
+ * what the nodes report. Pure: the caller passes in the nodes' responses.
  */
 @NullMarked
 package io.flotilla.doctor;

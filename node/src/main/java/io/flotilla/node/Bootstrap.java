@@ -30,15 +30,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The checks that a starting node makes with the other nodes before it serves. At each start:
- * whether another process has its node id, and whether the metadata was recovered from another
- * node's copy meanwhile. At the first start also who the others are: when all have answered, each
- * node computes the same founders and the same cluster id from the answers, and writes them down.
- * Blocks the starting thread.
+ * The checks that a starting node makes with the other nodes before it serves. Each start checks
+ * whether another process has this node id, and whether the metadata was recovered from another
+ * node's copy while this node was down. The first start also waits for all other nodes to answer.
+ * From the answers, each node computes and stores the same founding members and the same cluster
+ * id. Blocks the starting thread.
  *
- * <p>A node whose disk is new, in a cluster that was formed without this disk, joins it under its
- * new incarnation, without a vote until it is let in. Most of the others must say so: one stray
- * node must not lead it into another cluster, nor may most nodes lose their disks unnoticed.
+ * <p>A node with a new disk joins an existing cluster under its new incarnation. It has no vote
+ * until it is added as a member. A majority of the other nodes must report the same cluster id. So
+ * one stray node cannot make it join the wrong cluster, and the loss of most disks cannot go
+ * unnoticed.
  */
 final class Bootstrap {
 
@@ -64,8 +65,8 @@ final class Bootstrap {
   }
 
   /**
-   * The nodes of the cluster by the metadata that this node has, where the configuration has them;
-   * without any those that are configured.
+   * The nodes in the local metadata, with configured addresses where available. Without metadata,
+   * the configured nodes.
    */
   static List<ClusterNode> nodes(NodeConfig config, MetadataImage known) {
     if (known.node(config.id()) == null) {
@@ -85,9 +86,8 @@ final class Bootstrap {
   }
 
   /**
-   * Refuses a configuration that lacks nodes of the cluster, which keeps those that formed it. One
-   * that names more is warned of: the others go on, and the new ones are not let in. Whoever joined
-   * was told the nodes by the cluster.
+   * Rejects a configuration that omits a node that formed the cluster. Extra nodes only cause a
+   * warning, and are not admitted. A node that joined got its list from the cluster.
    */
   static NodeIdentity checked(NodeIdentity self, List<ClusterNode> nodes, boolean joined) {
     List<Integer> configured = nodes.stream().map(ClusterNode::id).sorted().toList();
@@ -96,7 +96,9 @@ final class Bootstrap {
     }
     if (self.formed() && configured.size() > self.nodes().size()) {
       LOG.warn(
-          "cluster.nodes names {}, but the cluster was formed by {}", configured, self.nodes());
+          "cluster.nodes lists nodes {}, but the cluster was formed by nodes {}",
+          configured,
+          self.nodes());
     }
     if (self.formed() && !configured.containsAll(self.nodes())) {
       throw new IllegalStateException(
@@ -110,10 +112,10 @@ final class Bootstrap {
   }
 
   /**
-   * The identity with cluster id and founders. Waits while another process has this node's id; the
-   * first time also until every bootstrap node has answered, and writes the identity down.
+   * Returns the identity with cluster id and founders. Waits while another process has this node's
+   * id. The first start also waits for all bootstrap nodes, and stores the identity.
    *
-   * @param process as this process answers
+   * @param process this process's id
    */
   NodeIdentity enter(IdentityFile file, long process) throws InterruptedException {
     if (self.formed()) {
@@ -125,14 +127,12 @@ final class Bootstrap {
     return formed;
   }
 
-  /** How often the metadata went on from a single copy, as the others said. */
+  /** The number of forced metadata recoveries that other nodes reported. */
   int recoveries() {
     return recoveries;
   }
 
-  /**
-   * With a copied disk two processes could vote as one member. Nodes that are silent are passed.
-   */
+  /** With a copied disk two processes could vote as one member. Skips unreachable nodes. */
   private void awaitOwnId(long process) throws InterruptedException {
     Map<ClusterNode, HelloResponse> answers = askAll(false);
     while (isIdTaken(answers, process)) {
@@ -142,7 +142,7 @@ final class Bootstrap {
     noteRecoveries(answers.values(), self.clusterId());
   }
 
-  /** Takes down how often the metadata went on from a single copy. */
+  /** Records the number of forced metadata recoveries. */
   private void noteRecoveries(Collection<HelloResponse> answers, String clusterId) {
     recoveries =
         answers.stream()
@@ -171,8 +171,8 @@ final class Bootstrap {
     }
     if (isTimeToSay()) {
       LOG.warn(
-          "node {} runs already, at {}:{}: this process waits until that one has ended. Each node"
-              + " needs an id and a data folder of its own",
+          "node {} runs already, at {}:{}: this process waits until the other one exits. Each"
+              + " node needs its own id and its own data folder",
           self.nodeId(),
           other.getHost(),
           other.getGrpcPort());
@@ -220,8 +220,8 @@ final class Bootstrap {
   }
 
   /**
-   * Waits until most of the other nodes answer as members of this node's cluster, and none of them
-   * is being rebuilt itself: two at once could be all that a group has.
+   * Waits until most other nodes respond as members of this cluster, and none is rebuilding. Two
+   * nodes that rebuild concurrently could hold a group's only replicas.
    */
   void awaitOthers() throws InterruptedException {
     while (true) {
@@ -233,7 +233,8 @@ final class Bootstrap {
       }
       if (isTimeToSay()) {
         LOG.warn(
-            "waiting for most other nodes before anything is rebuilt, silent={} being rebuilt={}",
+            "rebuild is delayed until most other nodes respond and none is rebuilding"
+                + " unreachable={} rebuilding={}",
             silent,
             answers.stream().filter(a -> !a.getSettled()).map(HelloResponse::getNodeId).toList());
       }
@@ -246,9 +247,9 @@ final class Bootstrap {
   }
 
   /**
-   * The answers of the other nodes.
+   * The responses of the other nodes.
    *
-   * @param silent takes the ids of those that did not answer
+   * @param silent receives the ids of unresponsive nodes
    */
   private List<HelloResponse> others(
       Map<ClusterNode, HelloResponse> answers, List<Integer> silent) {
@@ -267,9 +268,9 @@ final class Bootstrap {
   }
 
   /**
-   * Asks all nodes at once, this one included, for its address may lead to another process.
+   * Queries all nodes in parallel, even this one: its address may lead to another process.
    *
-   * @param strict whether a node that is not as the configuration has it ends this one
+   * @param strict whether to fail if a node does not match the configuration
    */
   private Map<ClusterNode, HelloResponse> askAll(boolean strict) throws InterruptedException {
     HelloRequest hello =
@@ -291,8 +292,8 @@ final class Bootstrap {
           throw new RemovedNodeException(
               "node "
                   + self.nodeId()
-                  + " was removed from its cluster. Its folder is of no use any more; with an empty"
-                  + " one it may join again, as a new node");
+                  + " was removed from its cluster. Its data folder can no longer be used. With an"
+                  + " empty folder it can join again as a new node");
         }
         FeatureLevel.demandKnown(answer.getFeatureLevel());
         if (strict && node.id() != self.nodeId()) {
@@ -345,15 +346,15 @@ final class Bootstrap {
       LOG.info("cluster is not formed yet, waiting for nodes={}", silent);
     } else {
       LOG.warn(
-          "this disk is new to cluster={}; it joins when most other nodes confirm it,"
-              + " confirmed by={} silent={}",
+          "this node has no data of the existing cluster; it joins once most other nodes report the"
+              + " same cluster id cluster={} reportedBy={} unreachable={}",
           formed.get(0).getClusterId(),
           formed.stream().map(HelloResponse::getNodeId).toList(),
           silent);
     }
   }
 
-  /** The cluster that this node is a founder of, or that most others belong to; null = not yet. */
+  /** The cluster that this node founded, or that most others belong to; null if none yet. */
   private @Nullable NodeIdentity adopt(List<HelloResponse> formed) {
     for (HelloResponse answer : formed) {
       NodeIdentity identity = identity(answer);
@@ -363,11 +364,12 @@ final class Bootstrap {
         LOG.info("cluster joined cluster={} founders={}", identity.clusterId(), founders(answer));
         return identity;
       }
-      // After a recovery there may be one node that has anything, and somebody said that it counts.
+      // After a forced recovery, a single node may have all the data. The operator chose that node.
       boolean recovered = answer.getMetadataRecoveries() > 0 && agree == formed.size();
       if (agree >= mostOthers() || recovered) {
         LOG.warn(
-            "this disk is new: the node joins as a new member cluster={} peer={} founders={}",
+            "this node has no data of the existing cluster; joining with a new peer id cluster={}"
+                + " peer={} founders={}",
             identity.clusterId(),
             identity.peerId(),
             founders(answer));

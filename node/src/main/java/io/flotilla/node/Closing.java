@@ -5,8 +5,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes components in order, and continues when one fails, since the last ones flush to disk. For
- * one thread.
+ * Closes components in order. Continues when one fails, since the last ones flush to disk. Not
+ * thread-safe.
  */
 final class Closing {
   private static final Logger LOG = LoggerFactory.getLogger(Closing.class);
@@ -26,7 +26,7 @@ final class Closing {
     }
   }
 
-  /** Throws what failed first, with all that failed after it. */
+  /** Throws the first failure, with all later failures attached. */
   void end() {
     if (failure != null) {
       throw failure;

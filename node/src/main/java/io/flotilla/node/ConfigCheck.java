@@ -16,9 +16,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a start would find in a node's configuration, without a start: no port is opened, and no
- * file is written. Answers in JSON, since the command line, which asks, shares no class with the
- * node. Stateless.
+ * Validates a node's configuration without starting the node: it opens no port and writes no file.
+ * Returns JSON, since its caller, the command line, shares no class with the node. Stateless.
  */
 public final class ConfigCheck {
 
@@ -59,7 +58,9 @@ public final class ConfigCheck {
 
   private ConfigCheck() {}
 
-  /** {@code {"faults": [...]}}, or what the node would be, with the memory of this machine. */
+  /**
+   * Returns {@code {"faults": [...]}}, or the node's effective setup with this machine's memory.
+   */
   public static String check(Path file, Map<String, String> environment)
       throws JsonProcessingException {
     return new JsonMapper().writeValueAsString(answer(file, environment));

@@ -25,7 +25,7 @@ final class Consoles {
 
   private Consoles() {}
 
-  /** The console; null where none is served. */
+  /** Creates the console; null if no console is served. */
   static @Nullable Console of(NodeConfig config, @Nullable NodeTls tls, GrpcServer grpc) {
     HttpConfig http = config.http();
     if (http.port() == 0
@@ -43,14 +43,14 @@ final class Consoles {
             Version.get(),
             () -> self + ":" + grpc.port(),
             names,
-            config.security().secured() // Rights decide then.
+            config.security().secured() // If secured, the user's permissions decide.
                 || http.console().actions()
                 || thisMachineAlone(http.host()),
             tls,
             logins(grpc.consoleLogins())));
   }
 
-  /** Turns the node's refusals into those of HTTP. */
+  /** Converts the node's login errors to HTTP errors. */
   private static ConsoleOptions.LoginCheck logins(ConsoleLogins logins) {
     return (name, token, address) -> {
       try {
@@ -67,7 +67,7 @@ final class Consoles {
     };
   }
 
-  /** What the other nodes are told, for their consoles. */
+  /** The information that this node reports to other nodes for their consoles. */
   static NodeFacts facts(NodeConfig config, LeaderChanges changes) {
     return new NodeFacts(
         address(config.http(), config.security().secured(), config.self().host()),
@@ -76,10 +76,10 @@ final class Consoles {
   }
 
   /**
-   * Where browsers find the console; empty where none is served.
+   * The console's address for browsers; empty if no console is served.
    *
-   * @param secured browsers have to log in, on a port of its own
-   * @param self the host by which the others know this node
+   * @param secured whether browsers must log in, on a separate port
+   * @param self this node's advertised host
    */
   static String address(HttpConfig http, boolean secured, String self) {
     int port = secured ? http.console().port() : http.port();
@@ -91,12 +91,12 @@ final class Consoles {
     return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
   }
 
-  /** Only this machine reaches the address. */
+  /** Whether the host is a loopback address. */
   static boolean thisMachineAlone(String host) {
     try {
       return InetAddress.getByName(host).isLoopbackAddress();
     } catch (UnknownHostException e) {
-      return false; // Then listening there fails, and says why.
+      return false; // Binding to this host will fail later, with a clear error.
     }
   }
 }

@@ -10,9 +10,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A proxy that Java's options name ({@code https.proxyHost}) is for the world outside: it is asked
- * for the collectors of metrics and traces, and for the keys of an identity provider. Nodes reach
- * each other directly, by Ratis, too, whose connections know no other way to be told. Thread-safe.
+ * Limits the proxy from Java's options ({@code https.proxyHost}) to external services: the
+ * collectors of metrics and traces, and the keys of an identity provider. Nodes connect to each
+ * other directly. That includes Ratis, whose connections have no other way to bypass the proxy.
+ * Thread-safe.
  */
 final class ExternalProxySelector extends ProxySelector {
 
@@ -24,7 +25,7 @@ final class ExternalProxySelector extends ProxySelector {
     this.collectors = collectors;
   }
 
-  /** For the whole process. */
+  /** Installs the selector for the whole process. */
   static void install(NodeConfig config) {
     ProxySelector options = ProxySelector.getDefault();
     if (options != null) {

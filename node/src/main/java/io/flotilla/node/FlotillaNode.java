@@ -69,8 +69,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node: the layers, built bottom-up and closed top-down. Starting and closing block; one thread
- * each.
+ * A node: builds the layers bottom-up and closes them top-down. Starting and closing block, and
+ * each runs on one thread.
  */
 public final class FlotillaNode implements AutoCloseable {
 
@@ -117,7 +117,7 @@ public final class FlotillaNode implements AutoCloseable {
   private volatile Stage stage = Stage.FORMING;
 
   /**
-   * @param fatal called, on any thread, when the process must not go on
+   * @param fatal called, on any thread, when the process must stop
    */
   public FlotillaNode(NodeConfig config, BiConsumer<String, Throwable> fatal) {
     this.config = config;
@@ -129,7 +129,7 @@ public final class FlotillaNode implements AutoCloseable {
     meters = new NodeMeters(config.id(), config.metrics());
     TrafficMeters traffic = new TrafficMeters(meters, config.metrics().topicsMax(), Time.SYSTEM);
     BatchLimits limits = BatchLimits.defaults().withBatchBytesMax(config.batchBytesMax());
-    // First, since what follows may need the space that it keeps.
+    // First, since later steps may need the space it reserves.
     diskGuard = new DiskGuard(config.disk(), config.dir(), List.of(STORE, RAFT));
     MemoryPlan memory = MachineMemory.plan(config);
     RaftConfig raftConfig = config.raft().withCacheBytes(memory.raftCache());
@@ -260,7 +260,7 @@ public final class FlotillaNode implements AutoCloseable {
     return new PartitionGroupMachine(group, store, LogListener.late(() -> partitions));
   }
 
-  /** To be told that this node was removed from its cluster: it is to end. */
+  /** Sets the listener for this node's removal. The node must then stop. */
   public void whenRemoved(Runnable listener) {
     addresses.whenRemoved(listener);
   }
@@ -303,15 +303,15 @@ public final class FlotillaNode implements AutoCloseable {
         (System.nanoTime() - started) / 1_000_000);
   }
 
-  /** Hands leaderships over, lets calls end, and closes; nothing acknowledged is lost. */
+  /** Transfers leaderships, lets calls end, and closes. No acknowledged data is lost. */
   @Override
   public void close() {
     end(false);
   }
 
   /**
-   * Ends without notice, as nearly as a living process can: no leadership is handed over, calls are
-   * cut off, the store is not flushed. What was written to files is there, as after a crash.
+   * Simulates a crash as far as a running process can: transfers no leadership, aborts calls, and
+   * does not flush the store. Data already written to files remains.
    */
   public void kill() {
     end(true);
@@ -337,7 +337,7 @@ public final class FlotillaNode implements AutoCloseable {
     closing.step(members::close);
     closing.step(balancer::close);
     closing.step(cleaner::close);
-    closing.step(web::close); // What is closed from here on has no numbers any more.
+    closing.step(web::close); // Components closed after this have no metrics.
     closing.step(metricsSetup::close);
     closing.step(meters::close);
     closing.step(traces::close);
@@ -353,11 +353,11 @@ public final class FlotillaNode implements AutoCloseable {
     LOG.info("node stopped node={}", config.id());
   }
 
-  /** News of this node's roles, handed on. */
+  /** Notifies the components when this node's Raft roles change. */
   private final class Roles implements RaftListener {
     @Override
     public void leaderReady(long group, long term) {
-      LOG.info("leads group={} term={}", group, term);
+      LOG.info("became leader group={} term={}", group, term);
       leaderChanges.taken();
       reports.rolesChanged();
       coordinators.rolesChanged(group);

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The names of hosts that a node depends on before it starts. Where it is to listen must be known,
- * and may become so some seconds after the machine has started. Blocks the starting thread.
+ * Resolves the host names that a node needs before it starts. The listen address must resolve,
+ * which may take some seconds after the machine has booted. Blocks the starting thread.
  */
 final class HostNames {
 
@@ -28,7 +28,10 @@ final class HostNames {
     this.config = config;
   }
 
-  /** Returns when the node can listen; says what it waits for, and what others may not reach. */
+  /**
+   * Returns when the listen address resolves. Logs what it waits for, and warns if other nodes may
+   * not reach this one.
+   */
   void await() throws InterruptedException {
     Map<String, String> listening = new LinkedHashMap<>();
     listening.put("grpc.host", config.grpc().host());
@@ -54,14 +57,17 @@ final class HostNames {
     }
   }
 
-  /** Why the others may not find this node under the name that they are told; empty: they do. */
+  /**
+   * Why other nodes may not reach this node at its advertised host; empty if no reason is known.
+   */
   String doubt() {
     ClusterNode self = config.self();
     InetAddress here = address(self.host());
     if (here == null) {
       return "the name "
           + self.host()
-          + ", under which cluster.nodes has this node, is not known here; the others need it";
+          + " (this node's host in cluster.nodes) cannot be resolved on this machine; other nodes"
+          + " must be able to resolve it";
     }
     boolean alone =
         config.nodes().stream()
@@ -71,10 +77,10 @@ final class HostNames {
         ? ""
         : "the name "
             + self.host()
-            + ", under which cluster.nodes has this node, is "
+            + " (this node's host in cluster.nodes) resolves to the loopback address "
             + here.getHostAddress()
-            + " here, and other nodes are elsewhere: if it is so on their machines, too, they"
-            + " cannot reach this node. See /etc/hosts, or use an address";
+            + ". If it also does on the other nodes' machines, they cannot reach this node. Check"
+            + " /etc/hosts, or use an IP address";
   }
 
   private static @Nullable InetAddress address(String host) {

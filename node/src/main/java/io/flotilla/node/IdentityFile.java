@@ -15,12 +15,13 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * identity.json in the data folder: who this node is and which cluster it belongs to. Written by
- * rename, with file and folder synced, so that a crash leaves the old one or the new one.
+ * The file identity.json in the data folder: this node's identity and the cluster it belongs to.
+ * Written by rename, with fsync of file and folder, so a crash leaves either the old or the new
+ * version.
  */
 final class IdentityFile {
 
-  /** Fields of a later version are passed over, and kept when the file is written. */
+  /** Unknown fields from a later version are ignored, and preserved when the file is written. */
   private static final ObjectMapper JSON =
       new ObjectMapper().configure(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES, false);
 
@@ -35,9 +36,9 @@ final class IdentityFile {
   }
 
   /**
-   * Reads the identity, or draws a new incarnation and writes it when the disk is new.
+   * Reads the identity. On a new disk, generates a new incarnation and writes it.
    *
-   * @param nodeId 0: whatever the cluster gave it, or will
+   * @param nodeId 0 if the cluster assigns the id
    */
   NodeIdentity open(int nodeId) {
     try {
@@ -48,7 +49,7 @@ final class IdentityFile {
         return fresh;
       }
       NodeIdentity identity = JSON.readValue(Files.readAllBytes(file), NodeIdentity.class);
-      if (identity.nodeId() == 0) { // The cluster that it was to join has not answered yet.
+      if (identity.nodeId() == 0) { // The node has not yet received an id from the cluster.
         return new NodeIdentity(nodeId, identity.incarnation(), "", List.of());
       }
       if (nodeId != 0 && identity.nodeId() != nodeId) {
@@ -66,7 +67,7 @@ final class IdentityFile {
     }
   }
 
-  /** Under a new name the node would wait for ever to be let in to what it has. */
+  /** Fails if data exists without an identity. With a new identity the node would wait forever. */
   private void demandEmpty() throws IOException {
     Path groups = dir.resolve("raft").resolve("groups");
     boolean logs = false;

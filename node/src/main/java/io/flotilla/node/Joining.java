@@ -29,9 +29,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Joins a running cluster before the node is built: asks one of its nodes for an id and for the
- * other nodes, and writes down who this node is. At later starts it only asks where the others are,
- * and goes on without an answer, for its data tell that, too. Blocks the starting thread.
+ * Joins a running cluster before the node is built. Requests a node id and the list of nodes from
+ * one node of the cluster, and stores this node's identity. Later starts only request the addresses
+ * of the other nodes. If no node responds, they use the addresses in the local data. Blocks the
+ * starting thread.
  */
 public final class Joining {
 
@@ -40,7 +41,7 @@ public final class Joining {
   private static final GrowingPause PAUSE = new GrowingPause(100, 700);
   private static final long SAY_EVERY = 20;
 
-  /** An address that nobody has: RFC 5737. */
+  /** An address that no host has, reserved for documentation by RFC 5737. */
   private static final InetSocketAddress ELSEWHERE = new InetSocketAddress("192.0.2.1", 9);
 
   private final NodeConfig config;
@@ -53,10 +54,10 @@ public final class Joining {
   }
 
   /**
-   * The configuration with the node's id and all nodes; as it is when {@code cluster.join} is not
-   * set.
+   * Returns the configuration with this node's id and the list of nodes filled in. Returns it
+   * unchanged if {@code cluster.join} is not set.
    *
-   * @throws IllegalStateException when the cluster refuses this node
+   * @throws IllegalStateException if the cluster rejects this node
    */
   public static NodeConfig complete(NodeConfig config) throws InterruptedException {
     try {
@@ -81,7 +82,7 @@ public final class Joining {
         answer = ask(known, channels);
       }
       if (answer == null) {
-        LOG.warn("no answer from {}; using the nodes that are known", config.join());
+        LOG.warn("no response from {}; starting with the saved list of nodes", config.join());
         return config.joined(known.nodeId(), List.of(self(known.nodeId(), host())));
       }
       NodeIdentity self =
@@ -91,7 +92,7 @@ public final class Joining {
               answer.getClusterId(),
               answer.getFoundersList());
       if (!known.formed()) {
-        // A member that has no record of its Raft logs would count as damaged.
+        // A member without a list of its Raft logs would be treated as damaged.
         new RaftGroupFolders(config.dir().resolve("raft")).forget(List.of());
         file.write(self);
         LOG.info("cluster joined cluster={} peer={}", self.clusterId(), self.peerId());
@@ -105,7 +106,7 @@ public final class Joining {
     }
   }
 
-  /** Or the cluster would count on a node that cannot start. */
+  /** Fails if the port is in use. Otherwise the cluster would add a node that cannot start. */
   private static void demandFree(String which, String host, int port) {
     try (ServerSocket socket = new ServerSocket()) {
       socket.setReuseAddress(true);
@@ -126,7 +127,7 @@ public final class Joining {
     }
   }
 
-  /** Null: nobody could answer now. */
+  /** Sends the join request. Returns null if no node can respond now. */
   private @Nullable JoinResponse ask(NodeIdentity known, PeerChannels channels) {
     ClusterNode self = self(known.formed() ? known.nodeId() : config.id(), host());
     JoinRequest request =
@@ -178,7 +179,9 @@ public final class Joining {
     return new ClusterNode(id, host, configured.grpcPort(), configured.raftPort());
   }
 
-  /** Where the others reach this node: unless told, the address by which it reaches them. */
+  /**
+   * The advertised host. Defaults to the local address through which this node reaches the others.
+   */
   private String host() {
     String given = config.nodes().get(0).host();
     if (!given.isEmpty()) {
@@ -192,14 +195,14 @@ public final class Joining {
       }
     }
     try {
-      return hostTowards(ELSEWHERE); // None of the names is known, now or any more.
+      return hostTowards(ELSEWHERE); // None of the host names resolves at the moment.
     } catch (IOException | UncheckedIOException e) {
       throw new IllegalStateException(
           "this machine has no network by which others could reach it: set node.host", e);
     }
   }
 
-  /** This machine's address on the way to another one; nothing is sent. */
+  /** The local address that routes to another machine. No packet is sent. */
   private static String hostTowards(InetSocketAddress other) throws IOException {
     try (DatagramSocket socket = new DatagramSocket()) {
       socket.connect(other);

@@ -12,9 +12,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens the metadata on this node: its state machine on a voter, its copy on an observer. The first
- * image lets calls in, so images are held back until every Raft group of an earlier run is open.
- * Thread-safe.
+ * Opens the metadata on this node: the state machine on a voter, the copy on an observer. The node
+ * accepts calls once the first metadata image (an immutable snapshot) is published. So no image is
+ * published until all Raft groups on disk are open. Thread-safe.
  */
 final class LocalMetadata {
   private final MetadataImages images;
@@ -25,14 +25,17 @@ final class LocalMetadata {
     this.images = images;
   }
 
-  /** Opens the machine: at the start, and again after a rebuild. */
+  /** Opens the state machine, at startup and again after a rebuild. */
   MetadataMachine open(Store store) {
     MetadataMachine opened = new MetadataMachine(store, this::publish);
     machine = opened;
     return opened;
   }
 
-  /** The newest image, also while it is held back. After a recovery the machine may be behind. */
+  /**
+   * The newest image, even if it is not published yet. After a recovery, the state machine may be
+   * behind the published image.
+   */
   MetadataImage image() {
     MetadataMachine opened = machine;
     MetadataImage published = images.get();
@@ -42,11 +45,11 @@ final class LocalMetadata {
   }
 
   /**
-   * Opens the metadata's Raft group, unless this node observes it, and publishes images from then
-   * on. Where the others went on from a single copy meanwhile, it joins with nothing: what it has
-   * must not be served, not even for a moment.
+   * Opens the metadata's Raft group, unless this node is an observer, and starts publishing images.
+   * If the other nodes went through a forced recovery meanwhile, this node rejoins without its
+   * data. Its old metadata must never be served.
    *
-   * @param recoveries how often that has happened, as the others say
+   * @param recoveries the number of forced recoveries that the other nodes report
    */
   void start(RaftHost raft, MetadataObserver observer, NodeIdentity identity, int recoveries) {
     boolean open = raft.replica(RaftGroupIds.METADATA) != null;
@@ -54,7 +57,7 @@ final class LocalMetadata {
     if ((open || !observes) && recoveries > raft.recoveries(RaftGroupIds.METADATA)) {
       raft.copies().joinRecovered(RaftGroupIds.METADATA, recoveries);
     } else if (!observes && (!open || isStillborn(raft, identity))) {
-      // Without members it has no vote, and waits to be let in.
+      // With an empty member list the node cannot vote, and waits until the leader adds it.
       raft.addGroup(RaftGroupIds.METADATA, identity.founder() ? identity.founders() : List.of());
     }
     observer.start(recoveries);

@@ -15,20 +15,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks Java and Linux how much memory, open files and threads this process may have; in a container
- * those are the container's. Stateless.
+ * Reads this process's limits on memory, open files and threads from Java and Linux. In a
+ * container, these are the container's limits. Stateless.
  */
 final class MachineMemory {
 
   private static final Logger LOG = LoggerFactory.getLogger(MachineMemory.class);
 
-  /** Where Linux mounts its control groups: version 2, then the controller of version 1. */
+  /** The mount points of Linux control groups: version 2, then the pids controller of version 1. */
   private static final List<Path> CONTROL_GROUPS =
       List.of(Path.of("/sys/fs/cgroup"), Path.of("/sys/fs/cgroup/pids"));
 
   private MachineMemory() {}
 
-  /** How a node divides the memory that is here, which its log says. */
+  /** Computes and logs how the node divides this machine's memory. */
   static MemoryPlan plan(NodeConfig config) {
     MemoryPlan plan = MemoryPlan.of(config, measure());
     LOG.info("memory plan {}", plan);
@@ -44,7 +44,7 @@ final class MachineMemory {
             ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
                 .getVMOption("MaxDirectMemorySize")
                 .getValue());
-    // Not set means as much as the heap.
+    // If no limit is set, direct memory may be as large as the heap.
     return new Machine(
         system.getTotalMemorySize(),
         heap,
@@ -57,9 +57,9 @@ final class MachineMemory {
   }
 
   /**
-   * The least {@code pids.max} of the control groups that the process is in, one inside the other.
+   * The smallest {@code pids.max} of the nested control groups that contain this process.
    *
-   * @param membership lines of {@code number:controllers:/path}
+   * @param membership a file with lines of {@code number:controllers:/path}
    */
   static long threads(Path membership, List<Path> mounts) {
     long least = Machine.UNKNOWN;
@@ -76,7 +76,7 @@ final class MachineMemory {
       }
       return least;
     } catch (IOException e) {
-      return Machine.UNKNOWN; // Not Linux, or nothing that a process may read.
+      return Machine.UNKNOWN; // Not Linux, or the file is not readable.
     }
   }
 

@@ -28,17 +28,18 @@ public final class Main {
   private static final Logger LOG = LoggerFactory.getLogger(Main.class);
   private static final int USAGE = 2;
 
-  /** Arguments that stand for settings. */
+  /** Command-line options, and the environment variables that they replace. */
   private static final Map<String, String> VARIABLES =
       Map.of("--join", "FLOTILLA_CLUSTER_JOIN", "--data", "FLOTILLA_NODE_DIR");
 
-  /** Held here, since the JDK forgets the level of a logger that nobody holds. */
+  /** A strong reference, since the JDK loses the level of a logger that is garbage collected. */
   private static final java.util.logging.Logger RATIS_NETWORK =
       java.util.logging.Logger.getLogger("org.apache.ratis.thirdparty");
 
   /**
-   * How long Java keeps the addresses of a name, in seconds, and that there is none: nodes may be
-   * given others at any time, in containers above all. The first is Java's own, the second gRPC's.
+   * The properties for how long Java caches successful and failed DNS lookups, in seconds. A node's
+   * address may change at any time, especially in containers. Java reads the security property, and
+   * gRPC reads the system property.
    */
   private static final String NAMES_KEPT = "networkaddress.cache.ttl";
 
@@ -46,7 +47,7 @@ public final class Main {
 
   private static final Pattern SIGNAL_HANDLER = Pattern.compile("SIG(TERM|INT|HUP) handler");
 
-  /** A file in the data folder of a node that was removed from its cluster, for who started it. */
+  /** A marker file in the data folder. It shows the launcher that the node was removed. */
   private static final String REMOVED = "removed";
 
   private static volatile boolean removed;
@@ -54,7 +55,7 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] args) {
-    Locale.setDefault(Locale.ROOT); // Numbers are written by the digits that others read.
+    Locale.setDefault(Locale.ROOT); // Format numbers with ASCII digits in every locale.
     Map<String, String> environment = new HashMap<>(System.getenv());
     Path file = null;
     for (int i = 0; i + 1 < args.length; i += 2) {
@@ -67,17 +68,17 @@ public final class Main {
     Security.setProperty(NAMES_KEPT, "5");
     Security.setProperty(NO_NAMES_KEPT, "1");
     System.setProperty(NAMES_KEPT, "5");
-    // Or anybody at the console's port could make the node repeat handshakes without end.
+    // Otherwise any client of the console port could force endless TLS renegotiations.
     System.setProperty("jdk.tls.rejectClientInitiatedRenegotiation", "true");
-    // Netty's events for the flight recorder cost a fortieth of a start, also when none runs.
+    // Netty's flight recorder events cost 2.5 % of the startup time, even without a recording.
     System.setProperty("io.grpc.netty.shaded.io.netty.jfr.enabled", "false");
-    // The networking library under Ratis logs by the JDK's own logger, to standard error.
+    // The networking library of Ratis logs through java.util.logging, to standard error.
     RATIS_NETWORK.setLevel(Level.WARNING);
     NetworkLogFilter.install();
     DurableFiles.onSyncFailure(Main::halt);
     try {
       ConfigLoader.Loaded loaded = ConfigLoader.read(file, environment);
-      // What holds until the next start, whatever the file says by then.
+      // These settings apply until the next start, even if the file changes.
       LOG.info("settings from {}: {}", file == null ? "the environment" : file, loaded.given());
       ClusterFileFetch.ifMissing(loaded.config(), environment);
       NodeConfig config = Joining.complete(loaded.config());
@@ -89,7 +90,7 @@ public final class Main {
       System.exit(USAGE);
     } catch (RemovedNodeException e) {
       LOG.warn("{}", e.getMessage());
-      Runtime.getRuntime().halt(0); // Or whoever starts what has failed would do so for ever.
+      Runtime.getRuntime().halt(0); // On a failure code, a supervisor would restart it forever.
     } catch (Exception e) {
       if (removed) {
         LOG.debug("start aborted: the node was removed", e);
@@ -113,7 +114,7 @@ public final class Main {
               boolean asked = asked();
               boolean clean = stop(node);
               stopped.countDown();
-              // An exit code of 128 + 15 would call a clean stop a failure.
+              // The default exit code, 128 + 15, would report a clean stop as a failure.
               Runtime.getRuntime().halt(removed || (asked && clean) ? 0 : 1);
             },
             "flotilla-stop");
@@ -128,7 +129,7 @@ public final class Main {
     stopped.await();
   }
 
-  /** It may still be starting, which fails then, and must not decide the exit code. */
+  /** Stops a removed node and exits with 0. A start in progress fails, but sets no exit code. */
   private static void leave(FlotillaNode node, Path dir) {
     removed = true;
     stop(node);
@@ -145,33 +146,35 @@ public final class Main {
   }
 
   /**
-   * Whether a signal ends the process, and not a failed start, or a library that gave up. Java runs
-   * the exit on a thread that it names after the signal, and tells it nowhere else.
+   * Whether a signal is ending the process, rather than a failed start or a library. The only
+   * indication is the name of Java's exit thread, which contains the signal.
    */
   private static boolean asked() {
     return Thread.getAllStackTraces().keySet().stream()
         .anyMatch(thread -> SIGNAL_HANDLER.matcher(thread.getName()).matches());
   }
 
-  /** What fails while stopping is told: a hook's exception ends in the exit code of the signal. */
+  /**
+   * Stops the node and logs failures. An exception in a hook would leave the signal's exit code.
+   */
   private static boolean stop(FlotillaNode node) {
     try {
       node.close();
       return true;
     } catch (RuntimeException e) {
-      LOG.error("node did not stop cleanly; its next start reads its Raft log again", e);
+      LOG.error("node did not stop cleanly; the next start replays its Raft log", e);
       return false;
     }
   }
 
   /**
-   * A fault after which going on could lose or falsify data: stop at once, and say why.
-   * Synchronized so that one fault is told, and whoever comes with another waits for the end.
+   * Logs the cause and halts immediately, after an error that could lose or corrupt data.
+   * Synchronized so that only one error is logged; later callers block until the process ends.
    */
   private static synchronized void halt(String what, Throwable cause) {
-    LOG.error("node stops at once: {}", what, cause);
+    LOG.error("node stops immediately: {}", what, cause);
     LOG.error(
-        "node ended; what was acknowledged is on other nodes or in its Raft log: {}",
+        "node ended; acknowledged data is on other nodes or in this node's Raft log: {}",
         DiskFault.advice(cause));
     Runtime.getRuntime().halt(1);
   }

@@ -9,9 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Returns freed native memory to the operating system. The C library keeps what RocksDB and the JIT
- * compiler have freed: some 300 MB after heavy load. Java's own option for this, {@code
- * -XX:TrimNativeHeapInterval}, keeps older updates of Java 17 from starting. Stateless.
+ * Returns freed native memory to the operating system. The C library keeps memory that RocksDB and
+ * the JIT compiler have freed: about 300 MB after heavy load. Java's own option for this, {@code
+ * -XX:TrimNativeHeapInterval}, prevents older updates of Java 17 from starting. Stateless.
  */
 final class NativeHeap {
 
@@ -20,13 +20,13 @@ final class NativeHeap {
 
   private NativeHeap() {}
 
-  /** Trims once a minute, for as long as the process runs. */
+  /** Trims the native heap once a minute, as long as the process runs. */
   static void keepTrimmed() {
     new TaskThread("flotilla-native-heap", "could not trim the native heap")
         .repeat(EVERY, EVERY, NativeHeap::trim);
   }
 
-  /** The same as {@code jcmd PID System.trim_native_heap}; false where Java cannot do that. */
+  /** Equivalent to {@code jcmd PID System.trim_native_heap}. Returns false if it is unsupported. */
   static boolean trim() {
     try {
       ObjectName commands = new ObjectName("com.sun.management:type=DiagnosticCommand");

@@ -10,15 +10,14 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 
 /**
- * Lets one record a minute through from each of the JDK's loggers. gRPC writes a stack trace there
- * for each broken connection or message, so anybody who reaches a port could fill the disk.
- * Thread-safe.
+ * Limits each of the JDK's loggers to one record per minute. gRPC logs a stack trace there for each
+ * broken connection or message, so any client that reaches a port could fill the disk. Thread-safe.
  */
 final class NetworkLogFilter implements Filter {
 
   private static final Duration EVERY = Duration.ofMinutes(1);
 
-  /** By logger; their names stand in the libraries' code. */
+  /** Keyed by logger name. The map is bounded, since the names are constants in the libraries. */
   private final Map<String, Long> writtenNanos = new HashMap<>();
 
   static void install() {
@@ -30,7 +29,7 @@ final class NetworkLogFilter implements Filter {
   @Override
   public synchronized boolean isLoggable(LogRecord record) { // guards writtenNanos
     if (record.getLevel().intValue() < Level.INFO.intValue()) {
-      return true; // Somebody has asked for details.
+      return true; // Detailed logging was enabled on purpose.
     }
     long now = System.nanoTime();
     Long last = writtenNanos.get(record.getLoggerName());

@@ -17,7 +17,7 @@ enum Stage {
     this.text = text;
   }
 
-  /** What whoever waits for this node has to wait for; empty = nothing, it is whole. */
+  /** Why the node is not ready; empty if it is ready. */
   String obstacle(RaftHost raft, Router router) {
     if (router.departure().begun()) {
       return LEAVING.text;

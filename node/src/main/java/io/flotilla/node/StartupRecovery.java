@@ -31,19 +31,19 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Opens the store, and checks the Raft logs for damage before any replica votes. A node whose disk
- * lost confirmed entries takes a new peer name, which has no vote. It moves damaged data aside and
- * keeps the rest. The Raft groups then add it again and send it what it lacks. It refuses to start
- * when no other node has that data. Runs on the starting thread, and waits for most other nodes
- * before it changes anything.
+ * lost acknowledged entries rejoins with a new peer id, at first without a vote. It moves damaged
+ * data aside and keeps the rest. The Raft groups then add it again and send it the missing data. It
+ * refuses to start when no other node has that data. Runs on the starting thread, and waits for
+ * most other nodes before it changes anything.
  *
- * <p>The name comes first and what marks the damage goes last, so a crash between two steps has
- * everything done again at the next start.
+ * <p>The new peer id is stored first, and the evidence of the damage is removed last. So after a
+ * crash between two steps, the next start repeats all steps.
  */
 final class StartupRecovery {
 
   private static final Logger LOG = LoggerFactory.getLogger(StartupRecovery.class);
 
-  /** With fewer members, the others are no majority without this node. */
+  /** With fewer members, the other replicas do not form a majority without this node. */
   private static final int MEMBERS_MIN = 3;
 
   private final NodeConfig config;
@@ -59,7 +59,7 @@ final class StartupRecovery {
   private NodeIdentity identity;
 
   /**
-   * @param fatal told when the store must not go on
+   * @param fatal called when the store has a fatal error
    */
   StartupRecovery(
       NodeConfig config,
@@ -82,12 +82,12 @@ final class StartupRecovery {
         Bootstrap.checked(identityFile.open(config.id()), config.nodes(), !config.join().isEmpty());
   }
 
-  /** Who this node is, after {@link #openStore}. */
+  /** This node's identity. Valid after {@link #openStore}. */
   NodeIdentity identity() {
     return identity;
   }
 
-  /** The store, when all that is left beside it can be trusted. */
+  /** Opens the store. Returns once all Raft data that remains can be trusted. */
   Store openStore() {
     Store store;
     try {
@@ -140,7 +140,7 @@ final class StartupRecovery {
     folders.forget(groups);
   }
 
-  /** What was put aside earlier has been looked at, or never will be: only the newest is kept. */
+  /** Deletes data that was moved aside earlier, except for the given groups. */
   private void keepOnly(List<Long> groups) throws IOException {
     if (Files.isDirectory(aside)) {
       try (Stream<Path> older = Files.list(aside)) {
@@ -153,13 +153,17 @@ final class StartupRecovery {
     }
   }
 
-  /** All groups are in one store: without it none of them has anything that its log had purged. */
+  /**
+   * Moves a damaged store aside with all Raft logs. All groups share the store, and their logs
+   * alone are incomplete after a purge.
+   */
   private void replaceStore(CorruptStoreException damage) {
     if (!identity.formed()) {
       throw damage;
     }
     LOG.error(
-        "the store is damaged; all replicas here will be rebuilt from the other nodes", damage);
+        "the store is damaged; all replicas on this node will be rebuilt from the other nodes",
+        damage);
     String what = String.valueOf(damage.getMessage());
     takeAnotherName(requireOthers(what), what);
     try {
@@ -176,7 +180,10 @@ final class StartupRecovery {
     }
   }
 
-  /** As far as what is left of the store tells which groups are here; answers its metadata. */
+  /**
+   * Fails unless other nodes can rebuild the groups that the damaged store still lists. Returns the
+   * metadata that could be read.
+   */
   private MetadataImage requireOthers(String what) {
     try (Store left = RocksStore.openGivenUp(storeDir, settings)) {
       MetadataImage known = copy.orNewer(MetadataReader.open(left));
@@ -198,7 +205,9 @@ final class StartupRecovery {
     }
   }
 
-  /** From here on nothing of this node votes; durable before anything is removed. */
+  /**
+   * Switches to a new peer id, so that no replica here votes. Durable before any data is removed.
+   */
   private void takeAnotherName(MetadataImage known, String what) {
     List<ClusterNode> nodes = Bootstrap.nodes(config, known);
     require(RaftGroupIds.METADATA, nodes.size(), what);
@@ -211,7 +220,10 @@ final class StartupRecovery {
     String before = identity.peerId();
     identity = identity.withIncarnation(IdentityFile.newIncarnation());
     identityFile.write(identity);
-    LOG.warn("node continues as a new member peer={} was={}", identity.peerId(), before);
+    LOG.warn(
+        "local Raft data was lost; rejoining with a new peer id peer={} previous={}",
+        identity.peerId(),
+        before);
   }
 
   private void require(long group, int members, String what) {

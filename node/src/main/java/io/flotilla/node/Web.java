@@ -12,8 +12,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's HTTP endpoints: health, metrics and the console. The console is on the same port where
- * nobody has to log in, and else on an encrypted one. Thread-safe.
+ * A node's HTTP endpoints: health, metrics and the console. If no login is required, all three
+ * share one port. Otherwise the console has its own HTTPS port. Thread-safe.
  */
 final class Web implements AutoCloseable {
 
@@ -22,8 +22,8 @@ final class Web implements AutoCloseable {
   private final @Nullable ConsoleEndpoint secured;
 
   /**
-   * @param notReady why the node does not serve; empty = it does
-   * @param partitions metrics of the partitions of a topic, or of all
+   * @param notReady why the node is not ready; empty if it is ready
+   * @param partitions returns the partition metrics of one topic, or of all topics
    */
   Web(
       NodeConfig config,
@@ -53,7 +53,7 @@ final class Web implements AutoCloseable {
     }
   }
 
-  /** Ends the console, which is a client of this node. */
+  /** Closes the console, which is a client of this node. */
   void closeConsole() {
     if (secured != null) {
       secured.close();

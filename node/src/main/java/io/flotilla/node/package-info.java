@@ -1,5 +1,6 @@
 /**
- * The composition root: builds the layers bottom-up and closes them top-down. May see everything.
+ * The composition root: builds the layers bottom-up and closes them top-down. May depend on every
+ * layer.
  */
 @NullMarked
 package io.flotilla.node;

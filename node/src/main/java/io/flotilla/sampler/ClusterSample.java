@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
  * A sample of the cluster's state: its nodes, replicas, topics and groups at one moment, with the
  * rates since the sample before. Immutable.
  *
- * @param number rises with each sample, from 1; the first one has no rates
- * @param atMs when, in milliseconds since 1970
- * @param nanos when, by the clock that never jumps
+ * @param number the sample's sequence number, from 1; the first sample has no rates
+ * @param atMs the sample time, in milliseconds since 1970
+ * @param nanos the sample time, by the monotonic clock
  * @param cluster nodes and replicas
- * @param topics by name
- * @param groups by name, without members and partitions
+ * @param topics the topics, sorted by name
+ * @param groups the consumer groups, sorted by name, without members and partitions
  */
 public record ClusterSample(
     long number,
@@ -36,20 +36,20 @@ public record ClusterSample(
   private static final double NANOS = 1e9;
 
   /**
-   * Asks the cluster.
+   * Queries the cluster.
    *
-   * @param before the sample before; null: this is the first one
-   * @param groups as they were listed last
+   * @param before the previous sample; null for the first one
+   * @param groups the latest list of groups
    */
   public static ClusterSample take(
       Admin admin, @Nullable ClusterSample before, List<GroupDescription> groups) {
-    // Rates are over the time between the moments at which replicas were asked.
+    // Rates use the time between two queries of the replicas.
     long nanos = System.nanoTime();
     ClusterDescription cluster = admin.describeCluster(true);
     return of(before, System.currentTimeMillis(), nanos, cluster, admin.listTopics(), groups);
   }
 
-  /** Puts together what the cluster told; rates come from the sample before. */
+  /** Builds a sample from the cluster's responses. Rates are relative to the previous sample. */
   public static ClusterSample of(
       @Nullable ClusterSample before,
       long atMs,
@@ -90,7 +90,7 @@ public record ClusterSample(
       return now;
     }
     PartitionSample then = earlier.partitions().get(number);
-    // An end that nobody knew then is no event published since.
+    // Without a leader the end offset is unknown, so no rate can be computed.
     boolean known = then.partition() == number && then.leader() != null && now.leader() != null;
     double rate = known ? Math.max(0, now.end() - then.end()) / seconds : 0;
     return new PartitionSample(number, replicas, rate);

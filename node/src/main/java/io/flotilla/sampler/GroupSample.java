@@ -9,16 +9,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A sample of a consumer group: its lag and rates at one moment. Immutable but for its history.
+ * A sample of a consumer group: its lag and rates at one moment. Immutable except for its history.
  *
- * @param group all of it
- * @param atMs when, in milliseconds since 1970
- * @param nanos when, by the clock that never jumps
- * @param history its last hour, as often as it was sampled
+ * @param group the full description
+ * @param atMs the sample time, in milliseconds since 1970
+ * @param nanos the sample time, by the monotonic clock
+ * @param history its samples of the last hour
  */
 public record GroupSample(GroupDescription group, long atMs, long nanos, History history) {
 
-  /** The group as it is now; goes on with the history of the sample before. */
+  /** Samples the group, and continues the history of the previous sample. */
   static GroupSample now(GroupDescription group, @Nullable GroupSample before) {
     History history = before == null ? new History() : before.history;
     GroupSample sample =
@@ -54,12 +54,12 @@ public record GroupSample(GroupDescription group, long atMs, long nanos, History
     return progress().mapToDouble(rate).filter(Double::isFinite).sum();
   }
 
-  /** Some partition will not be caught up with at the rates of late. */
+  /** Whether some partition will not catch up at the recent rates. */
   public boolean fallingBehind() {
     return progress().anyMatch(Progress::fallingBehind);
   }
 
-  /** When all lag will be gone, in milliseconds; -1 = not at these rates, or nobody knows. */
+  /** The time until the lag is zero, in milliseconds; -1 if unknown, or never at these rates. */
   public long catchUpMs() {
     long longest = 0;
     for (Progress each : progress().filter(one -> one.lagEvents() > 0).toList()) {

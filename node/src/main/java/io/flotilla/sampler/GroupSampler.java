@@ -16,35 +16,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Samples the lag of consumer groups, a few at a time, those not sampled for longest first: each is
- * a call, and so the cost does not rise with their number. Thread-safe.
+ * Samples the lag of consumer groups, the least recently sampled first. Each group needs one call,
+ * so only a few are sampled at a time. The cost therefore does not grow with the number of groups.
+ * Thread-safe.
  */
 public final class GroupSampler {
 
   private static final Logger LOG = LoggerFactory.getLogger(GroupSampler.class);
 
-  /** After this time no further group is begun: one that does not answer is enough. */
+  /** The time budget of one round, so that it waits for at most one unresponsive group. */
   private static final long TIME_MAX_NANOS = 1_000_000_000L;
 
   private final int atOnce;
   private final int max;
   private final Map<String, GroupSample> samples = new ConcurrentHashMap<>();
 
-  /** When each group was tried last, so that none that fails keeps the others waiting. */
+  /** When each group was last tried, so that a failing group does not starve the others. */
   private final Map<String, Long> tried = new ConcurrentHashMap<>();
 
   private volatile List<GroupDescription> listed = List.of();
 
   /**
-   * @param atOnce so many groups are sampled each time
-   * @param max so many are sampled at all, the first that are listed
+   * @param atOnce how many groups are sampled per round
+   * @param max how many groups are sampled in total, from the start of the list
    */
   public GroupSampler(int atOnce, int max) {
     this.atOnce = atOnce;
     this.max = max;
   }
 
-  /** Lists the groups anew, and forgets those that are gone. */
+  /** Lists the groups again, and drops the samples of deleted groups. */
   public void list(Admin admin) {
     listed = List.copyOf(admin.listGroups());
     Set<String> names = listed.stream().map(GroupDescription::name).collect(Collectors.toSet());
@@ -52,7 +53,7 @@ public final class GroupSampler {
     tried.keySet().retainAll(names);
   }
 
-  /** Samples the next few groups; how many were tried. */
+  /** Samples the next few groups. Returns how many were tried. */
   public int sampleNext(Admin admin) {
     List<String> next =
         listed.stream()
@@ -69,14 +70,14 @@ public final class GroupSampler {
       try {
         sample(admin, name, Duration.ZERO);
       } catch (FlotillaClientException e) {
-        // Gone meanwhile, or its coordinator is between two leaders: the next time tries again.
+        // The group was deleted, or its coordinator has no leader. A later round retries.
         LOG.debug("could not sample a consumer group consumerGroup={}", name, e);
       }
     }
     return count;
   }
 
-  /** A group, sampled now unless that was done just before. */
+  /** Samples a group now, unless there is a recent sample. */
   public GroupSample sample(Admin admin, String name, Duration notOlder) {
     GroupSample known = samples.get(name);
     if (known != null && System.nanoTime() - known.nanos() < notOlder.toNanos()) {

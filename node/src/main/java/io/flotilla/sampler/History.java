@@ -3,10 +3,13 @@ package io.flotilla.sampler;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The last hour in 180 points at most, fewer where nobody looked. Thread-safe. */
+/**
+ * A time series of the last hour, with at most 180 points. It has fewer if samples were rare.
+ * Thread-safe.
+ */
 public final class History {
 
-  /** Of samples within five seconds the last one counts. */
+  /** Of the samples within five seconds, only the last is kept. */
   private static final long STEP_MS = 5_000;
 
   private static final long KEPT_MS = 3_600_000;
@@ -26,7 +29,7 @@ public final class History {
     }
   }
 
-  /** The point without which the curve changes least: its neighbours are closest to each other. */
+  /** The index of the best point to drop: the one whose neighbours are closest to each other. */
   private int densest() {
     int densest = 1;
     for (int i = 2; i < points.size() - 1; i++) {
@@ -41,7 +44,7 @@ public final class History {
     return points.get(i + 1).atMs() - points.get(i - 1).atMs();
   }
 
-  /** Oldest first. */
+  /** The points, oldest first. */
   public synchronized List<Point> points() {
     return List.copyOf(points);
   }

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * A sample of a partition, as its replicas reported it.
  *
  * @param partition its number
- * @param replicas by node; one whose node did not answer has no role
- * @param perSecond events a second of late
+ * @param replicas its replicas, sorted by node; a replica whose node did not respond has no role
+ * @param perSecond recent events per second
  */
 public record PartitionSample(int partition, List<ReplicaDescription> replicas, double perSecond) {
 
@@ -19,7 +19,7 @@ public record PartitionSample(int partition, List<ReplicaDescription> replicas, 
     replicas = List.copyOf(replicas);
   }
 
-  /** The replica that leads in the highest term; null = none says so. */
+  /** The leader with the highest term; null if no replica reports that it leads. */
   public @Nullable ReplicaDescription leader() {
     return replicas.stream()
         .filter(replica -> replica.role() == Role.LEADER)
@@ -32,7 +32,7 @@ public record PartitionSample(int partition, List<ReplicaDescription> replicas, 
     return leader == null ? 0 : leader.nodeId();
   }
 
-  /** Replicas that do not do what they should. */
+  /** Replicas that are neither leader nor follower. */
   public List<ReplicaDescription> missing() {
     return replicas.stream()
         .filter(replica -> replica.role() != Role.LEADER && replica.role() != Role.FOLLOWER)
@@ -44,7 +44,7 @@ public record PartitionSample(int partition, List<ReplicaDescription> replicas, 
     return replicas.stream().mapToLong(ReplicaDescription::highWatermark).max().orElse(0);
   }
 
-  /** Its first event. */
+  /** The offset of its first event. */
   public long start() {
     ReplicaDescription leader = leader();
     return leader != null

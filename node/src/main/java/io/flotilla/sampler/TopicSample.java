@@ -4,10 +4,11 @@ import io.flotilla.client.TopicDescription;
 import java.util.List;
 
 /**
- * A topic with its partitions.
+ * A sample of one topic.
  *
- * @param description without its partitions
- * @param partitions in order; fewer than it has when a cluster has more replicas than are told
+ * @param description the topic's description, with an empty partition list
+ * @param partitions the samples of its partitions, sorted by number; some are missing if the
+ *     replica list in the cluster's description was truncated
  */
 public record TopicSample(TopicDescription description, List<PartitionSample> partitions) {
 
@@ -23,7 +24,7 @@ public record TopicSample(TopicDescription description, List<PartitionSample> pa
     return partitions.stream().mapToDouble(PartitionSample::perSecond).sum();
   }
 
-  /** Offsets between start and end of all partitions; compaction may have emptied some. */
+  /** The number of offsets in all partitions. After compaction some may have no event. */
   public long events() {
     return partitions.stream().mapToLong(each -> Math.max(0, each.end() - each.start())).sum();
   }

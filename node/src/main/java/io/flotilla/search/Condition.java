@@ -10,21 +10,21 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A condition that events of a search meet, as it is typed in the command line and in the console.
- * An event that lacks the field never meets it, whatever the operator. Immutable.
+ * A search condition on events, as it is typed in the command line and in the console. An event
+ * that lacks the field never matches, whatever the operator. Immutable.
  */
 public final class Condition {
 
   public static final String FORMS =
       "FIELD=TEXT, FIELD!=TEXT, FIELD~TEXT (contains), FIELD<NUMBER or FIELD>NUMBER. FIELD is key,"
-          + " value, or a path into a value that is JSON, such as .customer.id or .items[0].name."
-          + " Events without the field do not match. A TEXT alone, or ~TEXT, is anywhere in the"
-          + " key, the value or a header.";
+          + " value, or a path into a JSON value, such as .customer.id or .items[0].name."
+          + " Events without the field do not match. A TEXT alone, or ~TEXT, matches anywhere in"
+          + " the key, the value or a header.";
 
   private static final Pattern FORM =
       Pattern.compile("(key|value|(?:\\.[^.=!~<>\\[\\]\\s]+|\\[\\d{1,9}])+)(!=|=|~|<|>)(.*)");
 
-  /** Looks like a field with an operator, and is none. */
+  /** Matches text that looks like a field with an operator, to reject a mistyped condition. */
   private static final Pattern MISTAKEN = Pattern.compile("[\\w.\\[\\] -]+(?:!=|=|~|<|>).*");
 
   private static final Pattern STEP = Pattern.compile("\\.([^.\\[\\]]+)|\\[(\\d+)]");
@@ -44,7 +44,7 @@ public final class Condition {
     this.number = number(operand);
   }
 
-  /** Throws IllegalArgumentException for what is no condition. */
+  /** Throws IllegalArgumentException for an invalid condition. */
   public static Condition parse(String text) {
     Matcher matcher = FORM.matcher(text);
     if (!matcher.matches()) {
@@ -75,9 +75,9 @@ public final class Condition {
   }
 
   /**
-   * It holds for an event.
+   * Whether the event matches.
    *
-   * @param json the event's value, parsed when asked for; a missing node when it is not JSON
+   * @param json the event's value, parsed on demand; a missing node if it is not JSON
    */
   boolean holds(ReceivedEvent event, Supplier<JsonNode> json) {
     if (field.equals(ANYWHERE)) {

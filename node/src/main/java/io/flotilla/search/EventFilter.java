@@ -14,8 +14,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which events a search or a live view wants: key, headers and conditions must all fit, each is
- * optional. A value is parsed at most once. Immutable.
+ * The filter of a search or a live view. Key, headers and conditions are each optional, and all
+ * must match. A value is parsed at most once. Immutable.
  */
 public final class EventFilter implements Predicate<ReceivedEvent> {
 
@@ -35,12 +35,12 @@ public final class EventFilter implements Predicate<ReceivedEvent> {
     this.conditions = List.copyOf(conditions);
   }
 
-  /** The key that is wanted; null: any. */
+  /** The key to match; null: any. */
   byte @Nullable [] key() {
     return key;
   }
 
-  /** It wants every event. */
+  /** Whether every event matches. */
   boolean all() {
     return key == null && headers.isEmpty() && conditions.isEmpty();
   }
@@ -69,7 +69,7 @@ public final class EventFilter implements Predicate<ReceivedEvent> {
     return false;
   }
 
-  /** The value as JSON, parsed when it is first asked for. */
+  /** The value as JSON, parsed on first use. */
   private static final class Value implements Supplier<JsonNode> {
     private final ReceivedEvent event;
     private @Nullable JsonNode parsed;

@@ -11,11 +11,13 @@ import org.jspecify.annotations.Nullable;
  * What to search for, and where. Immutable.
  *
  * @param topic the topic
- * @param partitions only these; empty: the one that the filter's key decides, or all
- * @param from where to begin; null: at the end, backwards, so that the newest events come first
- * @param until where to end, this one left out
- * @param filter which events
- * @param max ends after so many were found
+ * @param partitions the partitions to search; if empty, the partitions that can hold the filter's
+ *     key, or all if it has no key
+ * @param from the start position; if null, the search runs backwards from the end, so that the
+ *     newest events come first
+ * @param until where to end (exclusive)
+ * @param filter the conditions that events must match
+ * @param max the maximum number of results
  */
 public record EventQuery(
     String topic,
@@ -30,10 +32,10 @@ public record EventQuery(
   }
 
   /**
-   * The partitions to read; throws IllegalArgumentException for one too high.
+   * The partitions to read. Throws IllegalArgumentException if one does not exist.
    *
-   * @param count how many there are
-   * @param earlier how many there were before some were added: older events of a key are there
+   * @param count the topic's partition count
+   * @param earlier its earlier partition counts, which determine where a key's older events are
    */
   List<Integer> partitionsOf(int count, List<Integer> earlier) {
     for (int partition : partitions) {

@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Searches the stored events of a topic, forwards from a position, or backwards from the end in
- * ranges that grow. The offsets to read are fixed when it is made, so it can always say what it has
- * not read. Run by one thread; {@link #progress} may be called by any.
+ * increasingly large offset ranges. The offsets to read are fixed at construction, so it can always
+ * report the unread ranges. Run by one thread; {@link #progress} may be called by any thread.
  */
 public final class EventSearch {
 
-  /** Takes what is found. */
+  /** Receives the matching events. */
   public interface Receiver {
-    /** Takes the events found since the last call, maybe none; called several times a second. */
+    /** Receives the events found since the last call, maybe none. Called several times a second. */
     void found(List<ReceivedEvent> events) throws IOException;
   }
 
@@ -33,13 +33,13 @@ public final class EventSearch {
   public enum End {
     /** Everything has been read. */
     DONE,
-    /** As many events as wanted were found. */
+    /** The requested number of events was found. */
     LIMIT,
-    /** Its time was up. */
+    /** The time limit was reached. */
     TIME
   }
 
-  /** Takes events as they are read; false: no more are wanted. */
+  /** Receives events as they are read. Returns false to stop. */
   private interface Reading {
     boolean take(List<ReceivedEvent> events) throws IOException;
   }
@@ -48,7 +48,10 @@ public final class EventSearch {
   private static final Duration POLL = Duration.ofMillis(200);
   private static final long BUFFER_BYTES = 2L << 20;
 
-  /** Backwards without a filter: offsets in the first windows of all partitions together. */
+  /**
+   * The total offsets in the first windows of all partitions, in a backward search without a
+   * filter.
+   */
   private static final long WINDOW_EVENTS = 2_000;
 
   private static final long FILTER_WINDOW_EVENTS = 20_000;
@@ -56,8 +59,8 @@ public final class EventSearch {
   private static final int WINDOW_GROWTH = 4;
 
   /**
-   * Offsets of one partition in the largest window. If time is up within a window, it counts as
-   * unread.
+   * The maximum offsets of one partition in a window. A window cut short by the time limit counts
+   * as unread.
    */
   private static final long WINDOW_MAX = 200_000;
 
@@ -76,16 +79,16 @@ public final class EventSearch {
   private long found;
   private volatile @Nullable Instant reached;
 
-  /** A search that takes as long as it needs. */
+  /** A search without a time limit. */
   public EventSearch(FlotillaClient client, EventQuery query) {
     this(client, query, Map.of(), FOREVER);
   }
 
   /**
-   * Asks for the offsets to read; throws IllegalArgumentException if the topic lacks a partition.
+   * Queries the offsets to read. Throws IllegalArgumentException if a partition does not exist.
    *
-   * @param resume where an earlier search had come to, as {@link #positions} said; may be empty
-   * @param within ends after this time
+   * @param resume the {@link #positions} of an earlier search; may be empty
+   * @param within the time limit
    */
   public EventSearch(
       FlotillaClient client, EventQuery query, Map<Integer, Long> resume, Duration within) {
@@ -105,17 +108,17 @@ public final class EventSearch {
     return query.from() == null ? range.until(offset) : range.from(offset);
   }
 
-  /** Searches, and hands on what it finds. */
+  /** Runs the search, and passes matching events to the receiver. */
   public End run(Receiver receiver) throws IOException {
     return query.from() == null ? backwards(receiver) : forwards(receiver);
   }
 
-  /** What was read; what it found there has been handed on, unless it searches backwards. */
+  /** The progress so far. In a forward search, all matches in the offsets read were delivered. */
   public synchronized SearchProgress progress() {
     return new SearchProgress(ranges, Map.copyOf(unread), found, reached);
   }
 
-  /** For each partition the offset where another search can go on. */
+  /** For each partition, the offset at which another search can resume. */
   public synchronized Map<Integer, Long> positions() {
     Map<Integer, Long> positions = new TreeMap<>();
     unread.forEach(
@@ -133,7 +136,7 @@ public final class EventSearch {
               return found < query.max() && !timeIsUp();
             });
     if (all) {
-      // Offsets that have no event any more were read, too.
+      // Offsets without an event also count as read.
       ranges.forEach(range -> advance(range.partition(), range.until()));
       return End.DONE;
     }
@@ -159,7 +162,7 @@ public final class EventSearch {
     }
   }
 
-  /** A partition has been read to an offset. */
+  /** Records that a partition has been read up to an offset. */
   private synchronized void advance(int partition, long offset) {
     unread.computeIfPresent(partition, (same, range) -> rest(range, offset));
   }
@@ -170,7 +173,7 @@ public final class EventSearch {
     if (query.filter().all()) {
       window = Math.min(window, query.max());
     }
-    // At first all windows reach to the ends of the logs, so they can be read together.
+    // The first windows all extend to the ends of the logs, so they can be read together.
     boolean together = !resumed;
     while (true) {
       List<OffsetRange> windows = new ArrayList<>();
@@ -199,7 +202,7 @@ public final class EventSearch {
     }
   }
 
-  /** Reads windows whole; if time is up meanwhile, false, and they count as unread. */
+  /** Reads the windows completely. Returns false if time runs out; they then count as unread. */
   private boolean readWindows(
       List<OffsetRange> windows, List<ReceivedEvent> fitting, Receiver receiver)
       throws IOException {
@@ -220,7 +223,7 @@ public final class EventSearch {
   }
 
   private void newestFirst(List<ReceivedEvent> fitting, Receiver receiver) throws IOException {
-    // Clocks may have jumped: within a partition its order counts.
+    // Within one partition, sort by offset, because clocks may have jumped.
     fitting.sort(
         (ranges.size() == 1 ? Comparator.comparingLong(ReceivedEvent::offset) : BY_TIME)
             .reversed());
@@ -228,7 +231,7 @@ public final class EventSearch {
     receiver.found(fitting.subList(0, wanted));
     synchronized (this) {
       found += wanted;
-      // What is beyond the limit is read again when the search goes on.
+      // Matches beyond the limit are read again when the search resumes.
       for (ReceivedEvent event : fitting.subList(wanted, fitting.size())) {
         unread.computeIfPresent(
             event.partition(),
@@ -246,7 +249,7 @@ public final class EventSearch {
     return System.nanoTime() - began > timeMax;
   }
 
-  /** Reads ranges side by side, each to its end; false if it was stopped before. */
+  /** Reads the ranges concurrently, each to its end. Returns false if stopped early. */
   private boolean read(Collection<OffsetRange> wanted, Reading reading) throws IOException {
     Map<Integer, Long> begins = new TreeMap<>();
     Map<Integer, Long> open = new HashMap<>();

@@ -10,9 +10,9 @@ import java.util.Map;
 /**
  * A range of offsets in a partition. Immutable.
  *
- * @param logStart the first offset that retention has left
+ * @param logStart the first offset that retention has not deleted
  * @param from the first offset of the range
- * @param until the first offset behind it
+ * @param until the first offset after the range
  */
 public record OffsetRange(int partition, long logStart, long from, long until) {
 
@@ -30,7 +30,7 @@ public record OffsetRange(int partition, long logStart, long from, long until) {
     return new OffsetRange(partition, logStart, from, Math.max(from, Math.min(offset, until)));
   }
 
-  /** What a query has to read, as far as events are kept now; empty ranges, too. */
+  /** The ranges that a query has to read, limited to retained events. Includes empty ranges. */
   public static List<OffsetRange> of(Admin admin, EventQuery query) {
     Map<Integer, Long> starts = offsets(admin, query, StartPosition.earliest(), Map.of());
     Map<Integer, Long> ends = offsets(admin, query, StartPosition.latest(), Map.of());
@@ -53,13 +53,13 @@ public record OffsetRange(int partition, long logStart, long from, long until) {
   /**
    * The offset of a position in each partition.
    *
-   * @param otherwise where no event is at or after the time asked for
+   * @param otherwise the offsets for partitions with no event at or after the requested time
    */
   private static Map<Integer, Long> offsets(
       Admin admin, EventQuery query, StartPosition position, Map<Integer, Long> otherwise) {
     Map<Integer, Long> offsets = new HashMap<>(otherwise);
     if (position instanceof StartPosition.AtOffset at) {
-      offsets.replaceAll((partition, end) -> at.offset()); // It need not be in every partition.
+      offsets.replaceAll((partition, end) -> at.offset()); // It may be out of range.
       return offsets;
     }
     for (PartitionOffsetInfo each : admin.listOffsets(query.topic(), position)) {

@@ -6,12 +6,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a search has read, and what not. Immutable.
+ * The progress of a search. Immutable.
  *
- * @param ranges all that it has to read
- * @param unread what it has not read yet, by partition
+ * @param ranges all ranges to read
+ * @param unread the ranges not read yet, by partition
  * @param found how many events it has found
- * @param reached when the event that it read last was appended; null: it has read none
+ * @param reached the append time of the last event read; null: it has read none
  */
 public record SearchProgress(
     List<OffsetRange> ranges,
@@ -19,12 +19,12 @@ public record SearchProgress(
     long found,
     @Nullable Instant reached) {
 
-  /** Offsets to read; compaction may have emptied some. */
+  /** The number of offsets to read. After compaction some may have no event. */
   public long total() {
     return ranges.stream().mapToLong(OffsetRange::size).sum();
   }
 
-  /** Offsets that were read. */
+  /** The number of offsets that were read. */
   public long scanned() {
     return total() - unread.values().stream().mapToLong(OffsetRange::size).sum();
   }

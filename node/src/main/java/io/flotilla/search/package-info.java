@@ -1,6 +1,6 @@
 /**
- * Search over stored events, for the command line and the console: the same question has one
- * answer.
+ * Search over stored events. The command line and the console share it, so they return the same
+ * results.
  */
 @NullMarked
 package io.flotilla.search;

@@ -3,12 +3,12 @@ package io.flotilla.words;
 import java.time.Duration;
 import java.util.Locale;
 
-/** Numbers, times and foreign text as people read them. Stateless. */
+/** Formats numbers, times and untrusted text for display. Stateless. */
 public final class DisplayFormat {
 
   private DisplayFormat() {}
 
-  /** {@code 101,229}. By hand, because formatting a number makes Java read its locale data. */
+  /** {@code 101,229}. Formatted by hand, because Java's formatter loads locale data. */
   public static String count(long number) {
     StringBuilder digits = new StringBuilder(String.valueOf(number));
     int first = number < 0 ? 1 : 0;
@@ -46,8 +46,8 @@ public final class DisplayFormat {
   }
 
   /**
-   * Text of somebody else, made safe for a terminal and for one line: control characters are
-   * written as escapes, so that an event cannot move the cursor or fake a row.
+   * Makes untrusted text safe for one line of a terminal. Escapes control characters, so that an
+   * event cannot move the cursor or fake a row.
    */
   public static String printable(String text) {
     StringBuilder safe = new StringBuilder(text.length());

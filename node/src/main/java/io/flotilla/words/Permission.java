@@ -7,19 +7,19 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Explains why this process may not write to a path: its owner, and the command that fixes it.
- * Stateless; changes nothing.
+ * Explains why this process may not write to a path: names the path's owner and a command that
+ * fixes the permissions. Stateless; changes nothing.
  */
 public final class Permission {
 
-  /** In the root of a file system; nobody else's business. */
+  /** A system folder in the root of a file system, which the checks ignore. */
   private static final Path LOST = Path.of("lost+found");
 
   private Permission() {}
 
   /**
-   * Why a folder, there or to be made, cannot be written to, or something in it that another user's
-   * run has left; empty: nothing is in the way.
+   * Explains why a folder cannot be created or written, or why a file in it cannot be written, for
+   * example after another user's run. Empty if there is no problem.
    */
   public static Optional<String> obstacle(Path folder) {
     Path there = nearest(folder);
@@ -35,7 +35,7 @@ public final class Permission {
         .map(Permission::denied);
   }
 
-  /** Whose something is that this process may not write to, and what to run. */
+  /** Names the owner of a path that this process may not write to, and a command that fixes it. */
   public static String denied(Path path) {
     Path there = nearest(path);
     String self = owner(Path.of("/proc/self")).orElse(System.getProperty("user.name"));
@@ -47,7 +47,7 @@ public final class Permission {
             .formatted(there, owner, self, self, there);
   }
 
-  /** The place itself, or the folder below which it would be made. */
+  /** The path if it exists, otherwise its nearest existing parent. */
   private static Path nearest(Path path) {
     Path there = path.toAbsolutePath();
     while (there.getParent() != null && !Files.exists(there)) {
@@ -64,7 +64,7 @@ public final class Permission {
     try (Stream<Path> list = Files.list(folder)) {
       return list.filter(each -> !each.endsWith(LOST)).toList().stream();
     } catch (IOException unreadable) {
-      return Stream.empty(); // Not writable either, as a rule; what needs it says so then.
+      return Stream.empty(); // Usually unwritable too; a later write reports it.
     }
   }
 

@@ -7,17 +7,17 @@ import org.jspecify.annotations.Nullable;
 /** Finds the nearest name to a misspelled one. Stateless. */
 public final class Similar {
 
-  /** One letter in so many may be wrong, and no more than a few. */
+  /** One typo is tolerated per this many letters, up to a small maximum. */
   private static final int LETTERS_A_MISTAKE = 3;
 
   private static final int MISTAKES_MAX = 3;
 
-  /** Letters that one slip changes: two of them change places. */
+  /** The edit distance of one typo, in which two letters are swapped. */
   private static final int SLIP = 2;
 
   private Similar() {}
 
-  /** The name that differs least by a slip or two; null when all are written quite otherwise. */
+  /** The nearest name within a few typos; null if none is that close. */
   public static @Nullable String to(String written, Collection<String> names) {
     int most = Math.min(MISTAKES_MAX, written.length() / LETTERS_A_MISTAKE);
     return names.stream()
@@ -27,19 +27,19 @@ public final class Similar {
         .orElse(null);
   }
 
-  /** The name that differs least, however much that is; empty: there are none. */
+  /** The nearest name at any distance; empty if there are no names. */
   public static String nearest(String written, Collection<String> names) {
     return names.stream().min(Comparator.comparingInt(name -> distance(name, written))).orElse("");
   }
 
-  /** What was written is no name of its own, but this one with a slip. */
+  /** Whether the text is probably this name with a typo. */
   public static boolean isSlip(String written, String name) {
     return Math.abs(written.length() - name.length()) <= SLIP && distance(written, name) <= SLIP;
   }
 
-  /** Levenshtein's: letters to add, leave out or replace. */
+  /** The Levenshtein distance: the number of letters to insert, delete or replace. */
   private static int distance(String a, String b) {
-    int same = 0; // What both begin with costs nothing, also no time.
+    int same = 0; // Skip the common prefix, to save time.
     int shorter = Math.min(a.length(), b.length());
     while (same < shorter && a.charAt(same) == b.charAt(same)) {
       same++;

@@ -1,4 +1,4 @@
-/** How numbers, foreign text and missing permissions are said, wherever people read them. */
+/** Formatting of numbers, untrusted text and file permission errors for display. */
 @NullMarked
 package io.flotilla.words;
 

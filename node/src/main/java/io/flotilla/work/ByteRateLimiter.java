@@ -14,15 +14,15 @@ public final class ByteRateLimiter {
   private long dueNanos = System.nanoTime(); // guarded by this
 
   /**
-   * @param bytesPerSecond 0 = no bound
-   * @param closed ends all waiting
+   * @param bytesPerSecond 0 = no limit
+   * @param closed ends all waits when it is counted down
    */
   public ByteRateLimiter(long bytesPerSecond, CountDownLatch closed) {
     this.bytesPerSecond = bytesPerSecond;
     this.closed = closed;
   }
 
-  /** Returns when what was taken before is due. */
+  /** Accounts for the bytes, and blocks until the rate allows the bytes taken earlier. */
   public void take(long bytes) throws InterruptedException {
     if (bytesPerSecond > 0) {
       long wait = due(bytes) - System.nanoTime();

@@ -12,8 +12,8 @@ import java.util.function.Supplier;
  * Retries an asynchronous attempt, with a growing pause. Thread-safe; no thread waits.
  *
  * @param <E> the errors that the caller sees
- * @param errorOf converts what an attempt failed with
- * @param again whether to retry after this error and a pause of so many milliseconds
+ * @param errorOf converts the exception of a failed attempt to such an error
+ * @param again decides whether to retry, given the error and the next pause in milliseconds
  * @param executor runs the attempts after the first
  */
 public record RetryLoop<E extends Throwable>(
@@ -22,7 +22,7 @@ public record RetryLoop<E extends Throwable>(
     BiPredicate<E, Long> again,
     Executor executor) {
 
-  /** The first answer, or the last error. The attempt may throw, too. */
+  /** Completes with the first success, or the last error. The attempt may also throw. */
   public <T> CompletableFuture<T> run(Supplier<CompletableFuture<T>> attempt) {
     CompletableFuture<T> result = new CompletableFuture<>();
     attempt(attempt, 1, result);

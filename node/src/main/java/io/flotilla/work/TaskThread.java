@@ -30,7 +30,7 @@ public final class TaskThread implements Executor, AutoCloseable {
   private volatile @Nullable Thread thread;
   private volatile boolean interrupted;
 
-  /** What was thrown last, empty after a task that went well. Confined to the thread. */
+  /** The last exception's text; empty after a successful task. Confined to the thread. */
   private String thrown = "";
 
   private long toldNanos;
@@ -76,7 +76,7 @@ public final class TaskThread implements Executor, AutoCloseable {
     return () -> timer.cancel(false);
   }
 
-  /** Runs the task once, as soon as those before it are done. */
+  /** Runs the task once, after the tasks that are already queued. */
   @Override
   public void execute(Runnable task) {
     pool.execute(() -> run(task));
@@ -99,7 +99,7 @@ public final class TaskThread implements Executor, AutoCloseable {
     }
   }
 
-  /** Interrupts the task that runs, drops the others, and waits for the end as {@link #end}. */
+  /** Interrupts the running task, drops the others, and waits like {@link #end}. */
   @Override
   public void close() {
     interrupted = true;
@@ -117,7 +117,7 @@ public final class TaskThread implements Executor, AutoCloseable {
   }
 
   private void awaitEnd(Duration max) {
-    if (!Thread.currentThread().equals(thread)) { // It would wait for itself.
+    if (!Thread.currentThread().equals(thread)) { // A thread cannot wait for itself.
       end(pool, name, max);
     }
   }
@@ -140,7 +140,7 @@ public final class TaskThread implements Executor, AutoCloseable {
   public static void end(ExecutorService threads, String name, Duration max) {
     try {
       if (!threads.awaitTermination(max.toMillis(), TimeUnit.MILLISECONDS)) {
-        LOG.warn("{} still runs after {} s; closing continues", name, max.toSeconds());
+        LOG.warn("{} threads did not stop within {} s; continuing shutdown", name, max.toSeconds());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

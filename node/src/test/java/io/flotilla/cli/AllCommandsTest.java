@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
 
-/** What is promised of every command, asked of every command. */
+/** Checks every command against the rules that apply to all commands. */
 final class AllCommandsTest {
 
   private static final int COLUMNS_MAX = 100;

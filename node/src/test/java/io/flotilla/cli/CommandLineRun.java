@@ -6,7 +6,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
-/** Runs a command line in this process and keeps what it wrote. */
+/** Runs a command line in this process and captures its output. */
 record CommandLineRun(int exitCode, String out, String err) {
 
   static CommandLineRun of(String... args) {

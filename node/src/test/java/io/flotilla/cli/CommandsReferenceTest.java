@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
 /**
- * {@code docs/reference/commands.md} is generated from the help of all commands. What many commands
- * have in common stands there once.
+ * {@code docs/reference/commands.md} is generated from the help of all commands. Parts that many
+ * commands share appear there once.
  */
 final class CommandsReferenceTest {
 

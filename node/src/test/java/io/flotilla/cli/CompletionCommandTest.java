@@ -12,9 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * What the shells are given to complete by; they are asked themselves, where they are installed.
- */
+/** Tests the shell completion scripts, in the real shells if they are installed. */
 @Tag("long")
 final class CompletionCommandTest {
 

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Whoever reads a reason in an error finds out what it means. */
+/** A user can look up the meaning of the reason in an error. */
 final class ExplainErrorCommandTest {
 
   @Test

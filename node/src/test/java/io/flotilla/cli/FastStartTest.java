@@ -13,8 +13,8 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /**
- * What makes the command line start fast: it loads little. Counted in classes, not in milliseconds,
- * because a busy machine must not fail the build.
+ * The command line starts fast because it loads few classes. The test counts classes, not
+ * milliseconds, because a busy machine must not fail the build.
  */
 final class FastStartTest {
 

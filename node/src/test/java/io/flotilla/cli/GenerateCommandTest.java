@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the command line writes is what the repository ships, to the byte: there is one source. */
+/** The generated files equal the files in the repository byte for byte, so there is one source. */
 final class GenerateCommandTest {
 
   @ParameterizedTest

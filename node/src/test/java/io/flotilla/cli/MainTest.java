@@ -13,7 +13,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Command lines that need no cluster: what they say and how they exit. */
+/** Tests the output and exit codes of command lines that need no cluster. */
 final class MainTest {
 
   private static final String NOBODY = "127.0.0.1:1";

@@ -13,7 +13,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A configuration is checked without a start: no node, no data, no port. */
+/** A configuration is validated without starting a node, and without using data or ports. */
 final class NodeCommandTest {
 
   private static final String THREE =

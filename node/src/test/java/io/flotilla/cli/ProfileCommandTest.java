@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Profiles: kept for the user, weaker than the environment, which is weaker than a flag. */
+/** Profiles are stored per user. The environment overrides a profile, and a flag overrides both. */
 final class ProfileCommandTest {
 
   @TempDir Path config;

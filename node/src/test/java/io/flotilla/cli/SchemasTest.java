@@ -16,9 +16,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine;
 
 /**
- * What programs read stays: the schema of every command is kept in a file, and fields are only ever
- * added. {@code -Dflotilla.schemas.renew=true} writes the files anew, and refuses when something is
- * missing that was there.
+ * The output for programs stays compatible. The schema of every command is kept in a file, and
+ * fields are only ever added. {@code -Dflotilla.schemas.renew=true} rewrites the files, but fails
+ * if an existing field is missing.
  */
 final class SchemasTest {
 

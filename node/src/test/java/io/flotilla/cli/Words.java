@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The words of an example as a shell would hand them to the program. */
+/** Splits an example into arguments, as a shell would. */
 final class Words {
 
   private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");

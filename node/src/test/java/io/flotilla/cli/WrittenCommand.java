@@ -12,12 +12,12 @@ import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.ParseResult;
 
 /**
- * A command line as a document writes it, held against the parser of the program. Words in capitals
- * ({@code TOPIC}, {@code TOPIC-PARTITION@OFFSET}) stand for any value that the parser takes there,
- * {@code list|use} for each of its words, {@code …} for whatever is missing, {@code $(seq 9)} for
- * any value. Of several commands in a pipe the last of ours is read; behind {@code #}, {@code &&},
- * {@code ;} or {@code >} nothing is. A mention, within a sentence, may leave out what is required,
- * but not name what does not exist; a line to copy is complete.
+ * A command line from a document, checked against the program's parser. Words in capitals ({@code
+ * TOPIC}, {@code TOPIC-PARTITION@OFFSET}) stand for any value that the parser accepts there. {@code
+ * list|use} stands for each of its words, {@code …} for anything omitted, and {@code $(seq 9)} for
+ * any value. In a pipeline, the last Flotilla command is checked. Text after {@code #}, {@code &&},
+ * {@code ;} or {@code >} is ignored. A mention within a sentence may omit required arguments, but
+ * must not name anything that does not exist. A line to copy must be complete.
  */
 public final class WrittenCommand {
 

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 
-/** What browsers have to load, and from how many packages it is made. Skipped without a console. */
+/** Limits the console's download size and its number of packages. Skipped without a console. */
 class BudgetTest {
 
   private static final Path BUILT = Path.of("target/classes/io/flotilla/console/static");

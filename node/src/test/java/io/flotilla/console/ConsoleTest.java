@@ -27,7 +27,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Who is answered by a console, who is refused, and that neither needs the cluster. */
+/** Tests which requests the console serves and which it rejects. Neither needs the cluster. */
 class ConsoleTest {
 
   private static final Duration SOON = Duration.ofSeconds(20);

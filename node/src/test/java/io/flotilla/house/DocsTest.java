@@ -22,8 +22,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Reads all documents: each link leads to a file and each anchor to a heading, each command of ours
- * parses. Links to other sites are not followed. The mutants below show that it would see a fault.
+ * Checks all documents: each link leads to a file, each anchor to a heading, and each Flotilla
+ * command parses. Links to other sites are not followed. The mutants below show that the test
+ * detects mistakes.
  */
 class DocsTest {
 

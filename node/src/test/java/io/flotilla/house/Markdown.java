@@ -11,9 +11,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What a document in Markdown links to, what can be linked to in it, and its code: as much of the
- * language as the house writes, which is headings with #, fences, code spans, inline links, link
- * definitions and HTML's href, src, id and name. Immutable.
+ * The links, anchors and code of a Markdown document. Parses only the syntax that this project
+ * uses: headings with #, fences, code spans, inline links, link definitions and HTML's href, src,
+ * id and name. Immutable.
  */
 record Markdown(List<Found> links, Set<String> anchors, List<Found> mentions, List<Found> lines) {
 

@@ -7,8 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * A page of the documents that is generated from the code. {@link #check} fails when the page is
- * stale; with {@code -Dflotilla.write-reference=true} it writes the page first.
+ * A documentation page that is generated from the code. {@link #check} fails when the page is
+ * stale. With {@code -Dflotilla.write-reference=true} it writes the page first.
  */
 public final class ReferencePage {
 

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Reads the sources of all modules: walls for size, words that hide what a class is for, marks of
- * unfinished work, waiting by the clock. After TigerBeetle's tidy test.
+ * Checks the sources of all modules for size limits, vague class names, markers of unfinished work,
+ * and sleeps. Modelled on TigerBeetle's tidy test.
  */
 class TidyTest {
 

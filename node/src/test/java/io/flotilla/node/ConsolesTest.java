@@ -7,7 +7,7 @@ import io.flotilla.node.config.HttpConfig;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Where a node says that its console is. */
+/** Tests the console address that a node advertises. */
 class ConsolesTest {
 
   private static String address(String host, int port, boolean console) {

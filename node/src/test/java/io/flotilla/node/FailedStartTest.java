@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is told of a node that does not start, or not yet: a process of its own. */
+/** Tests the output of a node that fails to start or waits to start. It runs in its own process. */
 @Tag("long")
 class FailedStartTest {
 

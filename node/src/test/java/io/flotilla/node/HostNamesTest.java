@@ -37,6 +37,6 @@ class HostNamesTest {
   void aNameThatNobodyKnowsHereIsToldAndDoesNotKeepTheNodeFromListening() throws IOException {
     assertThat(doubt("node-1.invalid", "192.0.2.7"))
         .contains("node-1.invalid")
-        .contains("not known here");
+        .contains("cannot be resolved");
   }
 }

@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Control groups as Linux shows them, in files of this test. */
+/** Tests the reading of Linux control groups (cgroups), from files that the test writes. */
 class MachineMemoryTest {
 
   @TempDir Path folder;

@@ -41,7 +41,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a node does about damage before it opens anything; the others only say who they are. */
+/**
+ * Tests how a node handles damage before it opens anything. The other nodes only report their
+ * identity.
+ */
 class StartupRecoveryTest {
 
   private static final String CLUSTER = "c1";

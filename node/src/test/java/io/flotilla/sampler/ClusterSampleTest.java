@@ -9,7 +9,7 @@ import io.flotilla.client.ReplicaDescription.Role;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The figures of a sample, from what nodes answered. */
+/** Tests how the figures of a sample are computed from the nodes' responses. */
 final class ClusterSampleTest {
 
   @Test

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Samples of a cluster that is only described: three nodes and a topic with two partitions. */
+/** Samples of a fake cluster: three nodes and a topic with two partitions. */
 public final class Samples {
 
   private static final long SECOND = Duration.ofSeconds(1).toNanos();

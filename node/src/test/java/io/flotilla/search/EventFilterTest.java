@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What key, headers and conditions of a search let through. */
+/** Tests which events match the key, headers and conditions of a search. */
 final class EventFilterTest {
 
   private static final String ORDER =

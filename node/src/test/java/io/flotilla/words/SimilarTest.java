@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What is taken for a slip of the pen, and what for another name. */
+/** Tests which names count as typos, and which as different names. */
 class SimilarTest {
 
   private static final List<String> NAMES = List.of("orders", "payments", "a", "billing.eu");

@@ -38,7 +38,7 @@ public final class ClientParts implements AutoCloseable {
   private final Set<AutoCloseable> parts = ConcurrentHashMap.newKeySet();
   private final ExitHook exitHook = new ExitHook(parts);
 
-  /** Settings of a client, as {@link io.flotilla.client.FlotillaClient.Builder} explains them. */
+  /** The settings of a client; see {@link io.flotilla.client.FlotillaClient.Builder}. */
   public record Settings(
       String clientName,
       Credentials credentials,
@@ -84,7 +84,7 @@ public final class ClientParts implements AutoCloseable {
 
   @Override
   public void close() {
-    if (Callbacks.running()) { // of a thread that ends with this
+    if (Callbacks.running()) { // close() would wait for this very thread
       new Thread(this::close, "flotilla-client-close").start();
       return;
     }
@@ -92,7 +92,7 @@ public final class ClientParts implements AutoCloseable {
     RuntimeException first = null;
     for (AutoCloseable part : parts) {
       if (part instanceof BatchingProducer producer) {
-        producer.closing(); // Their times run side by side.
+        producer.closing(); // Their close timeouts run concurrently.
       }
     }
     for (AutoCloseable part : new ArrayList<>(parts)) {

@@ -20,9 +20,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows events through a trace: {@link #sending} makes a span for each event that is published
- * and gives it the trace context as headers; {@link #processing} makes one below it while the event
- * is handled. Nodes that push spans add theirs. Thread-safe.
+ * Traces events with OpenTelemetry. {@link #sending} creates a span for each published event, and
+ * adds the trace context to the event's headers. {@link #processing} creates a child span while the
+ * event is handled. Nodes with tracing enabled add their own spans to the trace. Thread-safe.
  */
 public final class EventTracing {
 
@@ -40,19 +40,19 @@ public final class EventTracing {
     this.propagator = openTelemetry.getPropagators().getTextMapPropagator();
   }
 
-  /** Spans go to this; its propagators say which headers events are given. */
+  /** Creates spans with this instance. Its propagators decide which headers are added to events. */
   public static EventTracing of(OpenTelemetry openTelemetry) {
     return new EventTracing(openTelemetry);
   }
 
-  /** The same producer, with spans; closing either closes both. */
+  /** Wraps the producer so that it creates spans. Closing either one closes both. */
   public Producer sending(Producer producer) {
     return new TracedProducer(this, producer);
   }
 
   /**
-   * The same handler, within a span of the event's trace, which is the current one meanwhile; for
-   * {@code Subscriber.forEach} and {@code GroupConsumer.run}.
+   * Wraps the handler so that it runs in a span of the event's trace. That span is current during
+   * the call. For {@code Subscriber.forEach} and {@code GroupConsumer.run}.
    */
   public Consumer<ReceivedEvent> processing(Consumer<ReceivedEvent> handler) {
     return event -> process(event, handler);

@@ -3,8 +3,8 @@ package io.flotilla.client.tracing;
 import io.opentelemetry.api.common.AttributeKey;
 
 /**
- * All names in a client's spans: those of OpenTelemetry's conventions for messaging at one version,
- * the same as nodes have.
+ * All names in a client's spans. They follow one version of OpenTelemetry's semantic conventions
+ * for messaging, the same version that nodes use.
  */
 final class SpanNames {
 

@@ -11,7 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A producer each of whose events has a span until it is answered. Thread-safe. */
+/**
+ * A producer that keeps a span open for each event until publishing it succeeds or fails.
+ * Thread-safe.
+ */
 final class TracedProducer implements Producer {
 
   private final EventTracing tracing;

@@ -33,7 +33,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.TreeMap;
 
-/** Topics, listed two a page. */
+/** A fake admin service for topics. It lists two topics per page. */
 final class ToyAdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
   private static final int PAGE = 2;

@@ -22,8 +22,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the toy nodes share: topics, logs, producers, one leader for everything, and the faults to
- * come. Safe for many threads.
+ * The state that the toy nodes share: topics, logs, producers, one leader for everything, and the
+ * faults to inject. Thread-safe.
  */
 public final class ToyCluster implements AutoCloseable {
 

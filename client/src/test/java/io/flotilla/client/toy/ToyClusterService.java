@@ -10,7 +10,10 @@ import io.flotilla.proto.v1.WatchTopologyResponse;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 
-/** The picture; the watch says once what there is and then nothing, so that hints must do. */
+/**
+ * A fake cluster service. A watch sends the topology once and no updates, so clients must rely on
+ * hints.
+ */
 final class ToyClusterService extends ClusterServiceGrpc.ClusterServiceImplBase {
 
   private final ToyCluster cluster;

@@ -19,7 +19,10 @@ import java.util.Map;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Reading by credit; new events are looked for every few milliseconds. */
+/**
+ * A fake consumer service with credit-based flow control. It polls for new events every few
+ * milliseconds.
+ */
 final class ToyConsumerService extends ConsumerServiceGrpc.ConsumerServiceImplBase {
 
   private final ToyNode node;

@@ -21,7 +21,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One consumer group: shares partitions out evenly, moves as few as need be. Guarded by itself. */
+/**
+ * One consumer group. Assigns partitions evenly and moves as few as possible. Guarded by itself.
+ */
 final class ToyGroup {
 
   /** A partition, in order. */

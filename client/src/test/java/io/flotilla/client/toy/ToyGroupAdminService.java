@@ -24,7 +24,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Groups from the outside, listed one a page. */
+/** A fake admin service for consumer groups. It lists one group per page. */
 final class ToyGroupAdminService extends GroupAdminServiceGrpc.GroupAdminServiceImplBase {
 
   private final ToyCluster cluster;

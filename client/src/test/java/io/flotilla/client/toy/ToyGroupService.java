@@ -18,7 +18,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 
-/** Sessions of members of {@link ToyGroup}s, which all nodes share, and their commits. */
+/** Handles the sessions and commits of members of {@link ToyGroup}s. All nodes share the groups. */
 final class ToyGroupService extends GroupConsumerServiceGrpc.GroupConsumerServiceImplBase {
 
   private final ToyNode node;

@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** One server of a {@link ToyCluster} on a port of its own, which it keeps when started again. */
+/** One server of a {@link ToyCluster}. It has its own port and keeps it across restarts. */
 public final class ToyNode {
 
   private static final Metadata.Key<String> ROUTE =

@@ -20,7 +20,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** Publishing, with the faults that were ordered. */
+/** A fake producer service that injects the faults that a test has requested. */
 final class ToyProducerService extends ProducerServiceGrpc.ProducerServiceImplBase {
 
   private final ToyNode node;

@@ -1,6 +1,6 @@
 /**
- * An honest cluster in memory that speaks the protocol over real connections: keeps sequences and
- * offsets, and fails on request. For tests of the client alone.
+ * A fake in-memory cluster that implements the protocol over real connections. It tracks sequences
+ * and offsets, and fails on request. For tests of the client alone.
  */
 @NullMarked
 package io.flotilla.client.toy;

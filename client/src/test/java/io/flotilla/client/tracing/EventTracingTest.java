@@ -30,7 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** An event is followed from who publishes it to who processes it. */
+/** An event is traced from its producer to the consumer that processes it. */
 @Timeout(60)
 class EventTracingTest {
 

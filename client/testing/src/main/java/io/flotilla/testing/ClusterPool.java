@@ -6,10 +6,10 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ExtensionContext.Store;
 
 /**
- * The clusters that classes share, one for each number of nodes, open or secured; started when
- * first asked for and closed when all tests are done. A cluster that has become full is replaced
- * between classes: to delete a topic takes longer than to start a node. Safe: classes may run in
- * parallel.
+ * The clusters that test classes share, one for each number of nodes, unsecured or secured. Each is
+ * started on first use and closed after all tests. A cluster that has reached its topic limit is
+ * replaced between test classes, because deleting a topic takes longer than starting a node.
+ * Thread-safe: classes may run in parallel.
  */
 @SuppressWarnings("deprecation") // Of JUnit since 5.13, which before closes nothing else.
 final class ClusterPool implements Store.CloseableResource, AutoCloseable {

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Real nodes in this process, on free ports of the loopback and in a temporary folder, which is
+ * Real nodes in this process, on free loopback ports and in a temporary folder. The folder is
  * deleted when the cluster is closed, unless a test failed. Thread-safe.
  */
 public final class FlotillaCluster {
@@ -90,7 +90,7 @@ public final class FlotillaCluster {
         .anyMatch(BindException.class::isInstance);
   }
 
-  /** Starts the nodes that are not running, at once: alone, none would find a majority. */
+  /** Starts all stopped nodes concurrently, because a single node would not find a majority. */
   void startAll() {
     CompletableFuture.allOf(
             nodes.stream()
@@ -106,7 +106,7 @@ public final class FlotillaCluster {
     thread.start();
   }
 
-  /** The servers of all nodes, {@code host:port,host:port}. */
+  /** The addresses of all nodes, {@code host:port,host:port}. */
   public String servers() {
     return nodes.stream().map(NodeHandle::server).collect(Collectors.joining(","));
   }
@@ -114,7 +114,7 @@ public final class FlotillaCluster {
   /**
    * The certificate of a secured cluster's CA, for {@link FlotillaClient.Builder#trust}.
    *
-   * @throws IllegalStateException when the cluster is open
+   * @throws IllegalStateException when the cluster is not secured
    */
   public Path caFile() {
     if (security == null) {
@@ -128,14 +128,14 @@ public final class FlotillaCluster {
     return security != null;
   }
 
-  /** A client that may do everything; the caller closes it. */
+  /** Creates a client with all permissions. The caller closes it. */
   FlotillaClient client() {
     FlotillaClient.Builder client =
         FlotillaClient.builder(servers()).clientName("flotilla-testing");
     return (security == null ? client : client.trust(caFile()).token(security::adminToken)).build();
   }
 
-  /** For a channel that may do everything. */
+  /** Credentials for a gRPC channel with all permissions. */
   ChannelCredentials credentials() {
     return security == null ? InsecureChannelCredentials.create() : security.adminCredentials();
   }
@@ -154,14 +154,14 @@ public final class FlotillaCluster {
   }
 
   /**
-   * The node that leads a partition, as the cluster knows it. Waits, for 20 s at most, until that
-   * is one that runs.
+   * The node that leads a partition, according to the cluster. Waits up to 20 s until the leader is
+   * a running node.
    */
   public NodeHandle leaderOf(TopicHandle topic, int partition) {
     return leaderOf(topic.name(), partition);
   }
 
-  /** The same for a topic by its name in the cluster. */
+  /** Like {@link #leaderOf(TopicHandle, int)}, for a topic given by its name in the cluster. */
   public NodeHandle leaderOf(String topic, int partition) {
     try (FlotillaClient client = client()) {
       return Waiting.until(
@@ -181,7 +181,7 @@ public final class FlotillaCluster {
     return leader != null && node(leader.nodeId()).running() ? node(leader.nodeId()) : null;
   }
 
-  /** Where the nodes have their data. */
+  /** The folder with the nodes' data. */
   public Path folder() {
     return folder;
   }
@@ -216,7 +216,9 @@ public final class FlotillaCluster {
     kept = true;
   }
 
-  /** Stops all nodes, and deletes what they stored. JUnit would close it with the first class. */
+  /**
+   * Stops all nodes and deletes their data. JUnit would close the cluster after the first class.
+   */
   void close() {
     CompletableFuture.allOf(
             nodes.stream()

@@ -26,11 +26,12 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * FlotillaCluster}, {@link FlotillaClient}, {@link Producer}, {@link Admin}, a {@link
  * ManagedChannel} to node 1 for generated stubs, {@link TestNames}, {@link TopicHandle} and {@link
  * Subscriber} with {@link Topic}, {@link GroupHandle} with {@link Group}, and String with {@link
- * Server}. Each test method has its own of all of these but the cluster; they are closed after it.
+ * Server}. Each test method gets its own instances of all of these except the cluster. They are
+ * closed after the test.
  *
- * <p>When a test fails, the nodes' last log lines, if Logback is there, and their folder are
- * printed, and the folder is kept; otherwise nothing is printed but what another SLF4J provider of
- * the tests prints. Safe: classes and methods may run in parallel, unless they stop nodes of a
+ * <p>When a test fails, the nodes' folder is kept and its path is printed. With Logback, the nodes'
+ * last log lines are printed too. Otherwise nothing is printed, except by another SLF4J provider of
+ * the tests. Thread-safe: classes and methods may run in parallel, unless they stop nodes of a
  * cluster that they share.
  */
 public final class FlotillaExtension
@@ -62,7 +63,7 @@ public final class FlotillaExtension
   private final boolean fresh;
   private final boolean secure;
 
-  /** For {@link FlotillaTest}, which says the rest. */
+  /** Used by {@link FlotillaTest}, which supplies the settings. */
   FlotillaExtension() {
     this(0, false, false);
   }
@@ -78,12 +79,12 @@ public final class FlotillaExtension
     return new FlotillaExtension(nodes, false, false);
   }
 
-  /** The same, but a cluster that no other class has. */
+  /** The same extension, with a cluster that is not shared with other classes. */
   public FlotillaExtension fresh() {
     return new FlotillaExtension(nodes, true, secure);
   }
 
-  /** The same, but secured: see {@link FlotillaTest#secure}. */
+  /** The same extension, with a secured cluster: see {@link FlotillaTest#secure}. */
   public FlotillaExtension secure() {
     return new FlotillaExtension(nodes, fresh, true);
   }

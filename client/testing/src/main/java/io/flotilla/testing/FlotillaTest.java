@@ -9,8 +9,8 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * A test class that talks to a cluster, which is started in this process, once for all classes that
- * ask for the same. What may be injected, {@link FlotillaExtension} says.
+ * Marks a test class that uses a cluster. The cluster is started in this process, once for all
+ * classes with the same settings. {@link FlotillaExtension} lists what can be injected.
  */
 @Documented
 @Inherited
@@ -26,8 +26,8 @@ public @interface FlotillaTest {
   boolean fresh() default false;
 
   /**
-   * Whether connections are encrypted, and callers need a token. What is injected is an
-   * administrator's; {@link FlotillaCluster#caFile} is for clients of your own.
+   * Whether connections are encrypted, and callers need a token. Injected objects have
+   * administrator rights. Use {@link FlotillaCluster#caFile} for your own clients.
    */
   boolean secure() default false;
 }

@@ -7,8 +7,9 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * On a {@link GroupHandle}: a consumer group of this test's own. It is there once a consumer has
- * joined it by {@link GroupHandle#name}. Within a test the same name is the same group.
+ * Marks a {@link GroupHandle} parameter: a consumer group that is private to this test. It exists
+ * once a consumer has joined it under {@link GroupHandle#name}. Within a test, the same name means
+ * the same group.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

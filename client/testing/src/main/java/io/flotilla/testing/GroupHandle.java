@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer group that one test has for itself, with its committed offsets. Every call blocks.
+ * A consumer group that is private to one test, with its committed offsets. Every call blocks.
  * Thread-safe.
  */
 public final class GroupHandle {
@@ -27,15 +27,15 @@ public final class GroupHandle {
     this.admin = admin;
   }
 
-  /** Its name in the cluster, the test's prefix included: what consumers join. */
+  /** Its name in the cluster, including the test's prefix. Consumers join with this name. */
   public String name() {
     return name;
   }
 
   /**
-   * How many events it has not committed, in all partitions that its members have or that it has
-   * committed in; 0 when there is no such group yet. A partition in which nothing was ever
-   * committed counts from its beginning, wherever the group starts to read.
+   * The number of uncommitted events, over all partitions that are assigned or have a committed
+   * offset. Returns 0 if the group does not exist yet. A partition without a committed offset
+   * counts from its beginning, wherever the group starts to read.
    */
   public long lag() {
     return Waiting.until(
@@ -43,9 +43,9 @@ public final class GroupHandle {
   }
 
   /**
-   * Waits until it has committed everything in all partitions of the topics that its members read:
-   * each partition is with a member, or the members have left, and {@link #lag} is 0. A group that
-   * nobody has joined yet is not caught up.
+   * Waits until the group has committed everything in all partitions of the topics that its members
+   * read. This means that {@link #lag} is 0, and that each partition is assigned or the members
+   * have left. A group that no consumer has joined yet is not caught up.
    */
   public void awaitCaughtUp(Duration timeout) {
     Waiting.until(

@@ -4,7 +4,9 @@ import java.util.ServiceLoader;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.SLF4JServiceProvider;
 
-/** Finds the SLF4J provider of the tests, if they have one. None comes with this library. Safe. */
+/**
+ * Finds the SLF4J provider of the tests, if they have one. This library includes none. Thread-safe.
+ */
 final class LogProvider {
 
   private static final String VERBOSITY = "slf4j.internal.verbosity";
@@ -12,7 +14,7 @@ final class LogProvider {
 
   private LogProvider() {}
 
-  /** Begins to log; that nobody prints it is no news, in tests, and SLF4J does not warn of it. */
+  /** Initialises SLF4J without its warning about a missing provider, which is normal in tests. */
   static synchronized void begin() {
     if (System.getProperty(VERBOSITY) != null || isThere()) {
       return;

@@ -6,8 +6,8 @@ import io.flotilla.node.config.NodeConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node of the cluster, which a test may stop or kill and start again; after each test those that
- * do not run are started. For one thread at a time; the calls block.
+ * A node of the cluster, which a test may stop or kill and start again. Stopped nodes are restarted
+ * after each test. For one thread at a time; the calls block.
  */
 public final class NodeHandle {
 
@@ -26,7 +26,7 @@ public final class NodeHandle {
     return config.id();
   }
 
-  /** Where it serves, {@code host:port}. */
+  /** Its address, {@code host:port}. */
   public String server() {
     ClusterNode self = config.self();
     return self.host() + ":" + self.grpcPort();
@@ -37,7 +37,9 @@ public final class NodeHandle {
     return running != null;
   }
 
-  /** Stops it as an operator does: it hands its leaderships over first. Nothing when it is. */
+  /**
+   * Stops the node gracefully: it transfers its leaderships first. Does nothing if it is stopped.
+   */
   public synchronized void stop() {
     FlotillaNode node = running;
     running = null;
@@ -47,14 +49,15 @@ public final class NodeHandle {
   }
 
   /**
-   * Ends it without notice, as nearly to a crash as a node in a living process can: connections are
-   * cut, the others find out by themselves that their leader is gone, and what its store had only
-   * in memory is lost and comes back from the Raft log at the next start. Nothing when it does not
-   * run.
+   * Simulates a crash, as far as that is possible inside a running process. Connections are cut,
+   * and the other nodes have to detect that their leader is gone. Data that the store had only in
+   * memory is lost, and is restored from the Raft log at the next start. Does nothing if the node
+   * is not running.
    *
-   * <p>It is no crash in this: files are closed in order, and what the log had accepted is written,
-   * so that nothing is torn, and an event whose publisher was cut off may be there afterwards.
-   * Killed processes, cut networks and disks that fail are what the project's cluster tests have.
+   * <p>Unlike in a real crash, files are closed cleanly, and entries that the log had accepted are
+   * written. So there are no torn writes, and an event whose publisher was disconnected may be
+   * stored afterwards. The project's cluster tests cover killed processes, network partitions and
+   * disk failures.
    */
   public synchronized void kill() {
     FlotillaNode node = running;
@@ -64,7 +67,10 @@ public final class NodeHandle {
     }
   }
 
-  /** Starts it on what it had on disk; returns when it serves. Nothing when it runs. */
+  /**
+   * Starts the node with its data on disk, and returns when it serves. Does nothing if it is
+   * running.
+   */
   public synchronized void start() {
     if (running != null) {
       return;

@@ -13,8 +13,8 @@ import java.util.Queue;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the last lines that the nodes log, instead of printing them: they are shown when a test
- * fails. For the whole process, as loggers are. Safe.
+ * Keeps the last lines that the nodes log, instead of printing them. They are shown when a test
+ * fails. Applies to the whole process, as loggers do. Thread-safe.
  */
 final class NodeLogs {
 
@@ -30,7 +30,7 @@ final class NodeLogs {
 
   private NodeLogs() {}
 
-  /** Takes what nodes log from now on; where another logger than Logback is used, nothing. */
+  /** Captures the nodes' logs from now on. Does nothing if the logger is not Logback. */
   static synchronized void take() {
     if (taken) {
       return;
@@ -54,7 +54,7 @@ final class NodeLogs {
     LINES.add(line);
   }
 
-  /** Apart, so that Logback's classes are only asked for where it is used. */
+  /** A separate class, so that Logback's classes are loaded only when Logback is used. */
   private static final class Taker extends AppenderBase<ILoggingEvent> {
 
     private final PatternLayoutEncoder encoder = new PatternLayoutEncoder();

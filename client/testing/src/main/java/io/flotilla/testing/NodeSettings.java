@@ -22,7 +22,7 @@ import java.util.List;
 
 /**
  * Settings of nodes in tests: the defaults, but with little memory, short election timeouts, and
- * tolerance for a nearly full disk. Pure, but for the choice of ports.
+ * tolerance for a nearly full disk. Pure, except for the choice of ports.
  */
 final class NodeSettings {
 
@@ -39,7 +39,7 @@ final class NodeSettings {
         : clientPort();
   }
 
-  /** Addresses with two ports each that nobody uses now. */
+  /** Addresses with two free ports each. */
   static List<ClusterNode> freeAddresses(int size) {
     List<ClusterNode> addresses = new ArrayList<>();
     for (int id = 1; id <= size; id++) {

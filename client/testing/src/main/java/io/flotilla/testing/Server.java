@@ -6,7 +6,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** On a String: the servers of the cluster, {@code host:port,host:port}. */
+/** Marks a String parameter that receives the cluster's servers, {@code host:port,host:port}. */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.PARAMETER)

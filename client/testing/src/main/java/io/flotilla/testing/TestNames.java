@@ -43,7 +43,7 @@ public final class TestNames {
     return prefix + shortName;
   }
 
-  /** What all names of the test begin with. */
+  /** The prefix of all names of the test. */
   public String prefix() {
     return prefix;
   }

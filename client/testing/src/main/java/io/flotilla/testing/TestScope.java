@@ -14,8 +14,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one test method, or the once-for-all part of one class, has for itself: a prefix of names,
- * and what was injected. Safe.
+ * The resources of one test method, or of the class-level methods of one class: a name prefix and
+ * the injected objects. Thread-safe.
  */
 final class TestScope {
 
@@ -91,7 +91,7 @@ final class TestScope {
             SubscribeOptions.builder().topic(topic.name()).from(StartPosition.earliest()).build());
   }
 
-  /** Closes what was injected. Topics stay: no other test has their names. */
+  /** Closes the injected objects. Topics are kept, because no other test uses their names. */
   synchronized void close() {
     if (channel != null) {
       channel.shutdownNow();

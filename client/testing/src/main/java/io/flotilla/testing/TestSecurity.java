@@ -35,7 +35,7 @@ record TestSecurity(ClusterFile cluster, Path folder) {
         SecurityConfig.Mode.ENFORCE, folder.resolve(ClusterFile.NAME).toString());
   }
 
-  /** A new one for each call: tests may take longer than a token lasts. */
+  /** Creates a new token on each call, because tests may run longer than a token is valid. */
   String adminToken() {
     return cluster.adminToken("flotilla-testing", Instant.now());
   }

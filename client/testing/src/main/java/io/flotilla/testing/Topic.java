@@ -7,9 +7,9 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * A topic of this test's own: on a {@link TopicHandle}, or on a {@link
- * io.flotilla.client.Subscriber}, which then reads it from its beginning. Within a test the same
- * name is the same topic.
+ * Marks a parameter that receives a topic private to this test. The parameter is a {@link
+ * TopicHandle}, or a {@link io.flotilla.client.Subscriber} that reads the topic from its beginning.
+ * Within a test, the same name means the same topic.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
@@ -22,6 +22,6 @@ public @interface Topic {
   /** How many partitions, 1 to 5,000. */
   int partitions() default 1;
 
-  /** How many replicas, 1 to the number of nodes; 0: the smaller of 3 and the nodes. */
+  /** How many replicas, 1 to the number of nodes; 0: the smaller of 3 and the number of nodes. */
   int replicas() default 0;
 }

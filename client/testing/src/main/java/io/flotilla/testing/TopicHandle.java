@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A topic that one test has for itself. Every call blocks. Thread-safe. */
+/** A topic that is private to one test. Every call blocks. Thread-safe. */
 public final class TopicHandle {
 
   private final String name;
@@ -37,22 +37,22 @@ public final class TopicHandle {
     return partitions;
   }
 
-  /** Publishes an event without key; its position, once it is acknowledged. */
+  /** Publishes an event without a key, and returns its position once it is acknowledged. */
   public Position publish(String value) {
     return publish(Event.of(value));
   }
 
-  /** Publishes an event with a key; its position, once it is acknowledged. */
+  /** Publishes an event with a key, and returns its position once it is acknowledged. */
   public Position publish(String key, String value) {
     return publish(Event.of(key, value));
   }
 
-  /** Publishes an event; its position, once it is acknowledged. */
+  /** Publishes an event, and returns its position once it is acknowledged. */
   public Position publish(Event event) {
     return producer.publish(name, event).join();
   }
 
-  /** All events so far: in order within each partition. */
+  /** Returns all events so far, in order within each partition. */
   public List<ReceivedEvent> events() {
     List<ReceivedEvent> events = new ArrayList<>();
     try (Subscriber reader = client.subscribe(fromStart().untilEnd(true).build())) {
@@ -61,7 +61,9 @@ public final class TopicHandle {
     return events;
   }
 
-  /** Waits until there are so many events, and returns them; in order within each partition. */
+  /**
+   * Waits until there are {@code count} events, and returns them, in order within each partition.
+   */
   public List<ReceivedEvent> awaitEvents(int count, Duration timeout) {
     long deadline = System.nanoTime() + timeout.toNanos();
     List<ReceivedEvent> events = new ArrayList<>();

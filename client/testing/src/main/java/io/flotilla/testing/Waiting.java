@@ -13,10 +13,10 @@ final class Waiting {
   private Waiting() {}
 
   /**
-   * What the look finds first, at the latest when the time is over.
+   * Polls until {@code look} returns a value, and returns that value. Fails after the timeout.
    *
-   * @param look null: not yet
-   * @param found what there is instead, for the {@link AssertionError}
+   * @param look returns null while the condition is not met
+   * @param found describes the actual state, for the {@link AssertionError}
    */
   static <T> T until(Duration timeout, Supplier<@Nullable T> look, Supplier<String> found) {
     long deadline = System.nanoTime() + timeout.toNanos();

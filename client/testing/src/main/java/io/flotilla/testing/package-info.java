@@ -1,6 +1,6 @@
 /**
- * Tests against real nodes in the process of the tests: {@link io.flotilla.testing.FlotillaTest} on
- * a class, and parameters of its methods are what they need.
+ * Runs tests against real nodes in the test process. Put {@link io.flotilla.testing.FlotillaTest}
+ * on a class, and declare what its methods need as parameters.
  */
 @NullMarked
 package io.flotilla.testing;

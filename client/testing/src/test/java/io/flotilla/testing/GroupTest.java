@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** A test asks how far its consumers are. */
+/** A test can query the progress of its consumers. */
 @FlotillaTest
 class GroupTest {
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
 
-/** What a test asks for as a parameter is there, and is its own. */
+/** The parameters that a test declares are injected, and belong to that test alone. */
 @FlotillaTest
 class InjectionTest {
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A node goes without notice: what was acknowledged is there. */
+/** Acknowledged events survive when a node is killed. */
 @FlotillaTest(nodes = 3)
 @Tag("long")
 class KilledNodeTest {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests of somebody who logs by something else than Logback: a JVM of their own for each. */
+/** Tests projects that use another logging provider than Logback. Each case runs in its own JVM. */
 @Tag("campaign")
 class ProviderTest {
 

@@ -24,7 +24,7 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary;
 
-/** Whole runs of tests: what is shared, what is printed, and what is left. */
+/** Tests complete test runs: what they share, what they print, and what they leave behind. */
 class RunTest {
 
   /** Where the clusters of the run had their data. */

@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
-/** A program is tested with the rights that it will have. */
+/** A program is tested with the permissions that it will have. */
 @FlotillaTest(secure = true)
 class SecureTest {
 

@@ -15,7 +15,7 @@ import org.slf4j.helpers.NOPMDCAdapter;
 import org.slf4j.spi.MDCAdapter;
 import org.slf4j.spi.SLF4JServiceProvider;
 
-/** An SLF4J provider as somebody may have one; only there where it is registered. */
+/** An SLF4J provider such as a user may have. It is active only where it is registered. */
 public final class TheirLogging implements SLF4JServiceProvider {
 
   private final Map<String, Logger> loggers = new ConcurrentHashMap<>();

@@ -1,4 +1,4 @@
-/** Tests of the test mode, some of them run by JUnit within JUnit. */
+/** Tests of the test mode. Some of them run JUnit within JUnit. */
 @NullMarked
 package io.flotilla.testing;
 

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A bad batch is rejected, and the stream it came on goes on. */
+/** An invalid batch is rejected, and its stream stays open. */
 class BadBatchTest {
   private static final EventBatch GOOD = Batches.plain(Batches.event("key", "value"));
   private static final ByteString PAYLOAD = Batches.payload(Batches.event("key", "value"));

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A bad fetch ends that fetch, bad credit ends the stream, and neither harms the node. */
+/** An invalid fetch ends that fetch, and invalid credit ends the stream. Neither harms the node. */
 class BadFetchStreamTest {
   private static final int CREDIT = 1 << 20;
   private static final int FETCHES_TOO_MANY = 1_100;

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Ways to misuse consumer groups: each is refused clearly, through every node. */
+/** Each misuse of consumer groups is rejected with a clear error, through every node. */
 class BadGroupTest {
   private static final Duration ANSWER_MAX = Duration.ofSeconds(10);
 

@@ -2,7 +2,7 @@ package io.flotilla.cluster.badinput;
 
 import java.util.stream.Stream;
 
-/** Names that are no topic's: path tricks, control characters, look-alikes, too much. */
+/** Invalid topic names: path traversal, control characters, look-alikes, excessive length. */
 final class BadNames {
   private static final int SHOWN_MAX = 24;
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What is wrong with a publish is told, and nobody else notices. */
+/** An invalid publish gets an error that explains it. Other clients are not affected. */
 class BadPublishTest {
   private static final int KIB = 1 << 10;
   private static final int MIB = 1 << 20;

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What is wrong with a read is told, with the valid range where there is one. */
+/** An invalid read gets an error that explains it, with the valid range if there is one. */
 class BadReadTest {
   private static final long AFTER_YEAR_9999 = 253_402_300_800_000L;
 

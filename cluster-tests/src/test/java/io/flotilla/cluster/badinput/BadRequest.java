@@ -15,11 +15,11 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * A call that must be refused.
+ * A call that must be rejected.
  *
- * @param name what is wrong with it
- * @param call makes it, blocking, and throws what came back
- * @param reasons what it may be refused with; the status code follows from the catalogue
+ * @param name what is wrong with the call
+ * @param call makes the call, blocks, and throws the error that it returns
+ * @param reasons the accepted error reasons; the status code follows from the error catalogue
  */
 record BadRequest(String name, Consumer<Wire> call, Set<ErrorReason> reasons) {
   /** A topic that is there, with {@link #PARTITIONS} partitions, for requests wrong elsewhere. */

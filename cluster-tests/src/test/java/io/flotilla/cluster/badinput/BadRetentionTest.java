@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What is wrong with settings and trims is told, and nothing of it is done. */
+/** Invalid settings and trims get an error that explains them, and have no effect. */
 class BadRetentionTest {
   @RegisterExtension static final TestCluster cluster = TestCluster.shared();
 

@@ -56,8 +56,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Hostile clients of a secured node, before and after they log in. While their connections are
- * still open, a new user is served, and the node's log has stayed short.
+ * Hostile clients attack a secured node, before and after they log in. While their connections are
+ * still open, a new user is served and the node's log stays short.
  */
 @Tag("long")
 class BadTlsTest {

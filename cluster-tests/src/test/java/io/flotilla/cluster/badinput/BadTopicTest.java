@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What is wrong with a request about topics is told, and nothing of it is done. */
+/** An invalid request about topics gets an error that explains it, and has no effect. */
 class BadTopicTest {
   @RegisterExtension static final TestCluster cluster = TestCluster.shared();
 

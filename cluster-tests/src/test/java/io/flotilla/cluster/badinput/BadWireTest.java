@@ -34,7 +34,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Bytes that are no request of ours at all. After each of them the node serves as before. */
+/**
+ * Sends bytes that are not a Flotilla request at all. After each case the node serves as before.
+ */
 class BadWireTest {
   private static final int ROUNDS = 50;
   private static final int SOCKET_MILLIS_MAX = 20_000;

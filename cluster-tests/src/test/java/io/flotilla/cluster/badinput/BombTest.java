@@ -30,8 +30,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Payloads that unfold to far more than they say, or to nothing: refused when they are published,
- * without taking the memory that they ask for.
+ * Tests payloads that decompress to far more than they declare, or to nothing. They are rejected
+ * when they are published, without allocating the memory that they claim.
  */
 class BombTest {
   private static final int UNFOLDED_BYTES = 512 << 20;

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** What a client sends on a connection, in HTTP/2 written by hand (RFC 9113). Confined. */
+/** Hand-written HTTP/2 frames (RFC 9113) that a client sends on a connection. Not thread-safe. */
 final class Frames {
   static final int DATA = 0;
   static final int RESET = 3;

@@ -1,4 +1,4 @@
-/** Requests that no sane client sends, what they are answered with, and that they harm nobody. */
+/** Tests that invalid and hostile requests get the right errors and do no harm. */
 @NullMarked
 package io.flotilla.cluster.badinput;
 

@@ -23,9 +23,9 @@ import java.util.Random;
 import java.util.function.Consumer;
 
 /**
- * Runs scenarios on one cluster, one after the other, each on a topic of its own under full load,
- * and judges each. A scenario in which too little was acknowledged or nothing was hurt is void,
- * which is a failure. Confined to the test's thread.
+ * Runs scenarios on one cluster, one after the other, and checks each. Each scenario has its own
+ * topic under full load. It fails as void if too few events were acknowledged or no fault was
+ * injected. Confined to the test's thread.
  */
 final class Campaign {
   /** The availability that is promised; see DESIGN, "What it must reach". */

@@ -12,9 +12,9 @@ import java.util.Random;
 import java.util.TreeMap;
 
 /**
- * The campaign for hours, by hand: all scenarios in an order of the seed's, again and again until
- * the time is over. One line a scenario, a verdict at the end; exit code 1 when a promise was
- * broken.
+ * Runs the campaign for hours, started by hand. Repeats all scenarios until the time is up, in an
+ * order that the seed determines. Prints one line per scenario and a verdict at the end. Exits with
+ * 1 if a guarantee was violated.
  */
 public final class CampaignMain {
   private static final long DISK_BYTES = 4L << 30;

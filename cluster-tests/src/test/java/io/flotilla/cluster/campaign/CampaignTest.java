@@ -16,8 +16,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * A minute of each scenario on three nodes, each on a network, a disk and a clock of its own, under
- * everything that clients do. {@code -Dflotilla.scenario.seconds=N} makes them longer.
+ * Runs each scenario for a minute on three nodes, under all kinds of client load. Each node has its
+ * own network, disk and clock. {@code -Dflotilla.scenario.seconds=N} makes the scenarios longer.
  */
 @Tag("campaign")
 class CampaignTest {

@@ -16,9 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Every kind of fault once, on three nodes under everything that clients do: the campaign in a few
- * minutes. Left out is what RestartInTurnTest, DisksInTurnTest and MovedNodesTest do to all nodes
- * in turn. {@link CampaignTest} has a minute of each.
+ * A short campaign of a few minutes: injects every kind of fault once, on three nodes under all
+ * kinds of client load. Omits the rolling operations that RestartInTurnTest, DisksInTurnTest and
+ * MovedNodesTest cover. {@link CampaignTest} runs each fault for a minute.
  */
 @Tag("long")
 class EachFaultTest {

@@ -28,9 +28,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A node dies right before and right after each step that makes something durable or tells somebody
- * of it, as leader and as follower, under load. Nothing acknowledged is lost, and replicas are
- * equal in the end. A point that is never come by fails the test.
+ * Crashes a node right before and right after each step that makes data durable or reports that it
+ * is. The node is under load, as leader and as follower. No acknowledged event is lost, and the
+ * replicas are equal at the end. A failpoint that is never reached fails the test.
  */
 @Tag("campaign")
 class FailPointsTest {

@@ -22,8 +22,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Three nodes with default settings become five, then two founders leave, under all that clients
- * do. Times are printed and not judged: five nodes share the machine.
+ * A cluster with default settings grows from three nodes to five, then two of the original nodes
+ * leave. All kinds of client load run meanwhile. Times are printed but not checked, because five
+ * nodes share the machine.
  */
 @Tag("campaign")
 class GrowAndShrinkTest {

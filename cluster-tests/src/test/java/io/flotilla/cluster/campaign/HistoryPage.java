@@ -13,8 +13,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A scenario as a page: verdict, how many events were acknowledged in each fifth of a second with
- * the faults beside it, and what is broken. One file, no script, nothing from elsewhere.
+ * Renders a scenario as an HTML page: the verdict, the acknowledged events per fifth of a second
+ * beside the faults, and the violations. The page is one file, without scripts or external
+ * resources.
  */
 final class HistoryPage {
   private static final long SLOT_NANOS = 200_000_000;

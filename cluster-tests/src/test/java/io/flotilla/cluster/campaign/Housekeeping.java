@@ -20,8 +20,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a cluster busy with what seldom happens: a log that is written and trimmed all the time,
- * and one of few keys that is compacted. One thread of its own.
+ * Keeps a cluster busy with work that is normally rare. One log is continuously written and
+ * trimmed, and one log with few keys is compacted. Runs on its own thread.
  */
 final class Housekeeping {
   private static final int EVENTS = 40;

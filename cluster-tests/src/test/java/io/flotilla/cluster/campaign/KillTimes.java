@@ -8,8 +8,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * How long writes to a partition stood still when its leader was killed: the longest time between
- * two acknowledgements of it then. Confined to the test's thread.
+ * Measures how long writes to a partition stalled when its leader was killed. That is the longest
+ * gap between two of its acknowledgements at that time. Confined to the test's thread.
  */
 final class KillTimes {
   private static final long AROUND_NANOS = 15_000_000_000L;

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A replica moves to another node, and at each step of the move the node dies that takes it, under
- * load. The move is completed all the same, and nothing acknowledged is lost.
+ * A replica moves to another node under load. At each step of the move, the node that performs the
+ * step crashes. The move still completes, and no acknowledged event is lost.
  */
 @Tag("campaign")
 class MovePointsTest {

@@ -22,9 +22,9 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Nodes that break a promise are found out: a campaign that could not fail would prove nothing.
- * Each mutant meets the scenario that its fault shows in; the judge must name the promise, or one
- * of them.
+ * The campaign detects mutants: nodes that violate a guarantee on purpose. A campaign that could
+ * not fail would prove nothing. Each mutant runs in the scenario that exposes its bug. The checker
+ * must name the violated guarantee, or one of them.
  */
 @Tag("campaign")
 class MutantsTest {

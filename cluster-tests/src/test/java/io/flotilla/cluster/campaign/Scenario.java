@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What happens to a cluster, one round of it: it ends with every node running, and the network, the
- * disks and the clocks healed. A scenario is as many rounds as its time has room for.
+ * One round of faults on a cluster. A round ends with every node running, and with the network, the
+ * disks and the clocks healed. A scenario repeats as many rounds as fit into its time.
  */
 enum Scenario {
   /** The leader of a partition dies, and comes back. */

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Where a scenario acts: the cluster, its load, and chance. Each verb is noted in the history and
- * counts as a fault, unless it heals. Confined to the test's thread.
+ * The context of a scenario: the cluster, its load, and a random source. Each action is recorded in
+ * the history and counts as a fault, unless it heals one. Confined to the test's thread.
  */
 final class Stage {
   private static final Duration MARGIN = Duration.ofSeconds(30);

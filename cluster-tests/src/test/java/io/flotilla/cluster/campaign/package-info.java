@@ -1,6 +1,7 @@
 /**
- * The campaign: scenarios that hurt a cluster under everything that clients do, and a judge for
- * each. From JUnit a minute each, from cluster-tests/run-campaign for hours.
+ * The fault injection campaign: scenarios that inject faults into a cluster under all kinds of
+ * client load, and check the results. JUnit runs each for a minute. cluster-tests/run-campaign runs
+ * them for hours.
  */
 @NullMarked
 package io.flotilla.cluster.campaign;

@@ -23,7 +23,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Nobody gets an open cluster without having said so, and no container more than it needs. */
+/** A cluster is unsecured only on request, and no container has more privileges than it needs. */
 class ChartSecurityTest {
 
   static final String PROMETHEUS = "networkPolicy.httpFrom[0].namespaceSelector.matchLabels.team";

@@ -19,9 +19,10 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
- * What Kubernetes refuses to change of a set that is there, and what volumes and nodes are found
- * by, is as it was stored: an upgrade never meets a field that cannot be changed. {@code
- * -Dflotilla.chart.renew=true} stores new sets of values; what is stored is never changed by it.
+ * Compares the chart with stored copies, so that an upgrade never changes an immutable field. It
+ * covers the fields of a StatefulSet that Kubernetes refuses to change, and the fields that
+ * identify volumes and nodes. {@code -Dflotilla.chart.renew=true} stores new sets of values, but
+ * never changes the stored ones.
  */
 class FrozenTest {
   private static final Path STORED =

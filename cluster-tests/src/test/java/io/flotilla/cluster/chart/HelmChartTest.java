@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What the chart renders is valid, complete, and starts nodes that find each other. */
+/** The rendered chart is valid and complete, and starts nodes that find each other. */
 class HelmChartTest {
   private static final Path CHART = Chart.FOLDER;
 

@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What Helm prints after an installation leads to the first event, and to what comes next. */
+/** The notes that Helm prints after an installation lead to the first event and the next steps. */
 class NotesTest {
   private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");
 

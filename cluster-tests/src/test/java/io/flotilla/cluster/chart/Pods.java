@@ -39,9 +39,9 @@ import java.util.concurrent.TimeUnit;
 import org.testcontainers.DockerClientFactory;
 
 /**
- * The pods of a rendered StatefulSet as containers: what its specification says of command,
- * environment, mounts, users, rights and memory is done as a kubelet would do it, as far as Docker
- * can. Names of pods are resolved as the headless service would. Confined to the test's thread.
+ * Runs the pods of a rendered StatefulSet as containers. Applies command, environment, mounts,
+ * users, privileges and memory as a kubelet would, as far as Docker can. Pod names resolve as they
+ * would through the headless service. Confined to the test's thread.
  */
 final class Pods implements AutoCloseable {
   private static final String RACK = "zone-a";

@@ -26,9 +26,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The command of the chart's hook, as it is rendered for five nodes that become three, against real
- * nodes on loopback. Helm deletes pods when it ends with 0. The job's pod is not run, and a script
- * answers in the place of Kubernetes' DNS.
+ * Runs the command of the chart's hook against real nodes on loopback, as rendered for scaling from
+ * five nodes to three. Helm deletes pods when the command exits with 0. The job's pod is not run,
+ * and a script stands in for Kubernetes' DNS.
  */
 @Tag("campaign")
 class RemoveNodesHookTest {

@@ -29,9 +29,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The chart's own values, rendered and run: three pods form a cluster under the rights, mounts and
- * memory that they would have, their probes answer, and one that is stopped leaves in its grace.
- * What only Kubernetes itself could show is in the chart's README.
+ * Renders the chart with its own values and runs it. Three pods form a cluster with the privileges,
+ * mounts and memory that they would have in Kubernetes. Their probes respond, and a stopped pod
+ * exits within its grace period. The chart's README lists what only Kubernetes itself could test.
  */
 @Tag("container")
 class RenderedPodsTest {

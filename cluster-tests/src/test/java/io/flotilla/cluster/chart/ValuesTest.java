@@ -18,7 +18,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** An operator's values: each is explained, and one that would do harm is refused. */
+/** Each of the chart's values is documented, and harmful values are rejected. */
 class ValuesTest {
   private static final Path VALUES = Chart.FOLDER.resolve("values.yaml");
   private static final Path SCHEMA = Chart.FOLDER.resolve("values.schema.json");

@@ -1,5 +1,6 @@
 /**
- * The Helm chart, without a Kubernetes: what it renders, and whether that is what Kubernetes knows.
+ * Tests the Helm chart without Kubernetes: what it renders, and whether that is valid for
+ * Kubernetes.
  */
 @NullMarked
 package io.flotilla.cluster.chart;

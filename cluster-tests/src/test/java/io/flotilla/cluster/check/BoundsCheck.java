@@ -9,9 +9,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * O5 and R1: where a log begins and ends never goes back in real time, and an end lies behind
- * everything that was acknowledged before it was asked for. For one partition, two sweeps over
- * time: the highest that was known when a call began is compared with what the call answered.
+ * Checks O5 and R1 for one partition. The start and the end of a log never move backwards in real
+ * time. A returned end is past every event that was acknowledged before the call. Two sweeps over
+ * time compare each call's result with the highest value known when the call started.
  */
 final class BoundsCheck {
   private final Findings findings;

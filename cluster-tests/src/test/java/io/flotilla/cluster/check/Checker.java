@@ -35,8 +35,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges a history in one pass per promise, without search: linear in writes, reads and stored
- * events. Every replica that holds the topic must have been recorded, also an empty one. Confined.
+ * Checks a history in one pass per guarantee, without search. The time is linear in writes, reads
+ * and stored events. Every replica of the topic must have been recorded, even an empty one. Not
+ * thread-safe.
  */
 public final class Checker {
   private final History history;

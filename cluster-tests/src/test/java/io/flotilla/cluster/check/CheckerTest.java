@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The judge itself is judged: a good history passes, and each anomaly made by hand is found. */
+/** Tests the checker itself: a valid history passes, and each hand-made anomaly is found. */
 class CheckerTest {
   private static final int NODES = 3;
 

@@ -4,9 +4,9 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 
 /**
- * Something that a client saw, apart from publishing and reading. Times are {@code
- * System.nanoTime}, which all processes of a machine share; a call's answer that never came has
- * completed at {@link Long#MAX_VALUE}.
+ * An observation of a client, other than a publish or a read. Times are {@code System.nanoTime},
+ * which all processes of a machine share. A call without a response completes at {@link
+ * Long#MAX_VALUE}.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "fact")
 @JsonSubTypes({

@@ -6,7 +6,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/** What judges have found; only the first few of each kind. Confined. */
+/** The violations that the checks found. Keeps only the first few of each kind. Not thread-safe. */
 final class Findings {
   private static final int FACTS_PER_INVARIANT_MAX = 5;
 

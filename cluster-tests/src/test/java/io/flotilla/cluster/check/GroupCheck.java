@@ -19,9 +19,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * G1 to G7 for one partition of one group, linear but for sorting by time: one owner a generation,
- * generations that rise for each member, a commit only of the newest owner and never undone, and no
- * event below what is committed that nobody got.
+ * Checks G1 to G7 for one partition of one group, in linear time except for sorting by time. Each
+ * generation has one owner, and each member's generations increase. Only the newest owner commits,
+ * and no commit is undone. Every event below the committed offset was delivered.
  */
 final class GroupCheck {
   private final Findings findings;

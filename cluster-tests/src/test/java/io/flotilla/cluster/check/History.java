@@ -13,8 +13,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
- * Everything that the clients of one topic were told, and what the replicas held in the end. Safe:
- * writers and readers record while they run; {@link Checker} judges when they have stopped.
+ * All responses that the clients of one topic received, and the final contents of the replicas.
+ * Thread-safe: writers and readers record while they run. {@link Checker} checks the history after
+ * they have stopped.
  */
 public final class History {
   private final Queue<Invocation> invocations = new ConcurrentLinkedQueue<>();

@@ -13,8 +13,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A history as a file, a JSON object a line, so that it can be judged again, by this judge or by
- * another. Reads what it wrote.
+ * Writes a history to a file, one JSON object per line, and reads it back. So it can be checked
+ * again, by this checker or by another.
  */
 public final class HistoryFile {
   private static final ObjectMapper JSON = new ObjectMapper();

@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * M1, M2, M4, and whatever must be refused: what was acknowledged about topics is known to every
- * node in the end, a name that comes back is another topic, no process forgets metadata that it
- * had.
+ * Checks M1, M2, M4, and that calls which must be rejected were rejected. Every node eventually has
+ * each acknowledged change to topics. A reused name is a new topic. No process loses metadata that
+ * it had.
  */
 final class MetadataCheck {
   private final Findings findings;

@@ -1,4 +1,4 @@
 package io.flotilla.cluster.check;
 
-/** An event at its place: as a reader received it, or as a replica holds it. */
+/** An event with its position, as a reader received it or as a replica stores it. */
 public record Seen(int partition, long offset, String value) {}

@@ -1,6 +1,6 @@
 package io.flotilla.cluster.check;
 
-/** A promise that was broken, with the facts that show it. */
+/** A violated guarantee, with the facts that show the violation. */
 public record Violation(Invariant invariant, String facts) {
 
   /** The promises, by their usual short names. */

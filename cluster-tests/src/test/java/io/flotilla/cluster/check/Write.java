@@ -2,12 +2,13 @@ package io.flotilla.cluster.check;
 
 /**
  * One publish of one event, as its writer saw it. {@code partition} and {@code offset} are -1
- * unless acknowledged; an outcome that stayed unknown completes at {@link Long#MAX_VALUE}.
+ * unless it was acknowledged. A publish with an unknown outcome completes at {@link
+ * Long#MAX_VALUE}.
  *
- * @param writer who wrote; its sequences rise in the order of its calls
+ * @param writer the writer; its sequences increase in the order of its calls
  * @param value unique in the whole history
  * @param invokedNanos System.nanoTime before the call
- * @param completedNanos System.nanoTime after the answer
+ * @param completedNanos System.nanoTime after the response
  */
 public record Write(
     int writer,

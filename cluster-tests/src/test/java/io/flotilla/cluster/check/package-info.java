@@ -1,4 +1,4 @@
-/** Judges of a history: nothing acknowledged is lost, nothing twice, order holds. Pure. */
+/** Checks a history: no acknowledged event is lost, none is duplicated, and order holds. Pure. */
 @NullMarked
 package io.flotilla.cluster.check;
 

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Commands that are stopped while others are measured, and what a command says. Stateless. */
+/** Suspends processes while others are measured, and captures a command's output. Stateless. */
 final class Commands {
   private static final long SIGNAL_SECONDS = 10;
 

@@ -13,9 +13,9 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Measures Flotilla beside Kafka with and without fsync: starts each, warms it, then loads them in
- * turn, round after round, so that a noisy minute hits all of them. The cluster that is not
- * measured is stopped (SIGSTOP), since an idle one takes processor time, too.
+ * Compares Flotilla with Kafka, with and without fsync. Starts and warms up each cluster, then
+ * loads them in turn for several rounds, so that noise affects all of them. The cluster that is not
+ * being measured is suspended (SIGSTOP), because an idle cluster uses CPU too.
  */
 public final class Compare {
 

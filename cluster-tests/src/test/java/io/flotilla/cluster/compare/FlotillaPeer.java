@@ -17,7 +17,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Three nodes by {@code flotilla up}, as a user starts them; loaded by {@code flotilla bench}. */
+/**
+ * Three nodes, started by {@code flotilla up} as a user would. {@code flotilla bench} generates the
+ * load.
+ */
 final class FlotillaPeer implements Peer {
   private static final Pattern NODE = Pattern.compile("node \\d+: pid (\\d+),.*");
   private static final String READY = "ready: ";

@@ -14,9 +14,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Three brokers of Apache Kafka that are controllers, too (KRaft), with the heap and the collector
- * of Kafka's own start scripts; loaded by KafkaLoad. Each append to a topic is synced before it is
- * acknowledged ({@code flush.messages=1}), as Flotilla always does.
+ * Three Apache Kafka brokers that are also controllers (KRaft), with the heap and the garbage
+ * collector of Kafka's own start scripts. KafkaLoad generates the load. Each append to a topic is
+ * synced before it is acknowledged ({@code flush.messages=1}), as Flotilla always does.
  */
 final class KafkaPeer implements Peer {
   private static final int BROKERS = 3;

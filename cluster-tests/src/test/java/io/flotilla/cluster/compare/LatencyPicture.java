@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Latencies by percentile, as SVG: a panel for each load that has some, both axes logarithmic. */
+/** Plots latencies by percentile as SVG, one panel per load with latencies, on logarithmic axes. */
 final class LatencyPicture {
   private static final int WIDTH = 460;
   private static final int HEIGHT = 320;

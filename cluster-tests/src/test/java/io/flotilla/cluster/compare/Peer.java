@@ -3,7 +3,7 @@ package io.flotilla.cluster.compare;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.List;
 
-/** A cluster of three that is measured. Confined to one thread. */
+/** A three-node cluster that is measured. Confined to one thread. */
 interface Peer extends AutoCloseable {
 
   /** As it is called in the table. */

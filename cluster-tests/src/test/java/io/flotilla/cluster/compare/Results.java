@@ -16,8 +16,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * What was measured, and the report: a table in Markdown, all of it as JSON, and the latencies as a
- * picture. Confined to one thread.
+ * The measurements and their report: a Markdown table, all data as JSON, and a latency chart.
+ * Confined to one thread.
  */
 final class Results {
 

@@ -4,19 +4,20 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What the peers are loaded with.
+ * A load that runs against each cluster.
  *
- * @param name of its topic
- * @param title in the report
- * @param mode publish (closed loop), lone (one event of each producer under way), end-to-end (open
- *     loop), read (what was published before, from the beginning)
+ * @param name the name of its topic
+ * @param title its title in the report
+ * @param mode publish (closed loop), lone (one event in flight per producer), end-to-end (open
+ *     loop), read (previously published events, from the beginning)
  * @param size bytes of a value; 0: real events, see {@link #REAL_EVENTS}
- * @param compression as Kafka calls it; {@link #DEFAULTS}: compression, linger and size of batches
- *     are what each client does by itself
- * @param rate events a second; 0: as fast as acknowledgements come
- * @param clients producers, or readers each of which reads everything
- * @param batchBytes what a batch is to have when it is sent, unless the defaults are measured
- * @param skew so many of a hundred events have the same key, the others a thousand; 0: no keys
+ * @param compression by its Kafka name; {@link #DEFAULTS}: each client uses its default
+ *     compression, linger and batch size
+ * @param rate events per second; 0: as fast as acknowledgements arrive
+ * @param clients the number of producers, or of readers that each read everything
+ * @param batchBytes the target size of a batch, unless the defaults are measured
+ * @param skew the percentage of events with the same key, while the others use a thousand keys; 0:
+ *     no keys
  */
 record Workload(
     String name,

@@ -38,10 +38,10 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The console as operators use it: Chromium, driven by the scripts in {@code src/test/console}, on
- * three nodes in use. Long for what a browser takes. Skipped, aloud, without Node.js or Chromium;
- * never in CI. Pictures are in {@code target/console}. In order, for the last ones hurt the
- * cluster.
+ * Tests the console in Chromium, on three nodes that are in use. The scripts in {@code
+ * src/test/console} drive the browser, which makes this a long test. Without Node.js or Chromium it
+ * is skipped with a message, but never in CI. Screenshots are in {@code target/console}. The tests
+ * run in order, because the last ones inject faults.
  */
 @Tag("long")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

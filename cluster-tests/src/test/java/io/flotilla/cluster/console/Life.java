@@ -20,8 +20,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Something to look at: a topic of 500 events with ten keys, a group that left in the middle of it,
- * one with a member. Confined.
+ * Test data for the console: a topic of 500 events with ten keys, a group that stopped in the
+ * middle of it, and a group with a member. Not thread-safe.
  */
 final class Life implements AutoCloseable {
   private static final int EVENTS = 500;

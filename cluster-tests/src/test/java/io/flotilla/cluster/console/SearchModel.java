@@ -18,8 +18,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Random searches, gone on with until all is seen, held against the plain list of what was
- * published. Confined.
+ * Runs random searches and resumes each until it is complete. Compares the results with a plain
+ * list of the published events. Not thread-safe.
  */
 final class SearchModel {
   private static final ObjectMapper JSON = new ObjectMapper();

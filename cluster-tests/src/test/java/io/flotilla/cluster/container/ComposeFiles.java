@@ -27,9 +27,9 @@ import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
 
 /**
- * {@code docker/compose.yaml} and what it is made of: whether its parts agree. The nodes'
- * configuration is read by what reads it in them. Each file's text may be another one, to show that
- * a fault is seen. Confined.
+ * Checks that {@code docker/compose.yaml} and the files that it uses are consistent. Parses the
+ * nodes' configuration with the nodes' own code. A test can replace the text of each file, to show
+ * that a mistake is detected. Not thread-safe.
  */
 final class ComposeFiles {
   static final Path ROOT = Path.of(System.getProperty("flotilla.home", "..")).toAbsolutePath();

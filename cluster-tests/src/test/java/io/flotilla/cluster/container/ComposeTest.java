@@ -34,9 +34,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * {@code docker compose -f docker/compose.yaml up -d}, by Compose itself: what is shipped, but for
- * the ports of this machine and the project's name, so that nobody's own cluster is in the way or
- * hurt. Prometheus and Grafana are not started: their images would have to be pulled.
+ * Runs {@code docker compose -f docker/compose.yaml up -d} with the real Compose. Only the host
+ * ports and the project name differ from the shipped file, to avoid conflicts with a developer's
+ * own cluster. Prometheus and Grafana are not started, because their images would have to be
+ * pulled.
  */
 @Tag("container")
 class ComposeTest {

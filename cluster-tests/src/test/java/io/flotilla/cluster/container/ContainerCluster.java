@@ -32,10 +32,10 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.testcontainers.DockerClientFactory;
 
 /**
- * Three containers of the image, each as an operator would run it: read-only root, no capabilities,
- * a gibibyte of memory, a volume. They have fixed addresses in a network of their own, so that the
- * test and the nodes reach each other by the same ones (Linux only). Confined to the test's thread;
- * nothing outlives the JVM.
+ * Three containers of the image, each run as an operator would: read-only root, no capabilities, 1
+ * GiB of memory, a volume. They have fixed addresses in their own network, so that the test and the
+ * nodes use the same addresses (Linux only). Confined to the test's thread. Nothing outlives the
+ * JVM.
  */
 final class ContainerCluster
     implements BeforeAllCallback, AfterTestExecutionCallback, AfterAllCallback {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A cluster of containers from the image keeps its promises, whatever Docker does to them. */
+/** A cluster of containers from the image keeps its guarantees, whatever Docker does to them. */
 @Tag("container")
 class ContainersTest {
   private static final Duration SOON = ContainerCluster.SOON;

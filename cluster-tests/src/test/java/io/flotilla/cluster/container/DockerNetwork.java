@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Assumptions;
 import org.testcontainers.DockerClientFactory;
 
 /**
- * A network of containers whose addresses are fixed and reached from the test, too (Linux only).
+ * A Docker network with fixed container addresses that the test can reach too (Linux only).
  * Confined to the test's thread.
  */
 public final class DockerNetwork {

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * {@code docker/entrypoint} with a folder in the place of the container's root: what it starts, and
- * how much memory it gives; and {@code docker/health}.
+ * Tests what {@code docker/entrypoint} starts, and with how much memory. A folder stands in for the
+ * container's root. Also tests {@code docker/health}.
  */
 class EntrypointTest {
   private static final Duration SOON = Duration.ofSeconds(20);

@@ -19,7 +19,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code docker/build.sh} puts into the image: the same each time, and one platform's. */
+/**
+ * The files that {@code docker/build.sh} puts into the image are reproducible, and for one platform
+ * only.
+ */
 @Tag("container")
 @Tag("campaign")
 class StagingTest {

@@ -1,4 +1,4 @@
-/** The image that docker/build.sh makes, as a cluster of containers. */
+/** Tests the image that docker/build.sh builds, as a cluster of containers. */
 @NullMarked
 package io.flotilla.cluster.container;
 

@@ -22,9 +22,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Whether topics that come and go leave anything behind: topics are created, written to and deleted
- * for minutes, one after the other; then threads, open files, live heap and disk of the nodes are
- * compared with those at the beginning.
+ * Measures whether topic churn leaks resources. Creates, writes and deletes topics for minutes, one
+ * after the other. Then compares the nodes' threads, open files, live heap and disk usage with the
+ * initial values.
  */
 final class ChurnFigures {
   private static final Duration LASTS = Duration.ofSeconds(Integer.getInteger("figures.s", 600));

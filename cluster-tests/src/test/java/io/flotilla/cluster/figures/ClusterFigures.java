@@ -22,21 +22,21 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures a cluster of real processes with the Java client and prints one line a figure; medians
- * of windows in one run. Arguments: nodes (1 or 3), then the figures that are wanted.
+ * Measures a cluster of real processes with the Java client and prints one line per figure. Figures
+ * are medians over time windows of one run. Arguments: nodes (1 or 3), then the figures to measure.
  *
  * <ul>
- *   <li>Without arguments, all of these: {@code rest} (memory), {@code throughput} of 1 KiB events,
- *       {@code lone} (one synchronous publish), {@code kill} (the pause when a leader is killed),
- *       {@code start} of a node.
+ *   <li>By default, all of these: {@code rest} (memory), {@code throughput} of 1 KiB events, {@code
+ *       lone} (one synchronous publish), {@code kill} (the pause when a leader is killed), {@code
+ *       start} of a node.
  *   <li>Only when named: {@code memory} (many partitions under load), {@code groups} (very many
- *       members), {@code takeover} (a consumer is killed), {@code churn} (topics come and go),
- *       {@code idle} (clients that do nothing), {@code topics} (thousands of them), {@code
+ *       members), {@code takeover} (a consumer is killed), {@code churn} (topics are created and
+ *       deleted), {@code idle} (idle clients), {@code topics} (thousands of them), {@code
  *       neighbour} (a quiet topic beside a busy one), {@code topics-kill} and {@code topics-delete}
- *       (a node is killed, a topic is deleted, among thousands), {@code restart} of all nodes in
- *       turn under load.
- *   <li>By itself: {@code watch}, what metrics, console and traces cost; {@code drain} of a node
- *       that holds gigabytes; {@code secure}, what TLS, tokens and rules cost.
+ *       (a node is killed or a topic is deleted, with thousands of topics), {@code restart} (a
+ *       rolling restart under load).
+ *   <li>Only alone: {@code watch} (the cost of metrics, console and traces), {@code drain} of a
+ *       node that holds gigabytes, {@code secure} (the cost of TLS, tokens and rules).
  * </ul>
  */
 public final class ClusterFigures {

@@ -23,7 +23,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/** How long data take to leave a disk: when their topic is deleted, and their node is drained. */
+/** Measures how long it takes to free disk space when a topic is deleted or a node is drained. */
 final class DiskFigures {
   /** Or replicas would leave the one full node before it is drained. */
   static final String NO_BALANCING = "partitions.balance-after: 0s";

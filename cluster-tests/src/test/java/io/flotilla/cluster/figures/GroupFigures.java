@@ -21,9 +21,9 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Many members: a thousand in one group, then a thousand groups of two, each joining at once, at
- * rest, at work, and when the node is killed that coordinates. Members are stock stubs, all in this
- * process, so its own share of the machine counts against the figures.
+ * Measures a thousand members in one group, then a thousand groups of two. Each case is measured
+ * while all join concurrently, while idle, under load, and when the coordinator's node is killed.
+ * The members are generated stubs in this process, so its CPU use worsens the figures.
  */
 final class GroupFigures {
   private static final int MEMBERS = Integer.getInteger("figures.members", 1_000);

@@ -23,9 +23,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * What clients cost that do nothing: ten thousand subscriptions at the end of a topic, then as many
- * producers with an identity and a stream each, spread over the nodes. Memory, threads and
- * processor time of the nodes before, with and after them.
+ * Measures the cost of idle clients, spread over the nodes. First there are ten thousand
+ * subscriptions at the end of a topic, then as many producers with an identity and a stream each.
+ * Reports the nodes' memory, threads and CPU time before, during and after.
  */
 final class IdleFigures {
   private static final int COUNT = Integer.getInteger("figures.clients", 10_000);

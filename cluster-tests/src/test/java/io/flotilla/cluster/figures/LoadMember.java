@@ -22,8 +22,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a group on a stock stub, one of very many in this process: acknowledges what it is
- * delivered at once, and goes to the next channel with its token when its stream breaks.
+ * A group member on a generated stub, one of very many in this process. Acknowledges each delivery
+ * immediately. When its stream breaks, it reconnects with its token on the next channel.
  */
 final class LoadMember implements StreamObserver<ConsumeResponse> {
   private static final long AGAIN_MS = 100;

@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How much memory nodes take while many partitions are written to for minutes, as fast as they take
- * it: a line every so often, with the resident set of each node, and the largest one at the end. A
- * node that ends meanwhile ends the run.
+ * Measures the memory of nodes while many partitions are written at full speed for minutes. Prints
+ * each node's resident set size periodically, and the maximum at the end. The run ends if a node
+ * exits.
  */
 final class MemoryUnderLoad {
 

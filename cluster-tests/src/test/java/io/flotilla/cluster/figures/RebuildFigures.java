@@ -19,9 +19,9 @@ import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
 /**
- * Measures what the rebuild of a replica costs: how fast it goes, and what a lone synchronous
- * publish beside it takes, against one while nothing is rebuilt. Arguments: megabytes to rebuild
- * (300), then raft.rebuild-bytes-per-second (0 = no bound).
+ * Measures the speed of a replica's rebuild, and the latency of a single synchronous publish with
+ * and without a rebuild. Arguments: megabytes to rebuild (300), then raft.rebuild-bytes-per-second
+ * (0 = no limit).
  */
 public final class RebuildFigures {
 

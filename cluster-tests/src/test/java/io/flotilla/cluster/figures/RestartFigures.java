@@ -14,9 +14,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How long a partition pauses while the nodes are restarted in turn, at half of the load that they
- * took just before. Each partition has a topic and a producer of its own. Confined to the caller's
- * thread.
+ * Measures how long a partition pauses during a rolling restart, at half the throughput measured
+ * just before. Each partition has its own topic and producer. Confined to the caller's thread.
  */
 final class RestartFigures {
   private static final int ROUNDS = Integer.getInteger("figures.rounds", 2);

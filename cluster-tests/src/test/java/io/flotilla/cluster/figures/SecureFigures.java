@@ -29,9 +29,9 @@ import java.util.function.ToDoubleFunction;
 import org.HdrHistogram.Histogram;
 
 /**
- * What security costs. An open and a secured cluster take turns under the same load, so that a
- * drift of the machine hits both. The secured one is called by a user with a token and a rule.
- * Confined to the caller's thread.
+ * Measures the cost of security. An unsecured and a secured cluster take turns under the same load,
+ * so that changes in the machine's speed affect both. A user with a token and a rule calls the
+ * secured cluster. Confined to the caller's thread.
  */
 final class SecureFigures {
   private static final int PAIRS = Integer.getInteger("figures.rounds", 6);

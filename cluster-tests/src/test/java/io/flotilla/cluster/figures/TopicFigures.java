@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** What thousands of topics cost, and what topics that share a Raft group cost each other. */
+/** Measures the cost of thousands of topics, and how topics in one Raft group affect each other. */
 final class TopicFigures {
 
   private static final int TOPICS = Integer.getInteger("figures.topics", 2_000);

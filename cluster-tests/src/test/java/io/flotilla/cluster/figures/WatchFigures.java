@@ -32,11 +32,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * What it costs to be watched: the same load at a pace that leaves the machine room, so that CPU
- * for the same work can be compared, in turns with nobody looking, with each node's metrics read
- * every second, with two pages of the console open on each node, and with every event in a trace
- * whose spans go to a collector. Of a cluster of its own. Confined to the caller's thread, but for
- * the watchers.
+ * Measures the CPU cost of monitoring on a separate cluster. The load is constant and below the
+ * machine's capacity, so that CPU time for the same work can be compared. Four cases take turns: no
+ * monitoring, each node's metrics scraped every second, two console pages open on each node, and
+ * every event traced to a collector. Confined to the caller's thread, except for the watchers.
  */
 final class WatchFigures {
   private static final int ROUNDS = Integer.getInteger("figures.rounds", 7);

@@ -1,5 +1,6 @@
 /**
- * The figures that README and release notes quote, by {@code cluster-tests/figures}. Not a test.
+ * Measures the figures that the README and the release notes quote. Run by {@code
+ * cluster-tests/figures}. Not a test.
  */
 @NullMarked
 package io.flotilla.cluster.figures;

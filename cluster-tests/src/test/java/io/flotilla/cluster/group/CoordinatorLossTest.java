@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The node that leads a group's coordinator is killed, or the one that leads a partition, or both
- * are one: nobody is expelled, nothing moves, and consumption goes on.
+ * Kills the node that leads a group's coordinator, a partition, or both. No member is expelled, no
+ * partition is reassigned, and consumption continues.
  */
 @Tag("campaign")
 class CoordinatorLossTest {

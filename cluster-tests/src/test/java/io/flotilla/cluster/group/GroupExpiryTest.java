@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What becomes of consumer groups, and their offsets, that nobody uses. */
+/** Tests the expiry of unused consumer groups and their offsets. */
 @Tag("long")
 class GroupExpiryTest {
   private static final Duration SOON = Duration.ofSeconds(30);

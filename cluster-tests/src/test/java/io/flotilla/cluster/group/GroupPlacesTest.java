@@ -24,7 +24,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Where a group begins, and what is left of it, in topics that nobody reads yet or any more. */
+/**
+ * Tests a group's start position and remaining offsets in topics that no member reads yet, or any
+ * more.
+ */
 class GroupPlacesTest {
   private static final Duration SOON = Duration.ofSeconds(30);
 

@@ -28,7 +28,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A consumer group's life, by stock stubs through any node. */
+/** Tests the lifecycle of a consumer group, with generated stubs through any node. */
 class GroupTest {
   private static final Duration SOON = Duration.ofSeconds(30);
   private static final int PARTITIONS = 4;

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Who has left is out of the group when {@code close} answers, and whatever happens meanwhile. */
+/** A member is out of the group when {@code close} returns, whatever happens meanwhile. */
 @Tag("long")
 class LeavingMembersTest {
   private static final Duration SOON = Duration.ofSeconds(60);

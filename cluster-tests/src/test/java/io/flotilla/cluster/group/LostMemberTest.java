@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The five ways to lose a member, under load, each with the time until its partitions are consumed
- * again by the one that is left.
+ * Tests the five ways to lose a member under load. Each measures the time until the remaining
+ * member consumes the lost member's partitions.
  */
 @Tag("campaign")
 class LostMemberTest {

@@ -36,10 +36,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a consumer group as a process of its own, on stock stubs: joins, acknowledges each
- * event when it is done with it, and writes down what it is told, a line each, with {@code
- * System.nanoTime}, which all processes of a machine share. When its stream breaks it goes to the
- * next server with its session token. A line "leave" on its input has it leave.
+ * A consumer group member in its own process, on generated stubs. It joins and acknowledges each
+ * event after processing it. It records each message that it receives as a line with {@code
+ * System.nanoTime}, which all processes of a machine share. When its stream breaks, it reconnects
+ * to the next server with its session token. It leaves when it reads the line "leave" from its
+ * input.
  */
 public final class MemberMain {
   private static final long PAUSE_MS = 50;

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 
-/** One {@link MemberMain}, and what it wrote down. Confined to the thread of the test. */
+/** One {@link MemberMain} process and its records. Confined to the test's thread. */
 final class MemberProcess implements AutoCloseable {
   private static final Duration SIGNAL_MAX = Duration.ofSeconds(10);
 

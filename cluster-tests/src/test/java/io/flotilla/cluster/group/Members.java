@@ -31,8 +31,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The members of one consumer group, each a process, and the judge of what they wrote down.
- * Confined to the thread of the test.
+ * The member processes of one consumer group, and the checks of their records. Confined to the
+ * test's thread.
  */
 final class Members implements AutoCloseable {
   private static final Duration STABLE_MAX = Duration.ofSeconds(60);

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Members come and go under 2,000 events a second. */
+/** Members join and leave under a load of 2,000 events per second. */
 @Tag("campaign")
 class RebalanceTest {
   private static final int PARTITIONS = 12;

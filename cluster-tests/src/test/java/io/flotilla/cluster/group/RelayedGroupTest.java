@@ -28,9 +28,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A member is handed every event, also by a node without a replica of its own, and of batches with
- * more events than may be unacknowledged at once. It was handed the first thousand of each; found
- * by a campaign on five nodes.
+ * A member receives every event, even through a node that has no replica, and even if a batch
+ * exceeds the limit of unacknowledged events. A campaign on five nodes found that it received only
+ * the first thousand events of each batch.
  */
 class RelayedGroupTest {
   private static final String TOPIC = "groups-relayed";

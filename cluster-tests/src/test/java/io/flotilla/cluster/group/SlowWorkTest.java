@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** A member that works for long on what it was given, while another one joins. */
+/** A member takes a long time to process its events while another member joins. */
 @Tag("long")
 class SlowWorkTest {
   private static final String TOPIC = "groups-slow";

@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How long after SIGKILL of one of two members its partitions are consumed again by the other, each
- * time with a group of its own, at defaults.
+ * Measures the time from the SIGKILL of one of two members until the other consumes its partitions.
+ * Each run uses a new group with default settings.
  */
 public final class TakeoverFigures {
   private static final int PARTITIONS = 6;

@@ -11,8 +11,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A few events a second into each partition of a topic, so that the first one that is delivered
- * says when a partition is consumed again, and members on a small machine keep up. One thread.
+ * Publishes a few events per second to each partition of a topic. So the first delivery shows when
+ * a partition is consumed again, and members on a small machine keep up. One thread.
  */
 final class Trickle implements AutoCloseable {
   private static final long EVERY_MS = 50;

@@ -1,4 +1,4 @@
-/** Consumer groups whose members and nodes come and go: one class per disaster. */
+/** Tests consumer groups whose members and nodes fail and return. One class per kind of failure. */
 @NullMarked
 package io.flotilla.cluster.group;
 

@@ -16,9 +16,9 @@ import org.awaitility.core.ConditionTimeoutException;
 import org.awaitility.pollinterval.PollInterval;
 
 /**
- * Waiting for a condition, always with a deadline, and always saying what was seen last. A call
- * that a node refuses for the moment counts as "not yet"; any other refusal ends the wait. Runs on
- * the caller's thread.
+ * Waits for a condition, always with a deadline. A timeout reports the last observed state. A
+ * temporary rejection by a node counts as "not yet"; any other rejection ends the wait. Runs on the
+ * caller's thread.
  */
 public final class Await {
   /** Often in the first second, then less: each question takes time from nodes that start. */

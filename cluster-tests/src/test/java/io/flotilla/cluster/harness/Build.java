@@ -13,8 +13,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The jars and class-data archives that nodes and commands run from. The start script makes them,
- * once for all tests, so that this counts in no test's time limit. Thread-safe.
+ * The jars and class-data archives that nodes and commands run from. The start script builds them
+ * once for all tests, so the build does not count towards any test's time limit. Thread-safe.
  */
 public final class Build {
   private static final Duration PREPARE_MAX = Duration.ofMinutes(10);

@@ -20,8 +20,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What a cluster looks like from outside, asked through its public services only. Beliefs of dead
- * or paused nodes do not count. Confined to the test's thread.
+ * The state of a cluster, as reported by its public services only. Ignores dead and paused nodes.
+ * Confined to the test's thread.
  */
 final class ClusterView {
   private static final Set<ReplicaRole> OUTSIDE =

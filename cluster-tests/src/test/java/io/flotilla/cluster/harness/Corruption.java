@@ -14,7 +14,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What a disk may do to a node's data. Each damages every file that it is about; all have some. */
+/**
+ * The ways in which a disk may corrupt a node's data. Each damages all files of one kind, and such
+ * files always exist.
+ */
 public enum Corruption {
   /** The Raft logs' open files end within their last entries. */
   LOG_CUT("raft/groups", "log_inprogress_", file -> setLength(file, used(file) - 3)),

@@ -8,8 +8,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 
 /**
- * What to print when a test on a cluster failed: who led what in which term, how far each replica
- * was, and the end of each node's log. Must never fail itself because a node does not answer.
+ * The report for a failed cluster test: leaders and terms, each replica's progress, and the end of
+ * each node's log. It must not fail when a node does not respond.
  */
 final class Diagnosis {
   private static final int LOG_LINES = 50;

@@ -12,8 +12,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * The wall clock of one node's process, which may go wrong: libfaketime between it and the kernel.
- * Its monotonic clock stays right. Within a second of a jump the process sees it. Confined.
+ * Fakes the wall clock of one node's process with libfaketime. The monotonic clock stays correct.
+ * The process sees a jump within a second. Not thread-safe.
  */
 public final class FakeClock {
   private static final Path LIBRARIES = Path.of("/usr/lib");

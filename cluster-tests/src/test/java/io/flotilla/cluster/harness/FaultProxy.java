@@ -16,8 +16,8 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * A TCP hop between a client and a node that can be cut, made half-open and slowed, without root.
- * Two threads a connection. Safe: the verbs may be called from any thread at any time.
+ * A TCP proxy between a client and a node. It can cut connections, make them half-open or slow
+ * them, without root. Uses two threads per connection. Thread-safe.
  */
 public final class FaultProxy implements AutoCloseable {
   private static final int BUFFER_BYTES = 16 << 10;

@@ -9,9 +9,9 @@ import java.time.Duration;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * A small disk of its own: an ext4 file system in a file, mounted over a loop device, which can be
- * filled to the brim without harm to anything else. Needs root and loop devices. Confined to the
- * test's thread, except {@link #close}, which the shutdown hook calls, too.
+ * A small separate disk: an ext4 file system in a file, mounted over a loop device. A test can fill
+ * it completely without harming anything else. Needs root and loop devices. Confined to the test's
+ * thread, except {@link #close}, which the shutdown hook also calls.
  */
 public final class LoopDisk implements AutoCloseable {
   private static final Duration COMMAND_MAX = Duration.ofSeconds(30);

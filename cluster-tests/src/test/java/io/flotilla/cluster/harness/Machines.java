@@ -17,9 +17,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the nodes of a cluster run on: their folder, and whatever of the machine is their own, so
- * that it can fail for one of them alone: network, disks, clocks. Confined to the test's thread,
- * except {@link #close}, which the shutdown hook calls, too.
+ * The environment of a cluster's nodes: their folder, and any separate networks, disks and clocks.
+ * These can fail for a single node. Confined to the test's thread, except {@link #close}, which the
+ * shutdown hook also calls.
  */
 final class Machines implements AutoCloseable {
   private static final int CLIENT_PORT = 9095;

@@ -8,8 +8,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Adds nodes to a cluster on loopback without HTTP and takes them out, as an operator does.
- * Confined to the test's thread.
+ * Adds and removes nodes as an operator does, in a cluster on loopback without HTTP. Confined to
+ * the test's thread.
  */
 public final class Membership {
   private static final Duration SOON = Duration.ofMinutes(2);

@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What surrounds the command of a node's process beyond the ordinary.
+ * Extra settings for starting a node's process.
  *
- * @param prefix what stands before the command, such as one that enters a network namespace
- * @param environment variables beside those of the test
+ * @param prefix a wrapper command, such as one that enters a network namespace
+ * @param environment variables in addition to the test's own
  * @param javaOptions more options for Java, such as an agent
  */
 record NodeLaunch(List<String> prefix, Map<String, String> environment, List<String> javaOptions) {

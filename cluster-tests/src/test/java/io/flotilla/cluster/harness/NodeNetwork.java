@@ -9,11 +9,11 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * A network of its own for the nodes of a cluster: each in a network namespace, joined by a bridge
- * that stands in one more, so that no firewall rule of the machine matters; the test reaches them
- * from outside. What is cut here loses packets without a word, as cables do, while clients still
- * reach every node. Needs root. Confined to the test's thread, except {@link #close}, which the
- * shutdown hook calls, too.
+ * A separate network for the nodes of a cluster. Each node has its own network namespace. The
+ * bridge between them has one too, so the machine's firewall rules do not apply. The test reaches
+ * the nodes from outside. A cut link drops packets silently, while clients still reach every node.
+ * Needs root. Confined to the test's thread, except {@link #close}, which the shutdown hook also
+ * calls.
  */
 public final class NodeNetwork implements AutoCloseable {
   private static final Duration COMMAND_MAX = Duration.ofSeconds(20);

@@ -16,9 +16,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node as a process of its own: its folder, configuration, log and life. Confined to the thread
- * of the test, except the two kills, which the shutdown hook calls, too. Output is appended to one
- * file over all lives of the node, so that a report shows what happened before a crash.
+ * One node in its own process: its folder, configuration, log and lifecycle. Confined to the test's
+ * thread, except the two kill methods, which the shutdown hook also calls. Output is appended to
+ * one file across restarts, so that a report shows what happened before a crash.
  */
 public final class NodeProcess {
   /** How long a node may take to stop after SIGTERM. */

@@ -9,7 +9,7 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
 
-/** What a node's {@code /ready} says, as those see it who restart nodes in turn. Stateless. */
+/** Reads a node's {@code /ready}, as a tool for rolling restarts would. Stateless. */
 public final class ReadyPage {
   private static final Duration ANSWER_MAX = Duration.ofSeconds(5);
   private static final Duration READY_MAX = Duration.ofMinutes(2);

@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a command line to its end, with everything it started, and keeps what it said: standard
- * output and error together, in order. Confined.
+ * Runs a command line, and everything that it starts, to completion. Captures standard output and
+ * error together, in order. Not thread-safe.
  */
 public final class Script {
   private final Path folder;

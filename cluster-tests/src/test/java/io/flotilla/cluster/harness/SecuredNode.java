@@ -12,11 +12,11 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * A node of {@code flotilla up --dev --secure}: it encrypts, and asks everybody for a token.
- * Confined.
+ * A node of {@code flotilla up --dev --secure}. It encrypts connections and requires a token from
+ * every client. Not thread-safe.
  *
  * @param server its address
- * @param clusterFile makes an administrator of whoever has it
+ * @param clusterFile the file that gives its holder administrator rights
  * @param ca a file for clients, with the certificate of its CA
  */
 public record SecuredNode(String server, Path clusterFile, Path ca, Typed process)

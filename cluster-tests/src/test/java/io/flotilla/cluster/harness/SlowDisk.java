@@ -8,8 +8,8 @@ import java.time.Duration;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * Lets a node's process write only so many times a second to its disk: the kernel's block I/O
- * controller (cgroup v1). Ends when it is closed, or with the process. Confined.
+ * Limits the disk writes per second of a node's process, with the kernel's block I/O controller
+ * (cgroup v1). The limit ends on close, or when the process exits. Not thread-safe.
  */
 public final class SlowDisk implements AutoCloseable {
   private static final Path CONTROLLER = Path.of("/sys/fs/cgroup/blkio");

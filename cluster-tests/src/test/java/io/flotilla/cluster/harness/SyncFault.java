@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * Has the kernel answer a running node's syncs of one file with EIO, as a dying disk does: strace,
- * attached to it. Needs strace and the right to use it. Confined to the test's thread.
+ * Makes a running node's syncs of one file fail with EIO, as on a failing disk, by attaching
+ * strace. Needs strace and the permission to use it. Confined to the test's thread.
  */
 public final class SyncFault implements AutoCloseable {
   private static final Duration COMMAND_MAX = Duration.ofSeconds(10);

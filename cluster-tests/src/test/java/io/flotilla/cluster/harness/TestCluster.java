@@ -24,8 +24,8 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * A cluster of real processes on loopback, and the verbs that hurt and heal it. Nodes are numbered
- * from 1. A whole test:
+ * A cluster of real processes on loopback, with methods that inject and heal faults. Nodes are
+ * numbered from 1. A complete test:
  *
  * <pre>{@code
  * class LeaderLossTest {

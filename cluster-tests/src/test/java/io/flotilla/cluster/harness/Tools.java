@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Assumptions;
 
-/** Programs beside Java that some tests need, and not every machine has. Stateless. */
+/** External programs that some tests need and that not every machine has. Stateless. */
 public final class Tools {
   private static final Duration PROBE_MAX = Duration.ofSeconds(30);
 

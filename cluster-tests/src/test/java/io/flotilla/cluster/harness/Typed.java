@@ -10,9 +10,9 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A command line that was typed into a shell which finds {@code flotilla}, and that runs until it
- * ends or is stopped. What it says is kept, standard output and error together. Confined; whatever
- * it started ends with {@link #close}.
+ * Runs a command line in a shell that finds {@code flotilla}, until it exits or is stopped.
+ * Captures standard output and error together. Not thread-safe. {@link #close} ends all processes
+ * that it started.
  */
 public final class Typed implements AutoCloseable {
   private static final long STOP_SECONDS = 20;

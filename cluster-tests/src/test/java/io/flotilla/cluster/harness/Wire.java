@@ -29,8 +29,8 @@ import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Generated stubs on one connection to one address, without any of the Java client's cleverness:
- * what somebody with a stock stub sees. Blocking calls carry a deadline. Safe.
+ * Generated stubs on one connection to one address, without any of the Java client's logic. Shows
+ * what a user of a plain stub sees. Blocking calls have a deadline. Thread-safe.
  */
 public final class Wire implements AutoCloseable {
   /** Deadline of a blocking call. */

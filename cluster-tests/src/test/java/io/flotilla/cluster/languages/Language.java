@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A language with examples: what it needs, how its stubs are generated and its programs built into
- * a folder, and how one is run. As the README beside the examples tells it. Stateless.
+ * A language with examples: the tools that it needs, how to generate its stubs, how to build its
+ * programs into a folder, and how to run one. Follows the README beside the examples. Stateless.
  */
 enum Language {
   JAVA("true", "true", "{java} -XX:TieredStopAtLevel=1 -cp {lib} {Program}.java"),

@@ -40,9 +40,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The examples in all languages, on stock stubs: each publishes, subscribes, and is a member of a
- * group, through another node each time. C++ and Go compile for so long that they are left to the
- * night. Languages whose tools are missing are skipped, aloud; in CI none is.
+ * Runs the examples in all languages, on generated stubs. Each publishes, subscribes and joins a
+ * group, through a different node each time. C++ and Go compile slowly, so they run only in the
+ * nightly tests. A language whose tools are missing is skipped with a message, but never in CI.
  */
 @Tag("long")
 class OtherLanguagesTest {

@@ -19,9 +19,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * {@code proto/check} is content with the protocol as it is: it keeps its style, and breaks nobody
- * who has generated a stub from the last release. And it would say so if it did. Without npm it is
- * skipped, aloud; in CI it is not.
+ * The protocol passes {@code proto/check}: it follows the style rules and is compatible with stubs
+ * generated from the last release. The check also detects violations. Without npm the test is
+ * skipped with a message, but never in CI.
  */
 class ProtoCheckTest {
   private static final Path PROTO = NodeProcess.home().resolve("proto");

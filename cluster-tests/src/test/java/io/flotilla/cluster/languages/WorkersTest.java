@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The workers among the examples go on, whatever becomes of nodes. */
+/** The example workers keep running when nodes fail. */
 @Tag("campaign")
 class WorkersTest {
   private static final int EVENTS_A_NODE = 200;

@@ -1,5 +1,5 @@
 /**
- * What everybody who generates stubs relies on: the protocol, and the examples in each language.
+ * Tests for users who generate their own stubs: the protocol, and the examples in each language.
  */
 @NullMarked
 package io.flotilla.cluster.languages;

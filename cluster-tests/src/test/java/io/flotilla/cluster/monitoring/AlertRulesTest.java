@@ -11,7 +11,9 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Alerts over hours that nobody waits for: Prometheus' own tool reckons them from made series. */
+/**
+ * Tests alerts that take hours to fire. Prometheus' own tool evaluates them on synthetic series.
+ */
 class AlertRulesTest {
   private static final Duration SOON = Duration.ofMinutes(1);
 

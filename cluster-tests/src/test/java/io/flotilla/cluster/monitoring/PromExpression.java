@@ -10,9 +10,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Which metrics and labels a PromQL expression names. Knows enough of the language to find them and
- * to refuse what it does not know; whether an expression makes sense is for promtool to say.
- * Confined.
+ * Extracts the metrics and labels from a PromQL expression. It parses only enough of the language
+ * for that, and rejects unknown syntax. promtool checks whether an expression is valid. Not
+ * thread-safe.
  */
 final class PromExpression {
   private static final Pattern TOKEN =

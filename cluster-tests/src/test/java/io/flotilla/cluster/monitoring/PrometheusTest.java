@@ -35,9 +35,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A real Prometheus reads a real cluster by the rules that are shipped: the dashboard's questions
- * have answers, nothing is wrong with a cluster that is well, and somebody is paged for a node that
- * is down.
+ * A real Prometheus scrapes a real cluster with the shipped rules. The dashboard's queries return
+ * data, a healthy cluster raises no alert, and a node that is down raises a paging alert.
  */
 @Tag("long")
 class PrometheusTest {

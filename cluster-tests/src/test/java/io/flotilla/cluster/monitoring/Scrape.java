@@ -18,7 +18,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What nodes told at one moment, as Prometheus would read it. Immutable. */
+/** The metrics of nodes at one moment, as Prometheus would scrape them. Immutable. */
 final class Scrape {
   private static final Duration CALL_MAX = Duration.ofSeconds(10);
   private static final Pattern LINE =

@@ -24,9 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/**
- * The dashboard and the alert rules that are shipped ask for what nodes tell, and say what to do.
- */
+/** The shipped dashboard and alert rules query metrics that nodes export, and say what to do. */
 @Tag("long")
 class ShippedMonitoringTest {
   private static final Duration SOON = Duration.ofSeconds(60);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Metrics are true: each number against what was done, each bound against what there is. */
+/** Metrics are correct: each value matches what the test did, and each limit is respected. */
 @Tag("long")
 class TrueNumbersTest {
   private static final Duration SOON = Duration.ofSeconds(30);

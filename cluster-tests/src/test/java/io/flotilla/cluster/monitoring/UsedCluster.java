@@ -21,7 +21,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 
-/** What a cluster is used for, so that there is something to measure. Stateless. */
+/** Generates activity on a cluster, so that there is something to measure. Stateless. */
 final class UsedCluster {
   private static final ByteString VALUE = ByteString.copyFrom(new byte[1_000]);
 

@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Runs within a node: how each mutant breaks its promise. Safe. */
+/** The code with which each mutant violates its guarantee. Runs inside a node. Thread-safe. */
 public final class Broken {
   private static final Map<Partition, AtomicLong> NEXT = new ConcurrentHashMap<>();
   private static final Map<Partition, Known> ENDS = new ConcurrentHashMap<>();

@@ -1,8 +1,9 @@
 package io.flotilla.cluster.sabotage;
 
 /**
- * Where a node can be made to die: before and after each step that makes something durable, and
- * before and after it tells somebody. After gofail's points in etcd (tests/robustness/failpoint).
+ * The points at which a test can crash a node: before and after each step that makes data durable,
+ * and before and after the node reports that. Modelled on gofail's points in etcd
+ * (tests/robustness/failpoint).
  */
 public enum FailPoint {
   /** Entries are in the Raft log's file, and not yet synced. */

@@ -1,8 +1,8 @@
 package io.flotilla.cluster.sabotage;
 
 /**
- * A broken promise each: a node that was made so must be found out by the campaign, or the campaign
- * proves nothing.
+ * Deliberate bugs that each violate one guarantee. The campaign must detect a node with such a bug,
+ * or it proves nothing.
  */
 public enum Mutant {
   /** What Raft has confirmed is not on the disk. */

@@ -11,9 +11,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs within a node: what the woven-in code calls. A file says at which point the process is to
- * die, and at which pass of it; it is looked at ten times a second, so that a test can arm the
- * point at any time. Safe.
+ * The methods that the injected code calls inside a node. A file names the failpoint at which the
+ * process crashes, and on which pass. The file is polled ten times per second, so that a test can
+ * arm the failpoint at any time. Thread-safe.
  */
 public final class Sabotage {
   /** The exit code of a killed process, which is what this one is meant to look like. */

@@ -19,9 +19,9 @@ import net.bytebuddy.utility.JavaModule;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The agent: weaves {@link Sabotage} and {@link Broken} into a node's classes as they are loaded.
- * Runs in the node's process, before its main method. A method that is not found is said aloud, for
- * a test that cannot hurt proves nothing.
+ * The Java agent that weaves {@link Sabotage} and {@link Broken} into a node's classes as they are
+ * loaded. Runs in the node's process, before its main method. It reports a target method that it
+ * cannot find, because a test that injects no fault proves nothing.
  */
 public final class SabotageAgent {
 

@@ -17,8 +17,8 @@ import net.bytebuddy.agent.builder.AgentBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The test's side: makes the agent's jar, says which options a node's Java needs, and arms points.
- * Confined to the test's thread.
+ * The test's side of the agent: builds its jar, supplies the JVM options for a node, and arms
+ * failpoints. Confined to the test's thread.
  */
 public final class Saboteur {
   /** Relative to the folder in which the node runs, so that each has its own. */

@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import net.bytebuddy.asm.Advice;
 
 /**
- * The code that is copied into a node's methods. Never called: Byte Buddy reads these methods'
- * instructions, which run where they were copied to, so all they call is public.
+ * The code that Byte Buddy copies into a node's methods. It is never called directly. It runs
+ * inside the target classes, so everything that it calls is public.
  */
 @SuppressWarnings({"unused", "ParameterName", "UnusedVariable"})
 final class Weaves {

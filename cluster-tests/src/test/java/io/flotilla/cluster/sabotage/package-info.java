@@ -1,7 +1,7 @@
 /**
- * Faults within a node's process: it dies at a chosen step, or breaks a chosen promise. A Java
- * agent weaves them into the classes of a node that a test starts. The product has no switch, no
- * hook and no class for it, so nothing of it can be reached in what is shipped.
+ * Fault injection inside a node's process: it crashes at a chosen step, or violates a chosen
+ * guarantee. A Java agent weaves the faults into the classes of a node that a test starts. The
+ * product has no switch, hook or class for this, so none of it is reachable in a release.
  */
 @NullMarked
 package io.flotilla.cluster.sabotage;

@@ -14,10 +14,10 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Asks one node about one partition, again and again, what must never go back: where the log begins
- * and ends, how far a group is. It has the node answer by itself, so a leader that was deposed
- * meanwhile would be caught at answering from memory; a question that was sent while the node hung
- * is answered when it wakes up, so none waits for long.
+ * Polls one node for values of one partition that must never decrease: the log's start and end, and
+ * a group's committed offset. The node must respond itself, which exposes stale reads from a
+ * deposed leader. A request sent while the node hangs is answered when it resumes, so no request
+ * waits long.
  */
 final class Asker extends Client {
   /** Each by an asker of its own: one that waits for an answer must not keep the other waiting. */

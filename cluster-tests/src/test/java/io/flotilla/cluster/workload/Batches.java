@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Batches made by hand from the protocol's own words, so that a fault of the Java client's encoder
- * cannot hide one of the server's. Pure.
+ * Builds batches by hand from the protocol's definition, so that a bug in the Java client's encoder
+ * cannot hide a bug in the server. Pure.
  */
 public final class Batches {
   /** When the events of these batches happened. */

@@ -13,9 +13,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client on stock stubs that does the same thing again and again on a thread of its own, at one
- * node after the other, until it is stopped. What it throws, other than a refusal that it expects,
- * surfaces from {@link #stop}.
+ * A client on generated stubs that repeats one action on its own thread until it is stopped. It
+ * calls the nodes in turn. {@link #stop} reports any exception other than an expected rejection.
  */
 abstract class Client implements AutoCloseable {
   private static final long STOP_SECONDS_MAX = 90;

@@ -18,10 +18,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Everything that clients do, at once, at a pace that two cores carry: writers with the Java client
- * and on stock stubs, readers of all and of single partitions, a group whose members die and haunt,
- * an administrator, and somebody at each node who asks what must not go back. All of it is
- * remembered in one history. Confined to the test's thread, but for the clients' own.
+ * Runs all kinds of clients concurrently, at a rate that two cores can handle. Writers use the Java
+ * client and generated stubs. Readers read all partitions or single ones. A group has members that
+ * crash and return as zombies. There is also an administrator, and a client per node that polls
+ * values which must not decrease. One history records everything. Confined to the test's thread,
+ * except for the clients' own threads.
  */
 public final class FullLoad implements AutoCloseable {
   private static final int CLIENT_WRITERS = 2;

@@ -29,9 +29,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A place in a consumer group that one member after the other takes, on the stock stub: joins,
- * acknowledges each event, and after a few seconds dies without a word (or leaves, or goes on over
- * a new stream). The dead come back as ghosts, which commit under the generations that they had.
+ * Runs one consumer group member after the other, on the generated stub. Each joins and
+ * acknowledges every event. After a few seconds it crashes, leaves, or resumes on a new stream.
+ * Crashed members return as zombies (ghosts), which commit with their old generations.
  */
 final class GroupMember extends Client {
   private static final int LIFE_MS_MIN = 4_000;

@@ -13,8 +13,8 @@ import java.util.Iterator;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A reader of one partition on the stock stub: a stream of a few seconds from wherever it is, then
- * the next one from another node, which goes on exactly there.
+ * Reads one partition on the generated stub. Each stream lasts a few seconds. The next stream
+ * resumes at exactly the same offset, on another node.
  */
 final class PartitionFollower extends Client {
   private static final int FIRST_READER = 100;

@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fetch stream driven answer by answer, as a stranger's client would. Confined to the test's
- * thread; answers arrive on gRPC's.
+ * A fetch stream that a test drives one response at a time, as a third-party client would. Confined
+ * to the test's thread; responses arrive on gRPC's threads.
  */
 public final class RawFetch implements AutoCloseable {
   private static final Duration ANSWER_MAX = Duration.ofSeconds(15);

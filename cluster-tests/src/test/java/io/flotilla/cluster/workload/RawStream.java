@@ -17,8 +17,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A publish stream driven answer by answer, as a stranger's client would. Window changes are passed
- * over unless asked for. Confined to the test's thread; answers arrive on gRPC's.
+ * A publish stream that a test drives one response at a time, as a third-party client would. Window
+ * changes are skipped unless requested. Confined to the test's thread; responses arrive on gRPC's
+ * threads.
  */
 public final class RawStream implements AutoCloseable {
   private static final Duration ANSWER_MAX = Duration.ofSeconds(15);

@@ -10,12 +10,12 @@ import io.grpc.protobuf.StatusProto;
 import java.util.Map;
 
 /**
- * How a call was refused, as a stock stub sees it.
+ * The error of a rejected call, as a generated stub sees it.
  *
  * @param code the canonical status code
- * @param reason from the catalogue; UNSPECIFIED when the refusal carried none
+ * @param reason from the error catalogue; UNSPECIFIED if the error carried none
  * @param message for humans
- * @param metadata facts for programs
+ * @param metadata details for programs
  */
 public record Refusal(
     Status.Code code, ErrorReason reason, String message, Map<String, String> metadata) {

@@ -20,9 +20,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 
 /**
- * Reads what each replica of a topic holds, from the node that holds it: a node serves reads from
- * its own replica if it has one. Meant for a quiet cluster: after {@code awaitCaughtUp}. Runs on
- * the test's thread.
+ * Reads the contents of each replica of a topic from the node that holds it. This works because a
+ * node serves reads from its own replica if it has one. Use it on an idle cluster, after {@code
+ * awaitCaughtUp}. Runs on the test's thread.
  */
 public final class ReplicaDump {
   private static final long DUMP_SECONDS_MAX = 60;

@@ -1,6 +1,6 @@
 package io.flotilla.cluster.workload;
 
-/** Where the chance of a test comes from: fresh each run, printed, and repeatable. */
+/** Random seeds for tests. They are new in each run and printed, so that a run can be repeated. */
 public final class Seeds {
   private Seeds() {}
 

@@ -20,10 +20,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A writer on the stock stub: batches by unary calls, one after the other. With an identity it
- * sends a batch again, under the same sequence, until it is answered, opens its name anew from time
- * to time, and now and then tries what must be refused: a sequence with a gap, its old epoch.
- * Without one it never repeats anything.
+ * A writer on the generated stub that sends batches by unary calls, one after the other. With an
+ * identity, it retries a batch with the same sequence until it gets a response. It also reopens its
+ * producer name from time to time, and sometimes sends batches that must be rejected: with a
+ * sequence gap, or with its old epoch. Without an identity it never retries.
  */
 final class StubWriter extends Client {
   private static final int BATCH_MAX = 4;

@@ -1,10 +1,10 @@
 package io.flotilla.cluster.workload;
 
 /**
- * What clients work on.
+ * The topic that clients work on.
  *
  * @param topic its name
- * @param partitions how many it has
+ * @param partitions its number of partitions
  * @param pauseMillis how long each client waits between two steps
  */
 public record Target(String topic, int partitions, long pauseMillis) {}

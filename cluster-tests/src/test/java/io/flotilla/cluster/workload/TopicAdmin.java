@@ -19,9 +19,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
 /**
- * An administrator on the stock stub: creates and deletes topics of a few names in turn, each step
- * again until it is answered, and watches how new the nodes' metadata is. In the end it asks every
- * node for every name.
+ * An administrator on the generated stub. Creates and deletes topics with a few names in turn, and
+ * retries each step until it gets a response. Tracks how recent the nodes' metadata is. At the end
+ * it queries every node for every name.
  */
 final class TopicAdmin extends Client {
   private static final int NAMES = 4;

@@ -7,8 +7,8 @@ import io.flotilla.cluster.check.History;
 import io.flotilla.cluster.harness.TestCluster;
 
 /**
- * The last move of a fault test: everything is quiet, every replica has caught up, and the history
- * is judged. Runs on the test's thread.
+ * The last step of a fault test: once the cluster is idle and every replica has caught up, it
+ * checks the history. Runs on the test's thread.
  */
 public final class Verdict {
   /** A run with fewer acknowledged writes would prove nothing. */

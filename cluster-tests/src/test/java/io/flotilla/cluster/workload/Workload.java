@@ -26,10 +26,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Load on one topic that remembers everything: a few writers, each with a producer of its own that
- * publishes at a steady pace, and one reader that follows all partitions from the beginning. The
- * pace is steady so that a fault does not thin out the load it is meant to hurt. Each writer has a
- * thread; answers come on threads of the client. {@link #finish} must be called before judging.
+ * A load on one topic that records everything. A few writers, each with its own producer, publish
+ * at a steady rate. One reader follows all partitions from the beginning. The rate is steady so
+ * that a fault does not reduce the load that it should hit. Each writer has a thread; responses
+ * arrive on the client's threads. Call {@link #finish} before checking the history.
  */
 public final class Workload implements AutoCloseable {
   private static final int KEYS_PER_WRITER = 20;

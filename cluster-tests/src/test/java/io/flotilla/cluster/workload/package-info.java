@@ -1,4 +1,4 @@
-/** Clients that write and read under load and remember everything they were told. */
+/** Clients that write and read under load and record every response. */
 @NullMarked
 package io.flotilla.cluster.workload;
 

@@ -23,9 +23,11 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla acl list"})
 final class AclCheckCommand extends ClusterAction {
 
-  /** The answer. */
-  @Doc("Whether a user may do something.")
-  record Answer(@Doc("It may.") boolean allowed, @Doc("The rule that decides.") String because) {}
+  /** The command's output. */
+  @Doc("Whether a user may perform an operation.")
+  record Answer(
+      @Doc("Whether the operation is allowed.") boolean allowed,
+      @Doc("The rule that decides.") String because) {}
 
   @Parameters(index = "0", paramLabel = "USER", description = "The user.")
   String user = "";

@@ -16,16 +16,16 @@ public final class AclCommand {
             List.of("flotilla user create"))
         .with(
             "allow",
-            "Allows a user, a role or everybody something, or takes that back.",
+            "Adds or removes an allow rule for a user, a role or all users.",
             () -> new AclAllowCommand())
         .with(
             "deny",
-            "Denies something, whatever else is allowed, or takes that back.",
+            "Adds or removes a deny rule, which overrides allow rules.",
             () -> new AclDenyCommand())
-        .with("list", "Lists what is allowed and denied, and to whom.", () -> new AclListCommand())
+        .with("list", "Lists the allow and deny rules.", () -> new AclListCommand())
         .with(
             "check",
-            "Says whether a user may do something, and which rule decides.",
+            "Checks whether a user may perform an operation, and shows the deciding rule.",
             () -> new AclCheckCommand());
   }
 }

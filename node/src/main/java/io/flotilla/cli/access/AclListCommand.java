@@ -14,8 +14,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     footer = {
       "",
-      "What no rule allows is denied. The role admin may do everything, the role viewer may",
-      "describe everything; neither needs rules."
+      "Anything that no rule allows is denied. The role admin may do everything, and the role",
+      "viewer may describe everything. Neither needs rules."
     })
 @Examples(
     value = {"flotilla acl list", "flotilla acl list billing"},
@@ -25,7 +25,7 @@ final class AclListCommand extends WatchableAction {
   @Parameters(
       paramLabel = "WHO",
       arity = "0..1",
-      description = "Only of this user, role:NAME, or '*'.")
+      description = "Only the rules of this user, role:NAME, or '*'.")
   String who = "";
 
   @Override

@@ -22,19 +22,19 @@ import picocli.CommandLine.Option;
 @Command(
     footer = {
       "",
-      "The certificate is no secret. Generated gRPC stubs need it as a file to trust the nodes."
+      "The certificate is not secret. Plain gRPC clients need it as a file to verify the nodes."
     })
 @Examples(
     value = {"flotilla certs ca", "flotilla certs ca --file /etc/flotilla/cluster.pem -o json"},
     seeAlso = {"flotilla certs init", "flotilla login"})
 final class CertsCaCommand extends Action {
 
-  /** The answer. */
-  @Doc("What a cluster file tells everybody.")
+  /** The command's output. */
+  @Doc("The public part of a cluster file.")
   record Answer(
       @Doc("The CA's certificate, PEM.") String ca,
-      @Doc("By which people compare it: `flotilla login --ca`.") String fingerprint,
-      @Doc("Until when it is valid.") Instant validUntil) {}
+      @Doc("The CA's fingerprint, for `flotilla login --ca`.") String fingerprint,
+      @Doc("When it expires.") Instant validUntil) {}
 
   static final String FILE =
       "The cluster file. Default: FLOTILLA_SECURITY_CLUSTER_FILE, or ./cluster.pem.";
@@ -60,7 +60,7 @@ final class CertsCaCommand extends Action {
     return ClusterFile.read(path(named, printer));
   }
 
-  /** The file that was named, or the one that nodes are told of here. */
+  /** The given file; otherwise the cluster file from the environment, or the default. */
   static Path path(@Nullable Path named, Printer printer) {
     String byDefault =
         printer.terminal().environment().getOrDefault(Logins.CLUSTER_FILE, ClusterFile.NAME);

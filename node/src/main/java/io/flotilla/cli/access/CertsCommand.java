@@ -14,19 +14,19 @@ public final class CertsCommand {
             List.of("flotilla user create", "flotilla login"))
         .with(
             "init",
-            "Makes the cluster file, with which nodes are encrypted and ask for tokens.",
+            "Creates the cluster file, which enables TLS and token authentication.",
             () -> new CertsInitCommand())
         .with(
             "ca",
-            "Writes the certificate by which clients know the nodes.",
+            "Prints the CA certificate that clients use to verify the nodes.",
             () -> new CertsCaCommand())
         .with(
             "secret",
-            "Puts the cluster file into a Secret of Kubernetes, unless there is one.",
+            "Puts the cluster file into a Kubernetes Secret, unless the Secret exists.",
             () -> new CertsSecretCommand())
         .with(
             "metrics-token",
-            "Writes the token with which Prometheus reads the metrics of nodes.",
+            "Prints the token that Prometheus uses to read the metrics of nodes.",
             () -> new CertsMetricsTokenCommand())
         .with(
             "rotate",

@@ -20,26 +20,26 @@ import picocli.CommandLine.Option;
 @Command(
     footer = {
       "",
-      "The file has the private key of the cluster's own certificate authority. Copy it to each",
-      "node, and keep it secret: whoever has it is an administrator of the cluster."
+      "The file contains the private key of the cluster's own certificate authority. Copy it to",
+      "each node, and keep it secret: it grants administrator access to the cluster."
     })
 @Examples(
     value = {"flotilla certs init", "flotilla certs init --file /etc/flotilla/cluster.pem"},
     seeAlso = {"flotilla node run", "flotilla user create"})
 final class CertsInitCommand extends Action {
 
-  /** The answer. */
-  @Doc("The cluster file that was made.")
+  /** The command's output. */
+  @Doc("The cluster file that was created.")
   record Answer(
-      @Doc("Where it is.") String file,
-      @Doc("By which clients know the cluster, for `flotilla login --ca`.") String fingerprint,
-      @Doc("Until when it is valid.") Instant validUntil,
-      @Doc("False with --once, if it was there already.") boolean made) {}
+      @Doc("Its path.") String file,
+      @Doc("The CA's fingerprint, for `flotilla login --ca`.") String fingerprint,
+      @Doc("When it expires.") Instant validUntil,
+      @Doc("False with --once, if the file already existed.") boolean made) {}
 
   @Option(names = "--file", paramLabel = "FILE", description = "Default: ./cluster.pem.")
   Path file = Path.of(ClusterFile.NAME);
 
-  @Option(names = "--once", description = "Does nothing if the file is there already.")
+  @Option(names = "--once", description = "Does nothing if the file already exists.")
   boolean once;
 
   @Override

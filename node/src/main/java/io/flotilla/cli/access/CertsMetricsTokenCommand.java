@@ -17,8 +17,8 @@ import picocli.CommandLine.Option;
 @Command(
     footer = {
       "",
-      "Prometheus sends it as \"authorization: Bearer TOKEN\" to http.port.",
-      "It allows nothing else. All nodes of a cluster have the same one."
+      "Prometheus sends the token as \"authorization: Bearer TOKEN\" to http.port.",
+      "The token only allows reading metrics. It is the same on all nodes of a cluster."
     })
 @Examples(
     value = {
@@ -28,8 +28,8 @@ import picocli.CommandLine.Option;
     seeAlso = {"flotilla certs ca", "flotilla generate prometheus-rules"})
 final class CertsMetricsTokenCommand extends Action {
 
-  /** The answer. */
-  @Doc("What Prometheus needs.")
+  /** The command's output. */
+  @Doc("The token that Prometheus uses to scrape metrics.")
   record Answer(@Doc("The token.") String token) {}
 
   @Option(names = "--file", paramLabel = "FILE", description = CertsCaCommand.FILE)

@@ -24,11 +24,10 @@ import picocli.CommandLine.Option;
 @Command(
     footer = {
       "",
-      "Each run changes the cluster file by one step: a new CA is trusted; it signs; the old one"
-          + " goes.",
-      "Copy the file to all nodes after each step. They need no restart. A step is refused until"
-          + " all",
-      "nodes have the file of the step before."
+      "Each run applies one step to the cluster file. Step 1 adds a new trusted CA. Step 2 makes",
+      "it the signing CA. Step 3 removes the old CA. Copy the file to all nodes after each step.",
+      "The nodes need no restart. A step is refused until all nodes have the file of the previous",
+      "step."
     })
 @Examples(
     value = {
@@ -51,8 +50,8 @@ final class CertsRotateCommand extends ClusterAction {
           "flotilla certs rotate --step 3; people run flotilla login again",
           "nothing: the CA is replaced");
 
-  /** The answer. */
-  @Doc("A step in replacing the CA.")
+  /** The command's output. */
+  @Doc("A step of a CA rotation.")
   record Answer(
       @Doc("The cluster file.") String file,
       @Doc("Which step: 1 to 3.") int step,
@@ -63,7 +62,7 @@ final class CertsRotateCommand extends ClusterAction {
 
   @Option(
       names = "--dry-run",
-      description = "Says which step is next, and whether the nodes are ready for it.")
+      description = "Shows which step is next, and whether the nodes are ready for it.")
   boolean dryRun;
 
   @Option(

@@ -21,8 +21,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     footer = {
       "",
-      "The Helm chart runs it in its pods. The Secret gets the keys cluster.pem and metrics-token.",
-      "One that is there is neither read nor changed."
+      "The Helm chart runs this command in its pods. The Secret gets the keys cluster.pem and",
+      "metrics-token. An existing Secret is neither read nor changed."
     })
 @Examples(
     value = {
@@ -32,12 +32,11 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla certs init"})
 final class CertsSecretCommand extends Action {
 
-  /** The answer. */
-  @Doc("A Secret of Kubernetes for the cluster file.")
-  record Answer(
-      @Doc("Its name.") String name, @Doc("False if it was there already.") boolean made) {}
+  /** The command's output. */
+  @Doc("A Kubernetes Secret for the cluster file.")
+  record Answer(@Doc("Its name.") String name, @Doc("False if it already existed.") boolean made) {}
 
-  @Parameters(paramLabel = "NAME", description = "Of the Secret, in the pod's namespace.")
+  @Parameters(paramLabel = "NAME", description = "The name of the Secret, in the pod's namespace.")
   String name = "";
 
   @Option(names = "--file", paramLabel = "FILE", description = "Default: ./cluster.pem.")
@@ -46,7 +45,8 @@ final class CertsSecretCommand extends Action {
   @Option(
       names = "--account",
       paramLabel = "DIR",
-      description = "Has token, ca.crt and namespace of a service account. Default: the pod's.")
+      description =
+          "A folder with token, ca.crt and namespace of a service account. Default: the pod's.")
   Path account = Path.of("/var/run/secrets/kubernetes.io/serviceaccount");
 
   @Override

@@ -20,7 +20,8 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * The API server of the Kubernetes in which this process runs. Blocks; immutable.
+ * A client for the API server of the Kubernetes cluster in which this process runs. Calls block.
+ * Immutable.
  *
  * @param server its host and port
  * @param account a folder with {@code token}, {@code ca.crt} and {@code namespace}
@@ -38,7 +39,7 @@ record KubernetesApi(String server, Path account) {
     return new KubernetesApi((host.contains(":") ? "[" + host + "]" : host) + ":" + port, account);
   }
 
-  /** False when there is one of this name. Of all who try at once, one succeeds. */
+  /** Returns false if a secret with this name exists. Only one concurrent caller succeeds. */
   boolean createSecret(String name, Map<String, String> files)
       throws IOException, InterruptedException {
     ObjectMapper json = new ObjectMapper();

@@ -32,9 +32,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     footer = {
       "",
-      "Asks for the token; a script pipes it in. Commands for this server use both from then on.",
-      "They are kept in flotilla/logins beside the profiles, for you alone to read.",
-      "Your Java programs use them, too, unless they name a CA themselves."
+      "Prompts for the token; a script can pipe it in. Later commands for this server use the",
+      "token and the CA. Both are saved in flotilla/logins next to the profiles, readable only by",
+      "you. Your Java programs also use them, unless they set a CA themselves."
     })
 @Examples(
     value = {
@@ -46,11 +46,11 @@ public final class LoginCommand extends Action {
 
   private static final Duration CALL_MAX = Duration.ofSeconds(10);
 
-  /** The answer. */
-  @Doc("Who this user is for a server from now on.")
+  /** The command's output. */
+  @Doc("The login that was saved for a server.")
   record Answer(
       @Doc("The server.") String server,
-      @Doc("The name of the user whose token it was.") String user,
+      @Doc("The user that the token belongs to.") String user,
       @Doc("Its roles.") List<String> roles) {}
 
   @Parameters(paramLabel = "HOST:PORT", description = "A node of the cluster.")
@@ -60,38 +60,39 @@ public final class LoginCommand extends Action {
       names = "--ca",
       paramLabel = "FINGERPRINT",
       description =
-          "By which the cluster is recognised; an administrator sees it in flotilla security status"
-              + " -o wide. Without it the command shows the server's, and asks whether it is"
-              + " right.")
+          "The fingerprint of the cluster's CA. Without it, the command shows the server's"
+              + " fingerprint and asks for confirmation. An administrator gets it with: flotilla"
+              + " security status -o wide")
   @Nullable String ca;
 
   @Option(
       names = "--ca-file",
       paramLabel = "FILE",
       description =
-          "Trusts the CAs in this file instead, as it is at each command. So the login outlives a"
-              + " new CA.")
+          "Trusts the CAs in this file instead. Each command reads the file again, so the login"
+              + " survives a CA rotation.")
   @Nullable Path caFile;
 
   @Option(
       names = "--token-file",
       paramLabel = "FILE",
       description =
-          "Reads the token from this file at each call: for tokens of OIDC or Kubernetes, which are"
-              + " renewed.")
+          "Reads the token from this file at each call. Use it for OIDC or Kubernetes tokens,"
+              + " which are renewed.")
   @Nullable Path tokenFile;
 
   @Option(
       names = "--certificate",
       paramLabel = "FILE",
       description =
-          "Logs in by this certificate of the nodes' security.user-ca instead of a token. PEM.")
+          "Logs in with this client certificate (PEM) instead of a token. The nodes'"
+              + " security.user-ca must have signed it.")
   @Nullable Path certificate;
 
   @Option(
       names = "--key",
       paramLabel = "FILE",
-      description = "Its key. Default: in the certificate's file.")
+      description = "The certificate's private key. Default: in the certificate's file.")
   @Nullable Path key;
 
   @Override
@@ -130,7 +131,7 @@ public final class LoginCommand extends Action {
     return ExitCode.DONE;
   }
 
-  /** The CA that the server shows, if its fingerprint is right; PEM. */
+  /** The CA that the server presents, as PEM, if its fingerprint is confirmed. */
   private String shownCa(Terminal terminal) throws IOException {
     X509Certificate authority = authority();
     String fingerprint = NodeTrust.fingerprint(authority);
@@ -148,7 +149,7 @@ public final class LoginCommand extends Action {
     return NodeTrust.pem(authority);
   }
 
-  /** An older login stays until the new one is known to work. */
+  /** Tests the new login and then saves it. An older login is kept if the test fails. */
   private Identity keep(String pem, Terminal terminal) throws IOException {
     Logins logins = new Logins(terminal.environment());
 
@@ -191,7 +192,7 @@ public final class LoginCommand extends Action {
     }
   }
 
-  /** Without a terminal nobody can compare, so then the fingerprint has to be given. */
+  /** Confirms the fingerprint. Without a terminal to prompt on, it must be given as an option. */
   private boolean isRight(String fingerprint, Terminal terminal) throws IOException {
     if (ca != null || !terminal.inIsTerminal()) {
       return fingerprint.equals(ca);

@@ -19,13 +19,13 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla login"})
 public final class LogoutCommand extends Action {
 
-  /** The answer. */
-  @Doc("What was forgotten.")
+  /** The command's output. */
+  @Doc("The login that was removed.")
   record Answer(
       @Doc("The server.") String server,
       @Doc("False: this user was not logged in there.") boolean forgotten) {}
 
-  @Parameters(paramLabel = "HOST:PORT", description = "As in flotilla login.")
+  @Parameters(paramLabel = "HOST:PORT", description = "The server, as given to flotilla login.")
   String server = "";
 
   @Override

@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** A quota as the command line shows and reads it. */
-@Doc("Limits of its own, on each node.")
+/** A quota as the command line prints and parses it. */
+@Doc("A quota. The limits apply on each node.")
 record QuotaRow(
-    @Doc("Bytes published a second, if set.") @Nullable Long publishRate,
-    @Doc("Bytes read a second, if set.") @Nullable Long readRate,
-    @Doc("Calls a second, if set.") @Nullable Long requestRate,
+    @Doc("Bytes published per second, if set.") @Nullable Long publishRate,
+    @Doc("Bytes read per second, if set.") @Nullable Long readRate,
+    @Doc("Calls per second, if set.") @Nullable Long requestRate,
     @Doc("Open streams, if set.") @Nullable Long streams) {
 
   private static final Pattern AMOUNT = Pattern.compile("(\\d{1,18})([a-zA-Z]*)");
@@ -36,7 +36,7 @@ record QuotaRow(
         quota.publishRate(), quota.readRate(), quota.requestRate(), quota.streams());
   }
 
-  /** Each limit that is set, in words. */
+  /** Describes each limit that is set. */
   List<String> words() {
     List<String> words = new ArrayList<>();
     if (publishRate != null) {
@@ -54,7 +54,7 @@ record QuotaRow(
     return words;
   }
 
-  /** In the largest unit that leaves no rest, so most likely as it was typed. */
+  /** Formats a size in the largest unit that divides it evenly, probably as it was typed. */
   private static String size(long bytes) {
     return BYTE_UNITS.entrySet().stream()
         .filter(unit -> bytes % unit.getValue() == 0)
@@ -63,7 +63,7 @@ record QuotaRow(
         .orElseThrow();
   }
 
-  /** 0 is refused: whoever types it may mean "nothing at all", and would get "no limit". */
+  /** Rejects 0, because the user may mean "nothing allowed" but would get "no limit". */
   private static long parse(String text, Map<String, Long> units, String example) {
     if (text.equals("none")) {
       return 0;
@@ -80,7 +80,7 @@ record QuotaRow(
         "\"" + text + "\" is not a limit such as " + example + "; none removes the limit");
   }
 
-  /** Reads {@code 10MB}, or {@code none} as 0. */
+  /** Parses {@code 10MB}, or {@code none} as 0. */
   static final class Size implements ITypeConverter<Long> {
     @Override
     public Long convert(String text) {
@@ -88,7 +88,7 @@ record QuotaRow(
     }
   }
 
-  /** Reads {@code 100}, or {@code none} as 0. */
+  /** Parses {@code 100}, or {@code none} as 0. */
   static final class Count implements ITypeConverter<Long> {
     @Override
     public Long convert(String text) {

@@ -11,16 +11,16 @@ import java.util.List;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Adds a rule, or removes it. */
+/** Adds or removes an ACL rule. */
 abstract class RuleAction extends ClusterAction {
 
   /** One rule. */
   @Doc("A rule.")
   record Row(
-      @Doc("For whom: a user, role:NAME, or * for everybody.") String who,
+      @Doc("The principal: a user, role:NAME, or * for all users.") String who,
       @Doc("allow or deny.") String effect,
-      @Doc("What is done, such as read.") String operation,
-      @Doc("To what, such as topic:orders; * at its end: to all that begin so.") String resource) {
+      @Doc("The operation, such as read.") String operation,
+      @Doc("The resource, such as topic:orders. A trailing * matches a prefix.") String resource) {
 
     static Row of(String who, AccessRule rule) {
       return new Row(
@@ -38,7 +38,7 @@ abstract class RuleAction extends ClusterAction {
   @Parameters(
       index = "0",
       paramLabel = "WHO",
-      description = "A user, role:NAME, or '*' for everybody.")
+      description = "A user, role:NAME, or '*' for all users.")
   String who = "";
 
   @Parameters(index = "1", paramLabel = "OPERATION", description = Verb.LIST)
@@ -49,11 +49,10 @@ abstract class RuleAction extends ClusterAction {
       arity = "1..*",
       paramLabel = "RESOURCE",
       converter = Target.Converter.class,
-      description =
-          "A topic, 'orders-*' for all that begin so, group:NAME, producer:NAME, or cluster.")
+      description = "A topic, a prefix such as 'orders-*', group:NAME, producer:NAME, or cluster.")
   List<Target> targets = List.of();
 
-  @Option(names = "--remove", description = "Removes such a rule instead.")
+  @Option(names = "--remove", description = "Removes the rule instead.")
   boolean remove;
 
   abstract boolean denies();

@@ -35,8 +35,9 @@ import picocli.CommandLine.Option;
 @Command(
     footer = {
       "",
-      "Nodes with security.mode observe serve everybody, and record whom they would refuse.",
-      "When that is nobody, and you know all administrators, restart them in turn with enforce."
+      "Nodes with security.mode observe accept all calls, and record the calls that enforce mode",
+      "would refuse. Check that this command lists no such calls and no unexpected",
+      "administrators. Then do a rolling restart with security.mode enforce."
     })
 @Examples(
     value = {"flotilla security status", "flotilla security status --since 5m -o json"},
@@ -46,34 +47,34 @@ final class SecurityStatusCommand extends WatchableAction {
   private static final String OBSERVE = "observe";
   private static final int FINGERPRINT_CHARS = 19;
 
-  /** The answer. */
+  /** The command's output. */
   @Doc("How the cluster is secured.")
   record Answer(
       @Doc("Its nodes.") List<Node> nodes,
       @Doc("Users and roles that may change users and rules.") List<String> administrators,
-      @Doc("What nodes that observe would have refused, the latest first.")
+      @Doc("Calls that nodes in observe mode would have rejected, newest first.")
           List<Refused> wouldRefuse) {}
 
   @Doc("How a node is secured.")
   record Node(
       @Doc("Its id.") int node,
-      @Doc("none, observe or enforce; empty when it does not answer.") String mode,
-      @Doc("When its certificate ends.") @Nullable Instant certificateUntil,
+      @Doc("none, observe or enforce; empty if the node does not respond.") String mode,
+      @Doc("When its certificate expires.") @Nullable Instant certificateUntil,
       @Doc("Fingerprints of the CAs that it trusts.") List<String> authorities,
-      @Doc("What to look at.") List<String> warnings) {}
+      @Doc("Warnings about this node.") List<String> warnings) {}
 
-  @Doc("Calls that would be refused.")
+  @Doc("Calls that would be rejected.")
   record Refused(
-      @Doc("Who called; anonymous when that is not known.") String user,
-      @Doc("From where.") String address,
-      @Doc("Why, and what would allow them.") String message,
-      @Doc("When that was seen last.") Instant last) {}
+      @Doc("The caller; anonymous if unknown.") String user,
+      @Doc("The caller's address.") String address,
+      @Doc("The reason, and how to allow the calls.") String message,
+      @Doc("When the last such call was seen.") Instant last) {}
 
   @Option(
       names = "--since",
       paramLabel = "DURATION",
       converter = DurationConverter.class,
-      description = "Leaves out refusals that were last seen longer ago. Default: 1d.")
+      description = "How far back to list calls that enforce mode would refuse. Default: 1d.")
   Duration since = Duration.ofDays(1);
 
   @Override
@@ -109,7 +110,10 @@ final class SecurityStatusCommand extends WatchableAction {
         answer -> text(answer, printer.wide()));
   }
 
-  /** Clients describe a topic before they use it. The rule to write or read it allows both. */
+  /**
+   * Drops a denied describe if a write or read of the topic was also denied. The rule that allows
+   * writing or reading also allows describing.
+   */
   private static void dropImplied(Map<List<String>, Refused> refused) {
     for (Refused one : List.copyOf(refused.values())) {
       String describe = one.message().replaceAll(" (write|read) topic", " describe topic");

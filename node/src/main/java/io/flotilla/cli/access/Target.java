@@ -6,10 +6,10 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * What a rule is about, as it is typed: {@code orders}, {@code orders-*}, {@code group:billing},
- * {@code producer:NAME} or {@code cluster}.
+ * The resource of an ACL rule, as it is typed: {@code orders}, {@code orders-*}, {@code
+ * group:billing}, {@code producer:NAME} or {@code cluster}.
  *
- * @param name with * at its end all that begin so; empty for the cluster
+ * @param name a trailing * makes it a prefix; empty for the cluster
  */
 record Target(Resource resource, String name) {
 
@@ -21,7 +21,7 @@ record Target(Resource resource, String name) {
     return name.isEmpty() ? kind : kind + ":" + name;
   }
 
-  /** Reads it. */
+  /** Parses a target. */
   static final class Converter implements ITypeConverter<Target> {
     @Override
     public Target convert(String text) {

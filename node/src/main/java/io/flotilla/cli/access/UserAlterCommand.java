@@ -20,9 +20,10 @@ import picocli.CommandLine.Parameters;
 @Command(
     footer = {
       "",
-      "A quota holds for each user on each node. The user's own limit comes first, then",
-      "the highest of its roles, then that of '*'. Streams over a rate are slowed down;",
-      "other calls are refused with QUOTA, and can be retried."
+      "A quota applies per user and per node. The user's own limit applies if it is set;",
+      "otherwise the highest limit of its roles; otherwise the limit of '*'. Streams that exceed",
+      "a rate are throttled. Other calls over the quota are refused with QUOTA, and can be",
+      "retried."
     })
 @Examples(
     value = {
@@ -33,13 +34,13 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla user list", "flotilla acl allow"})
 final class UserAlterCommand extends ClusterAction {
 
-  /** The answer. */
-  @Doc("What was changed.")
+  /** The command's output. */
+  @Doc("The user or role that was changed.")
   record Answer(@Doc("The user, role:NAME, or *.") String name) {}
 
   @Parameters(
       paramLabel = "WHO",
-      description = "A user; for quotas also role:NAME, or '*' for everybody.")
+      description = "A user; for quotas also role:NAME, or '*' for all users.")
   String who = "";
 
   @Option(
@@ -51,7 +52,7 @@ final class UserAlterCommand extends ClusterAction {
   @Option(
       names = "--remove-role",
       paramLabel = "ROLE",
-      description = "Takes this role away. Can be repeated.")
+      description = "Removes this role. Can be repeated.")
   List<String> remove = new ArrayList<>();
 
   @Option(
@@ -59,28 +60,29 @@ final class UserAlterCommand extends ClusterAction {
       paramLabel = "SIZE",
       converter = QuotaRow.Size.class,
       description =
-          "Bytes it may publish a second, such as 10MB or 512KiB; none removes the limit.")
+          "Bytes per second that the user may publish, such as 10MB or 512KiB; none removes the"
+              + " limit.")
   @Nullable Long publishRate;
 
   @Option(
       names = "--read-rate",
       paramLabel = "SIZE",
       converter = QuotaRow.Size.class,
-      description = "Bytes it may read a second, or none.")
+      description = "Bytes per second that the user may read, or none.")
   @Nullable Long readRate;
 
   @Option(
       names = "--request-rate",
       paramLabel = "N",
       converter = QuotaRow.Count.class,
-      description = "Calls it may make a second, or none. A stream counts once.")
+      description = "Calls per second that the user may make, or none. A stream counts once.")
   @Nullable Long requestRate;
 
   @Option(
       names = "--streams",
       paramLabel = "N",
       converter = QuotaRow.Count.class,
-      description = "Streams it may have open, or none.")
+      description = "Streams that the user may have open, or none.")
   @Nullable Long streams;
 
   @Override
@@ -107,7 +109,7 @@ final class UserAlterCommand extends ClusterAction {
     if (limits) {
       client.access().changeQuota(who, quota);
     }
-    if (roles) { // Last: an administrator may give up its own role.
+    if (roles) { // Last, as an administrator may remove its own role.
       client.access().changeRoles(who, add, remove);
     }
     printer.one(

@@ -16,16 +16,16 @@ public final class UserCommand {
             List.of("flotilla acl allow", "flotilla login"))
         .with(
             "create",
-            "Creates a user with what it may do, and shows its token.",
+            "Creates a user with its permissions, and shows its token.",
             () -> new UserCreateCommand())
         .with(
             "list", "Lists users with their roles, tokens and quotas.", () -> new UserListCommand())
         .with("alter", "Changes the roles or the quota of a user.", () -> new UserAlterCommand())
         .with(
             "token",
-            "Makes another token for a user, or deletes one.",
+            "Creates another token for a user, or deletes one.",
             () -> new UserTokenCommand())
-        .with("lock", "Locks a user out, or lets it in again.", () -> new UserLockCommand())
+        .with("lock", "Locks or unlocks a user.", () -> new UserLockCommand())
         .with("delete", "Deletes a user with its tokens and rules.", () -> new UserDeleteCommand());
   }
 }

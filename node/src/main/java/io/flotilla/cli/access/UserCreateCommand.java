@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "Programs send the token with each call, as \"authorization: Bearer TOKEN\".",
-      "It is shown once and not stored. For another one: flotilla user token."
+      "The token is shown once and not stored. To create another: flotilla user token."
     })
 @Examples(
     value = {
@@ -32,11 +32,11 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla acl allow", "flotilla login"})
 final class UserCreateCommand extends ClusterAction {
 
-  /** The answer. */
+  /** The command's output. */
   @Doc("A new user.")
   record Answer(
       @Doc("Its name.") String name,
-      @Doc("What it proves itself with; nobody can look it up later.") String token) {}
+      @Doc("Its authentication token. It cannot be retrieved later.") String token) {}
 
   @Parameters(paramLabel = "NAME", description = "Letters, digits, '.', '_' and '-'.")
   String name = "";
@@ -45,26 +45,27 @@ final class UserCreateCommand extends ClusterAction {
       names = "--role",
       paramLabel = "ROLE",
       description =
-          "admin may do everything, viewer may see everything; of others rules say what they may"
-              + " do: flotilla acl allow role:ROLE. Can be repeated.")
+          "admin may do everything, viewer may see everything. Other roles get their"
+              + " permissions from rules: flotilla acl allow role:ROLE. Can be repeated.")
   List<String> roles = new ArrayList<>();
 
   @Option(
       names = "--publish",
       paramLabel = "TOPIC",
-      description = "May publish to it; 'orders-*': to all that begin so. Can be repeated.")
+      description =
+          "Allows publishing to this topic; 'orders-*' matches a prefix. Can be repeated.")
   List<String> publish = new ArrayList<>();
 
   @Option(
       names = "--subscribe",
       paramLabel = "TOPIC",
-      description = "May read it, likewise. Can be repeated.")
+      description = "Allows reading this topic or prefix. Can be repeated.")
   List<String> subscribe = new ArrayList<>();
 
   @Option(
       names = "--group",
       paramLabel = "GROUP",
-      description = "May read in this consumer group, likewise. Can be repeated.")
+      description = "Allows joining this consumer group, or groups with a prefix. Can be repeated.")
   List<String> groups = new ArrayList<>();
 
   @Override

@@ -14,15 +14,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code flotilla user delete NAME}: asks for the name to be typed, or demands {@code --yes}. */
+/** {@code flotilla user delete NAME}: asks for the name to be typed, or requires {@code --yes}. */
 @Command
 @Examples(
     value = {"flotilla user delete billing", "flotilla user delete billing --yes"},
     seeAlso = {"flotilla user lock"})
 final class UserDeleteCommand extends ClusterAction {
 
-  /** The answer. */
-  @Doc("The user that is gone.")
+  /** The command's output. */
+  @Doc("The user that was deleted.")
   record Answer(@Doc("Its name.") String name) {}
 
   @Parameters(paramLabel = "NAME", description = "The user.")
@@ -30,7 +30,7 @@ final class UserDeleteCommand extends ClusterAction {
 
   @Option(
       names = {"-y", "--yes"},
-      description = "Does not ask; needed when nobody is there to be asked.")
+      description = "Does not ask for confirmation. Required without a terminal.")
   boolean yes;
 
   @Override

@@ -26,8 +26,8 @@ final class UserListCommand extends WatchableAction {
   record Row(
       @Doc("Its name.") String name,
       @Doc("Its roles.") List<String> roles,
-      @Doc("It is locked out.") boolean locked,
-      @Doc("Ids of its tokens; each stands in the token behind flt_.") List<String> tokens,
+      @Doc("Whether the user is locked out.") boolean locked,
+      @Doc("Ids of its tokens. In a token, the id follows flt_.") List<String> tokens,
       @Doc("How many rules it has of its own.") int rules,
       @Doc("When it was created.") Instant created,
       @Doc("Its own quota.") QuotaRow quota) {}

@@ -16,21 +16,23 @@ import picocli.CommandLine.Parameters;
 @Command(
     footer = {
       "",
-      "Its calls are refused at once, and its streams end within seconds. Tokens and rules stay."
+      "The user's calls are refused immediately, and its streams end within seconds. Its tokens",
+      "and rules are kept."
     })
 @Examples(
     value = {"flotilla user lock billing", "flotilla user lock billing --undo"},
     seeAlso = {"flotilla user list", "flotilla user delete"})
 final class UserLockCommand extends ClusterAction {
 
-  /** The answer. */
+  /** The command's output. */
   @Doc("Whether a user is locked out.")
-  record Answer(@Doc("The user.") String name, @Doc("It is locked out.") boolean locked) {}
+  record Answer(
+      @Doc("The user.") String name, @Doc("Whether the user is locked out.") boolean locked) {}
 
   @Parameters(paramLabel = "NAME", description = "The user.")
   String name = "";
 
-  @Option(names = "--undo", description = "Lets the user in again.")
+  @Option(names = "--undo", description = "Unlocks the user.")
   boolean undo;
 
   @Override

@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     footer = {
       "",
-      "A user may have two tokens. To replace one without an interruption: make a new one, give it",
+      "A user may have two tokens. To rotate a token without downtime: create a new one, give it",
       "to the programs, then delete the old one."
     })
 @Examples(
@@ -25,12 +25,12 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla user list"})
 final class UserTokenCommand extends ClusterAction {
 
-  /** The answer. */
-  @Doc("What became of a user's tokens.")
+  /** The command's output. */
+  @Doc("The change to a user's tokens.")
   record Answer(
       @Doc("The user.") String name,
-      @Doc("The new token; null: none was made.") @Nullable String token,
-      @Doc("The id of the token that is no longer valid; null: none.") @Nullable String deleted) {}
+      @Doc("The new token; null if none was created.") @Nullable String token,
+      @Doc("The id of the revoked token; null: none.") @Nullable String deleted) {}
 
   @Parameters(paramLabel = "NAME", description = "The user.")
   String name = "";
@@ -38,7 +38,7 @@ final class UserTokenCommand extends ClusterAction {
   @Option(
       names = "--delete",
       paramLabel = "ID",
-      description = "Deletes this one instead: flotilla user list shows the ids.")
+      description = "Deletes this token instead. flotilla user list shows the ids.")
   @Nullable String delete;
 
   @Override

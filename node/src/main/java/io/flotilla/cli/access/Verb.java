@@ -3,7 +3,7 @@ package io.flotilla.cli.access;
 import io.flotilla.proto.types.v1.Operation;
 import java.util.Locale;
 
-/** What a rule is about, as it is typed. */
+/** The operation of an ACL rule, as it is typed. */
 enum Verb {
   PUBLISH(Operation.OPERATION_WRITE),
   SUBSCRIBE(Operation.OPERATION_READ),
@@ -17,8 +17,8 @@ enum Verb {
   ALL(Operation.OPERATION_ALL);
 
   static final String LIST =
-      "publish, subscribe, create, delete, alter, describe, configure or all; read and write are"
-          + " subscribe and publish.";
+      "publish, subscribe, create, delete, alter, describe, configure or all; read and write"
+          + " are aliases of subscribe and publish.";
 
   private final Operation operation;
 
@@ -30,12 +30,12 @@ enum Verb {
     return operation;
   }
 
-  /** An operation as answers have it. */
+  /** The operation's name in output. */
   static String of(Operation operation) {
     return operation.name().replaceFirst("OPERATION_", "").toLowerCase(Locale.ROOT);
   }
 
-  /** As it is typed, completed and complained about. */
+  /** The name as it is typed, and as completion and errors show it. */
   @Override
   public String toString() {
     return name().toLowerCase(Locale.ROOT);

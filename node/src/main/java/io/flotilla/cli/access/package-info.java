@@ -1,6 +1,6 @@
 /**
- * Commands that secure a cluster: {@code certs} makes its cluster file, {@code login} and {@code
- * logout} keep what a user needs, {@code user} and {@code acl} say who may do what.
+ * Commands that secure a cluster. {@code certs} creates the cluster file. {@code login} and {@code
+ * logout} manage saved credentials. {@code user} and {@code acl} manage users and permissions.
  */
 @NullMarked
 package io.flotilla.cli.access;

@@ -14,7 +14,7 @@ public final class BenchCommand {
             List.of("flotilla publish", "flotilla cluster describe"))
         .with(
             "publish",
-            "Measures how much can be published, or how late acknowledgements are at a rate.",
+            "Measures publish throughput, or acknowledgement latency at a fixed rate.",
             () -> new BenchPublishCommand())
         .with(
             "subscribe",
@@ -26,15 +26,16 @@ public final class BenchCommand {
             () -> new BenchLatencyCommand())
         .with(
             "end-to-end",
-            "Measures the time from when an event was due until a reader has it, at a steady rate.",
+            "Measures the latency from an event's scheduled send time to its delivery, at a"
+                + " fixed rate.",
             () -> new BenchEndToEndCommand())
         .with(
             "failover",
-            "Kills leaders of a throw-away cluster and measures how long writers and readers wait.",
+            "Kills leaders of a temporary cluster and measures how long writers and readers wait.",
             () -> new BenchFailoverCommand())
         .with(
             "partitions",
-            "Measures how fast many partitions are created, and what they cost at rest.",
+            "Measures how fast many partitions are created, and their resource usage when idle.",
             () -> new BenchPartitionsCommand());
   }
 }

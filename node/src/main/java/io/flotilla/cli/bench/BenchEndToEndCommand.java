@@ -9,7 +9,10 @@ import io.flotilla.client.FlotillaClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code flotilla bench end-to-end}: open loop, a reader follows live. */
+/**
+ * {@code flotilla bench end-to-end}: publishes at a fixed rate (open loop) while a reader follows
+ * the topic.
+ */
 @Command
 @Examples(
     value = {
@@ -22,7 +25,7 @@ public final class BenchEndToEndCommand extends LoadAction {
   @Option(
       names = "--rate",
       paramLabel = "N",
-      description = "Events a second, whatever the cluster does. Default: 1000.")
+      description = "Fixed rate in events per second. Default: 1000.")
   long rate = 1_000;
 
   @Override

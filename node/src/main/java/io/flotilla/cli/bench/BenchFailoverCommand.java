@@ -33,7 +33,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code flotilla bench failover}: kills nodes of a temporary cluster of its own, never the user's.
+ * {@code flotilla bench failover}: kills nodes of its own temporary cluster, never of the user's
+ * cluster.
  */
 @Command
 @Examples(
@@ -66,7 +67,7 @@ public final class BenchFailoverCommand extends Action {
   @Option(
       names = "--rate",
       paramLabel = "N",
-      description = "Events a second to the one partition, 20 to 10000. Default: 200.")
+      description = "Events per second to the single partition, 20 to 10000. Default: 200.")
   long rate = 200;
 
   @Override

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code flotilla bench partitions}: topics of its own, which it deletes again. */
+/** {@code flotilla bench partitions}: creates its own topics, and deletes them afterwards. */
 @Command
 @Examples(
     value = {
@@ -43,14 +43,16 @@ public final class BenchPartitionsCommand extends ClusterAction {
   @Option(
       names = "--replicas",
       paramLabel = "N",
-      description = "Replicas of each. Default: the cluster's.")
+      description = "Replicas per partition. Default: the cluster's default.")
   int replicationFactor;
 
   @Option(
       names = "--rest",
       paramLabel = "DURATION",
       converter = DurationConverter.class,
-      description = "How long the nodes are watched at rest, before and with them. Default: 10s.")
+      description =
+          "How long the idle nodes are measured, before and after the partitions are created."
+              + " Default: 10s.")
   Duration rest = Duration.ofSeconds(10);
 
   @Override
@@ -95,7 +97,7 @@ public final class BenchPartitionsCommand extends ClusterAction {
     return ExitCode.DONE;
   }
 
-  /** Creates topics and waits for their leaders; the replication factor that they got. */
+  /** Creates topics and waits for their leaders. Returns their replication factor. */
   private int create(FlotillaClient client, List<String> topics) {
     String run = "bench-partitions-" + UUID.randomUUID().toString().substring(0, 8) + "-";
     int replicas = 0;

@@ -25,23 +25,24 @@ public final class BenchPublishCommand extends LoadAction {
   @Option(
       names = "--producers",
       paramLabel = "N",
-      description = "Producers, each with a thread and an identity. Default: 1.")
+      description = "Number of producers, each with its own thread and producer id. Default: 1.")
   int producers = 1;
 
   @Option(
       names = "--in-flight",
       paramLabel = "N",
       description =
-          "Without --rate: events of a producer in flight at once; 1: each waits for the"
-              + " acknowledgement of the one before. Default: 20000.")
+          "Without --rate: maximum events in flight per producer. With 1, each event waits for"
+              + " the previous acknowledgement. Default: 20000.")
   int inFlight = 20_000;
 
   @Option(
       names = "--rate",
       paramLabel = "N",
       description =
-          "Events a second of all producers together, whatever the cluster does; a latency then"
-              + " begins when the event was due. Default: as fast as acknowledgements come.")
+          "Fixed rate of all producers together, in events per second. Latency is then measured"
+              + " from each event's scheduled send time. Default: as fast as acknowledgements"
+              + " arrive.")
   long rate;
 
   @Override

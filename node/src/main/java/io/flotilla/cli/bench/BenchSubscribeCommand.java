@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code flotilla bench subscribe}: reads back what a topic holds. */
+/** {@code flotilla bench subscribe}: reads the stored events of a topic. */
 @Command
 @Examples(
     value = {"flotilla bench subscribe", "flotilla bench subscribe --readers 3 --rounds 5 -o json"},
@@ -39,19 +39,19 @@ public final class BenchSubscribeCommand extends ClusterAction {
   @Option(
       names = "--topic",
       paramLabel = "TOPIC",
-      description = "The topic, which bench publish has filled. Default: bench.")
+      description = "The topic to read. Fill it with bench publish first. Default: bench.")
   String topic = "bench";
 
   @Option(
       names = "--readers",
       paramLabel = "N",
-      description = "Readers at once, each of which reads everything. Default: 1.")
+      description = "Concurrent readers, each of which reads everything. Default: 1.")
   int readers = 1;
 
   @Option(
       names = "--rounds",
       paramLabel = "N",
-      description = "How often; the first round pays for warming up. Default: 3.")
+      description = "Number of rounds; the first includes the warm-up. Default: 3.")
   int rounds = 3;
 
   @Override

@@ -4,14 +4,14 @@ import io.flotilla.cli.output.Doc;
 import java.util.Locale;
 
 /** The resources that processes used during a measurement. */
-@Doc("What processes took while it was measured.")
+@Doc("Resource usage of processes during the measurement.")
 public record Cost(
-    @Doc("Processes that were looked at.") int processes,
+    @Doc("Number of processes measured.") int processes,
     @Doc("Their CPU time, user and system, in seconds.") double cpuSeconds,
-    @Doc("CPU-seconds for each 1,000,000,000 bytes of values; 0: no bytes.") double cpuSecondsPerGb,
-    @Doc("Cores they kept busy together.") double cores,
+    @Doc("CPU-seconds per 1,000,000,000 bytes of values; 0: no bytes.") double cpuSecondsPerGb,
+    @Doc("Cores that they used in total.") double cores,
     @Doc("The largest resident set of one of them, in MiB.") long residentMib,
-    @Doc("The most threads that one of them has.") long threads) {
+    @Doc("The highest thread count of one of them.") long threads) {
 
   public String text() {
     String share =

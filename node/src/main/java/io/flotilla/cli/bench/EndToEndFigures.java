@@ -5,18 +5,20 @@ import io.flotilla.cli.output.Text;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What {@code bench end-to-end} answers. */
-@Doc("How long events take from when they were due until a reader has them.")
+/** The output of {@code bench end-to-end}. */
+@Doc("End-to-end latency, from an event's scheduled send time until a reader receives it.")
 record EndToEndFigures(
     @Doc("The topic.") String topic,
-    @Doc("Events a second that were due.") long rate,
-    @Doc("Events acknowledged while it was measured.") long acknowledged,
-    @Doc("Events that readers received while it was measured.") long received,
+    @Doc("The target rate, in events per second.") long rate,
+    @Doc("Events acknowledged during the measurement.") long acknowledged,
+    @Doc("Events that readers received during the measurement.") long received,
     @Doc("Events that failed, warm-up included.") long failed,
-    @Doc("From when an event was due to its acknowledgement.") Percentiles acknowledgement,
-    @Doc("From when an event was due until a reader had it.") Percentiles delivery,
-    @Doc("The nodes; null: not all of them are on this machine.") @Nullable Cost nodes,
-    @Doc("This client; null: not to be seen on this system.") @Nullable Cost client) {
+    @Doc("Latency from an event's scheduled send time to its acknowledgement.")
+        Percentiles acknowledgement,
+    @Doc("Latency from an event's scheduled send time to its delivery.") Percentiles delivery,
+    @Doc("The nodes' resource usage; null unless all run on this machine.") @Nullable Cost nodes,
+    @Doc("This client's resource usage; null if unavailable on this system.")
+        @Nullable Cost client) {
 
   List<String> text() {
     return new FigureTable()

@@ -16,26 +16,29 @@ final class EventFlags {
   @Option(
       names = "--size",
       paramLabel = "BYTES",
-      description = "Bytes of a value, of JSON-like text. Default: 1000.")
+      description = "Size of each value in bytes. Values are JSON-like text. Default: 1000.")
   int size = 1000;
 
   @Option(
       names = "--keys",
       paramLabel = "N",
-      description = "So many different keys; 0: events without key. Default: 0.")
+      description = "Number of distinct keys; 0: events have no key. Default: 0.")
   int keys;
 
   @Option(
       names = "--skew",
       paramLabel = "PERCENT",
-      description = "So many of a hundred events have the first key. Default: 0, all take turns.")
+      description =
+          "Percentage of events that use the first key (a hot key). Default: 0, keys are used"
+              + " round-robin.")
   int skew;
 
   @Option(
       names = "--file",
       paramLabel = "FILE",
       description =
-          "Real data instead: the lines of this file, again and again; .zst and .gz are unpacked.")
+          "Publishes the lines of this file in a loop, instead of generated data. Files in .zst"
+              + " and .gz format are decompressed.")
   @Nullable String file;
 
   @Option(
@@ -55,7 +58,7 @@ final class EventFlags {
       names = "--batch",
       paramLabel = "BYTES",
       description =
-          "Bytes that a batch is to have when it is sent; four times as many while earlier ones"
+          "Target batch size in bytes. Batches grow to four times this size while earlier ones"
               + " wait. Default: 131072.")
   int batch = ProducerOptions.defaults().batchBytes();
 

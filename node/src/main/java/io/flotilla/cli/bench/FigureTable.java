@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The figures of one answer, as people read them: a name and a value a line. Confined. */
+/** Formats benchmark results as a table, with one name and value per line. Not thread-safe. */
 final class FigureTable {
 
   private final List<Map.Entry<String, String>> rows = new ArrayList<>();
@@ -16,7 +16,7 @@ final class FigureTable {
     return this;
   }
 
-  /** What the nodes and this client took, as far as that can be seen. */
+  /** Adds the resource usage of the nodes and this client, where it is known. */
   FigureTable costs(@Nullable Cost nodes, @Nullable Cost client) {
     add(
         "nodes",

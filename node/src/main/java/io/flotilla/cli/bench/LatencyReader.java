@@ -16,8 +16,8 @@ import org.HdrHistogram.Recorder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a topic live and records each event's delivery latency. A header of the event says when it
- * was due, by this process's System.nanoTime. Thread-safe.
+ * Reads a topic live and records each event's delivery latency. A header of the event holds its
+ * scheduled send time, from this process's System.nanoTime. Thread-safe.
  */
 final class LatencyReader implements AutoCloseable {
 
@@ -42,7 +42,7 @@ final class LatencyReader implements AutoCloseable {
     thread.start();
   }
 
-  /** The event with its due time. */
+  /** Adds the scheduled send time to the event. */
   static Event stamped(Event event, long dueNanos) {
     return event.withHeader(DUE, ByteBuffer.allocate(Long.BYTES).putLong(dueNanos).array());
   }
@@ -51,7 +51,7 @@ final class LatencyReader implements AutoCloseable {
     return received.sum();
   }
 
-  /** How late events were since the last call, in microseconds. */
+  /** The delivery latencies since the last call, in microseconds. */
   Histogram times() {
     return micros.getIntervalHistogram();
   }
@@ -61,7 +61,7 @@ final class LatencyReader implements AutoCloseable {
     return gap.longestNanos();
   }
 
-  /** Throws what ended the subscription, if anything has. */
+  /** Throws the failure that ended the subscription, if any. */
   void demandReading() {
     RuntimeException why = failure;
     if (why != null) {
@@ -88,7 +88,7 @@ final class LatencyReader implements AutoCloseable {
 
   private void record(long due, long now) {
     if (due < runBegan) {
-      return; // Of an earlier run that is still being delivered.
+      return; // The event is from an earlier run.
     }
     received.increment();
     micros.recordValue(Math.min(MICROS_MAX, Math.max(0, now - due) / 1_000));

@@ -6,7 +6,10 @@ import io.flotilla.cli.output.Printer;
 import io.flotilla.client.FlotillaClient;
 import picocli.CommandLine.ArgGroup;
 
-/** A measurement that publishes to a topic: where, what, for how long. Confined as its base is. */
+/**
+ * The base class of benchmarks that publish. Holds the options for topic, events and duration.
+ * Confined to the main thread.
+ */
 abstract class LoadAction extends ClusterAction {
 
   @ArgGroup(validate = false, heading = "%nTopic:%n", order = 70)
@@ -48,7 +51,7 @@ abstract class LoadAction extends ClusterAction {
     return new LoadGenerator(() -> client.producer(what.options()), plan, maker).start();
   }
 
-  /** Says why, too, when events failed: then the figures are not what they seem. */
+  /** The exit code. If events failed, also prints why, because the results are then misleading. */
   static ExitCode end(LoadGenerator load, Printer printer) {
     if (load.failed() == 0) {
       return ExitCode.DONE;

@@ -17,28 +17,29 @@ import org.HdrHistogram.Recorder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes from several producers, each with a thread, until it is closed. Closed loop: as fast as
- * acknowledgements come, with a bound of events in flight; a time is that of one publish. Open
- * loop: at a rate, whatever the cluster does, and a time begins when the event was due, so that
- * events that wait behind a slow one count, too (Gil Tene's "coordinated omission"). Thread-safe.
+ * Publishes from several producers, each on its own thread, until it is closed. In a closed loop,
+ * it publishes as fast as acknowledgements arrive, with a limit on events in flight. Latency is
+ * then the duration of one publish. In an open loop, it publishes at a fixed rate. Latency then
+ * starts at the event's scheduled time, so it includes waiting behind a slow event. This avoids Gil
+ * Tene's "coordinated omission". Thread-safe.
  */
 public final class LoadGenerator implements AutoCloseable {
 
-  /** Beyond this an open loop waits for the cluster; it only bounds memory. */
+  /** The limit of events in flight in an open loop. It only bounds memory. */
   private static final int OPEN_IN_FLIGHT_MAX = 200_000;
 
-  /** Longer times are recorded as this one. */
+  /** Longer latencies are recorded as this value. */
   private static final long MICROS_MAX = TimeUnit.MINUTES.toMicros(5);
 
   /**
-   * What is published.
+   * The load to generate.
    *
-   * @param inFlight events in flight of a producer, in a closed loop
+   * @param inFlight events in flight per producer, in a closed loop
    * @param ratePerSecond of all producers together; 0: closed loop
    */
   public record Plan(String topic, int producers, int inFlight, long ratePerSecond) {}
 
-  /** Makes the n-th event, which is due, or handed over, at a time of System.nanoTime. */
+  /** Creates the n-th event, given its scheduled or actual send time from System.nanoTime. */
   public interface Maker {
     Event event(long n, long nanos);
   }
@@ -59,7 +60,7 @@ public final class LoadGenerator implements AutoCloseable {
   /**
    * Publishes nothing before {@link #start}.
    *
-   * @param opened gives a new producer
+   * @param opened creates a producer
    */
   public LoadGenerator(Supplier<Producer> opened, Plan plan, Maker maker) {
     this.plan = plan;
@@ -83,7 +84,7 @@ public final class LoadGenerator implements AutoCloseable {
     return acknowledged.sum();
   }
 
-  /** Of values. */
+  /** The total size of the acknowledged values. */
   public long bytes() {
     return bytes.sum();
   }
@@ -96,7 +97,7 @@ public final class LoadGenerator implements AutoCloseable {
     return firstFailure.get();
   }
 
-  /** The times since the last call, in microseconds. */
+  /** The publish latencies since the last call, in microseconds. */
   public Histogram times() {
     return micros.getIntervalHistogram();
   }
@@ -157,7 +158,7 @@ public final class LoadGenerator implements AutoCloseable {
     }
   }
 
-  /** Ends, and waits for what is in flight. */
+  /** Stops publishing, and waits for events in flight. */
   @Override
   public void close() {
     ending = true;

@@ -11,17 +11,20 @@ import java.util.Locale;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
-/** Measures a load: warms up, then measures in windows, and shows progress. Confined. */
+/**
+ * Measures a benchmark's load: warms up, then measures in consecutive time windows, and shows
+ * progress. Not thread-safe.
+ */
 public final class Measurement {
 
   private static final int WINDOWS = 5;
   private static final Duration SECOND = Duration.ofSeconds(1);
 
   /**
-   * What was measured.
+   * The result of a measurement.
    *
-   * @param times of publishes, in microseconds
-   * @param nodes null: they are not all here
+   * @param times publish latencies, in microseconds
+   * @param nodes resource usage of the nodes; null if not all run on this machine
    */
   public record Result(
       List<Throughput.Window> windows,
@@ -44,14 +47,14 @@ public final class Measurement {
     this.nodes = nodes;
   }
 
-  /** Lets it run unmeasured. */
+  /** Runs the load without measuring it. */
   public void warmUp(Duration time) {
     pass("warming up", time);
     demandProgress();
   }
 
   public Result measure(Duration time) {
-    load.times(); // Forgets what came before.
+    load.times(); // Discards earlier latencies.
     Processes.Meter ofNodes = nodes == null ? null : nodes.meter();
     Processes.Meter ofSelf = self == null ? null : self.meter();
     long bytesBefore = load.bytes();
@@ -78,7 +81,7 @@ public final class Measurement {
     return new Throughput.Window(seconds, load.acknowledged() - events, load.bytes() - bytes);
   }
 
-  /** Waits, and shows each second how much is acknowledged. */
+  /** Waits, and shows the acknowledged rate every second. */
   private void pass(String what, Duration time) {
     long until = System.nanoTime() + time.toNanos();
     for (long left = time.toNanos(); left > 0; left = until - System.nanoTime()) {
@@ -100,7 +103,7 @@ public final class Measurement {
     }
   }
 
-  /** Nothing acknowledged and something refused: there is nothing to measure. */
+  /** Throws the first failure if no event was acknowledged, since there is nothing to measure. */
   private void demandProgress() {
     if (load.acknowledged() == 0 && load.firstFailure() instanceof FlotillaClientException e) {
       throw e;

@@ -6,17 +6,17 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What {@code bench partitions} answers. */
-@Doc("How fast partitions came and went, and what they cost at rest.")
+/** The output of {@code bench partitions}. */
+@Doc("How fast partitions were created and deleted, and their resource usage when idle.")
 record PartitionsFigures(
     @Doc("Partitions that were created.") int partitions,
     @Doc("Topics that they belonged to.") int topics,
-    @Doc("Replicas of each.") int replicationFactor,
-    @Doc("Until all of them were created and led.") long ledMs,
-    @Doc("Until all their topics were deleted.") long deletedMs,
-    @Doc("The nodes at rest before; null: not all of them are on this machine.")
+    @Doc("Replicas per partition.") int replicationFactor,
+    @Doc("Time until all partitions were created and had leaders.") long ledMs,
+    @Doc("Time until all their topics were deleted.") long deletedMs,
+    @Doc("Usage of the idle nodes beforehand; null unless all run on this machine.")
         @Nullable Cost before,
-    @Doc("The nodes at rest with the partitions; null: not all of them are on this machine.")
+    @Doc("Usage of the idle nodes with the partitions; null unless all run on this machine.")
         @Nullable Cost with) {
 
   List<String> text() {

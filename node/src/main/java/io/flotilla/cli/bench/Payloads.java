@@ -11,10 +11,10 @@ import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/** The events of a measurement, made before it begins. Immutable. */
+/** The events of a measurement, generated before it starts. Immutable. */
 public final class Payloads {
 
-  /** So many different values: enough that a compressor does not simply repeat one. */
+  /** The number of distinct values: enough that compression cannot exploit repeats. */
   private static final int VALUES = 2_000;
 
   private static final int FILE_BYTES_MAX = 256 << 20;
@@ -37,7 +37,7 @@ public final class Payloads {
     return even.skewed(flags.skew);
   }
 
-  /** The same, with the first key for so many of a hundred events. */
+  /** Returns a copy in which this percentage of events has the first key. */
   public Payloads skewed(int percent) {
     return new Payloads(values, keys, percent);
   }
@@ -48,10 +48,10 @@ public final class Payloads {
   }
 
   /**
-   * The same ones in each run.
+   * Random payloads, the same in each run.
    *
-   * @param bytes of a value
-   * @param keys so many different ones; 0: events without key
+   * @param bytes the size of a value
+   * @param keys the number of distinct keys; 0: events have no key
    */
   public static Payloads random(int bytes, int keys) {
     Random random = new Random(1);

@@ -5,18 +5,18 @@ import java.util.Locale;
 import org.HdrHistogram.Histogram;
 
 /** Percentiles of latencies. */
-@Doc("How times are spread, in milliseconds.")
+@Doc("Latency percentiles, in milliseconds.")
 public record Percentiles(
-    @Doc("Half are at most this.") double p50Ms,
-    @Doc("90 of 100 are at most this.") double p90Ms,
-    @Doc("99 of 100 are at most this.") double p99Ms,
-    @Doc("999 of 1,000 are at most this.") double p999Ms,
-    @Doc("The longest.") double maxMs) {
+    @Doc("The median.") double p50Ms,
+    @Doc("The 90th percentile.") double p90Ms,
+    @Doc("The 99th percentile.") double p99Ms,
+    @Doc("The 99.9th percentile.") double p999Ms,
+    @Doc("The maximum.") double maxMs) {
 
   /**
-   * Of all that was recorded.
+   * The percentiles of all recorded values.
    *
-   * @param micros in microseconds
+   * @param micros latencies in microseconds
    */
   public static Percentiles of(Histogram micros) {
     return new Percentiles(

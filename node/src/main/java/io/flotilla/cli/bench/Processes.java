@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The resource usage of processes on this machine, from Linux's /proc (proc(5)). Elsewhere, and for
- * nodes on other machines, there is nothing to tell. Immutable.
+ * The resource usage of processes on this machine, from Linux's /proc (proc(5)). Not available on
+ * other systems, or for nodes on other machines. Immutable.
  */
 public final class Processes {
 
@@ -37,14 +37,14 @@ public final class Processes {
     return new Processes(pids);
   }
 
-  /** This process; null where it cannot be looked at. */
+  /** This process; null if its statistics cannot be read. */
   public static @Nullable Processes self() {
     return Files.isDirectory(PROC.resolve("self"))
         ? of(List.of(ProcessHandle.current().pid()))
         : null;
   }
 
-  /** The cluster's nodes, when all of them run here and may be looked at; else null. */
+  /** The cluster's nodes; null unless all run on this machine and their statistics are readable. */
   static @Nullable Processes nodes(FlotillaClient client) {
     List<Long> pids = new ArrayList<>();
     try {
@@ -57,7 +57,7 @@ public final class Processes {
       }
       return of(pids);
     } catch (IOException e) {
-      return null; // Not Linux, or not allowed.
+      return null; // Not Linux, or access denied.
     }
   }
 
@@ -92,7 +92,7 @@ public final class Processes {
     try (Stream<Path> files = Files.list(process.resolve("fd"))) {
       return files.anyMatch(file -> sockets.contains(target(file)));
     } catch (IOException | UncheckedIOException e) {
-      return false; // Somebody else's, or gone.
+      return false; // Another user's process, or it has exited.
     }
   }
 
@@ -100,16 +100,16 @@ public final class Processes {
     try {
       return Files.readSymbolicLink(link).toString();
     } catch (IOException e) {
-      return ""; // Closed meanwhile.
+      return ""; // Closed in the meantime.
     }
   }
 
-  /** Begins to measure what they take. */
+  /** Starts measuring their resource usage. */
   public Meter meter() {
     return new Meter(cpuSeconds(), System.nanoTime());
   }
 
-  /** CPU-seconds of all of them so far, user and system. */
+  /** The total CPU seconds of the processes so far, user and system. */
   private double cpuSeconds() {
     double seconds = 0;
     for (long pid : pids) {
@@ -128,7 +128,7 @@ public final class Processes {
     return pids.stream().mapToLong(pid -> status(pid, "VmRSS") >> 10).max().orElse(0);
   }
 
-  /** What they take from when it was made. Immutable. */
+  /** Measures the processes' resource usage since its creation. Immutable. */
   public final class Meter {
     private final double cpuBefore;
     private final long begunNanos;
@@ -139,9 +139,9 @@ public final class Processes {
     }
 
     /**
-     * What they took until now.
+     * The resource usage so far.
      *
-     * @param bytes that were moved meanwhile; 0: none
+     * @param bytes the bytes transferred in that time; may be 0
      */
     public Cost cost(long bytes) {
       double cpu = cpuSeconds() - cpuBefore;

@@ -5,17 +5,18 @@ import io.flotilla.cli.output.Text;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What {@code bench publish} and {@code bench latency} answer. */
-@Doc("How much was published, and how late it was acknowledged by a majority's disks.")
+/** The output of {@code bench publish} and {@code bench latency}. */
+@Doc("Publish throughput and latency. An acknowledged event is on the disks of a majority.")
 record PublishFigures(
     @Doc("The topic.") String topic,
-    @Doc("Events acknowledged while it was measured.") long events,
+    @Doc("Events acknowledged during the measurement.") long events,
     @Doc("Events that failed, warm-up included.") long failed,
-    @Doc("How much a second.") Throughput throughput,
-    @Doc("From when an event was due (with a rate) or handed over, to its acknowledgement.")
+    @Doc("The throughput.") Throughput throughput,
+    @Doc("Time from sending an event to its acknowledgement. With a rate: from its scheduled time.")
         Percentiles latency,
-    @Doc("The nodes; null: not all of them are on this machine.") @Nullable Cost nodes,
-    @Doc("This client; null: not to be seen on this system.") @Nullable Cost client) {
+    @Doc("The nodes' resource usage; null unless all run on this machine.") @Nullable Cost nodes,
+    @Doc("This client's resource usage; null if unavailable on this system.")
+        @Nullable Cost client) {
 
   static PublishFigures of(String topic, LoadGenerator load, Measurement.Result result) {
     return new PublishFigures(

@@ -4,14 +4,15 @@ import io.flotilla.cli.output.Doc;
 import org.jspecify.annotations.Nullable;
 
 /** One round of {@code bench subscribe}. */
-@Doc("One round: every reader read the whole topic. The first one pays for warming up.")
+@Doc("One round, in which every reader read the whole topic. The first round includes warm-up.")
 record ReadRound(
-    @Doc("Which one, from 1.") int round,
+    @Doc("Its number, starting at 1.") int round,
     @Doc("Readers, each of which read everything.") int readers,
-    @Doc("Events that all readers got together.") long events,
+    @Doc("Events that all readers received in total.") long events,
     @Doc("Bytes of their values.") long bytes,
-    @Doc("From the first reader's begin to the last one's end.") double seconds,
-    @Doc("Events a second of all readers together.") double eventsPerSecond,
-    @Doc("MB a second of all readers together, of values.") double mbPerSecond,
-    @Doc("The nodes; null: not all of them are on this machine.") @Nullable Cost nodes,
-    @Doc("This client; null: not to be seen on this system.") @Nullable Cost client) {}
+    @Doc("Time from the first reader's start to the last reader's end.") double seconds,
+    @Doc("Events per second, summed over all readers.") double eventsPerSecond,
+    @Doc("MB of values per second, summed over all readers.") double mbPerSecond,
+    @Doc("The nodes' resource usage; null unless all run on this machine.") @Nullable Cost nodes,
+    @Doc("This client's resource usage; null if unavailable on this system.")
+        @Nullable Cost client) {}

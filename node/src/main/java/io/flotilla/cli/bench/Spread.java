@@ -3,13 +3,13 @@ package io.flotilla.cli.bench;
 import java.util.stream.DoubleStream;
 
 /**
- * Repeated measurements of one thing: the least, the median and the most.
+ * The minimum, median and maximum of repeated measurements.
  *
- * @param median between the middle two when their number is even
+ * @param median for an even number of values, the mean of the middle two
  */
 public record Spread(double least, double median, double most) {
 
-  /** Of at least one value, in any order. */
+  /** The spread of one or more values, in any order. */
   public static Spread of(DoubleStream values) {
     double[] all = values.sorted().toArray();
     double median = (all[(all.length - 1) / 2] + all[all.length / 2]) / 2;

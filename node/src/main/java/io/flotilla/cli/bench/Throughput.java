@@ -4,13 +4,13 @@ import io.flotilla.cli.output.Doc;
 import java.util.List;
 import java.util.Locale;
 
-/** Events and bytes per second, over the windows of a measurement. */
-@Doc("How much a second: the median of the windows of one run. MB are 1,000,000 bytes of values.")
+/** Events and bytes per second, over the time windows of a measurement. */
+@Doc("Throughput: the median of the time windows of one run. 1 MB is 1,000,000 bytes of values.")
 public record Throughput(
-    @Doc("Events a second, median.") double eventsPerSecond,
-    @Doc("MB a second, median.") double mbPerSecond,
-    @Doc("MB a second of the slowest window.") double mbPerSecondMin,
-    @Doc("MB a second of the fastest window.") double mbPerSecondMax) {
+    @Doc("Events per second, median.") double eventsPerSecond,
+    @Doc("MB per second, median.") double mbPerSecond,
+    @Doc("MB per second in the slowest window.") double mbPerSecondMin,
+    @Doc("MB per second in the fastest window.") double mbPerSecondMax) {
 
   /** One window. */
   public record Window(double seconds, long events, long bytes) {

@@ -15,15 +15,15 @@ final class TimeFlags {
       paramLabel = "DURATION",
       converter = DurationConverter.class,
       description =
-          "Load before anything is measured; a node that has just started needs about two minutes"
-              + " to reach its speed. Default: 10s.")
+          "How long the load runs before the measurement. A node that has just started needs"
+              + " about two minutes to reach full speed. Default: 10s.")
   Duration warmUp = Duration.ofSeconds(10);
 
   @Option(
       names = "--duration",
       paramLabel = "DURATION",
       converter = DurationConverter.class,
-      description = "How long is measured, in five windows. Default: 20s.")
+      description = "Duration of the measurement, split into five windows. Default: 20s.")
   Duration duration = Duration.ofSeconds(20);
 
   void check() {

@@ -13,22 +13,23 @@ final class TopicFlags {
   @Option(
       names = "--topic",
       paramLabel = "TOPIC",
-      description = "The topic; it is created if there is none, and stays. Default: bench.")
+      description =
+          "The topic. It is created if it is missing, and kept afterwards. Default: bench.")
   String topic = "bench";
 
   @Option(
       names = "--partitions",
       paramLabel = "N",
-      description = "Partitions of a topic that is created. Default: 6.")
+      description = "Number of partitions, if the topic is created. Default: 6.")
   int partitions = 6;
 
   @Option(
       names = "--replicas",
       paramLabel = "N",
-      description = "Replicas of a topic that is created. Default: the cluster's.")
+      description = "Replication factor, if the topic is created. Default: the cluster's default.")
   int replicationFactor;
 
-  /** The topic, made if there is none. */
+  /** Describes the topic, and creates it if it does not exist. */
   TopicDescription open(FlotillaClient client) {
     try {
       return client.admin().describeTopic(topic);

@@ -19,31 +19,31 @@ import picocli.CommandLine.Option;
 @Command(
     footer = {
       "",
-      "Replicas move by themselves until nodes are about equally loaded: by partitions, bytes",
-      "stored and bytes written. They move between nodes that have run for a while, as",
-      "partitions.balance-after says. This command starts moves at once, also if that is never.",
-      "Ctrl-C ends the command; moves that have begun go on."
+      "Replicas move automatically until nodes are about equally loaded: by partitions, bytes",
+      "stored and bytes written. They move only between nodes that have been up for",
+      "partitions.balance-after. This command starts moves immediately, even if automatic",
+      "balancing is off. Ctrl-C ends the command; moves that have started continue."
     })
 @Examples(
     value = {"flotilla cluster balance --dry-run", "flotilla cluster balance"},
     seeAlso = {"flotilla cluster describe", "flotilla node drain"})
 final class ClusterBalanceCommand extends ClusterAction {
 
-  /** The answer. */
-  @Doc("Replicas that are on the way to other nodes, or should be.")
+  /** The command's output. */
+  @Doc("Replicas that are moving to other nodes, or need to move.")
   record Answer(
-      @Doc("First those in progress, then those to come, then those that cannot move.")
+      @Doc("The moves: first those in progress, then planned ones, then blocked ones.")
           List<Move> moves) {}
 
   /** The replicas of one Raft group. */
-  @Doc("The replicas of a Raft group get other nodes.")
+  @Doc("A move of a Raft group's replicas to other nodes.")
   record Move(
-      @Doc("The partitions that it carries, in words.") String what,
+      @Doc("A description of the group's partitions.") String what,
       @Doc("The nodes that have its replicas.") List<Integer> from,
-      @Doc("The nodes that are to have them.") List<Integer> to,
+      @Doc("The target nodes.") List<Integer> to,
       @Doc("Bytes of a replica; 0: not known yet.") long replicaBytes,
       @Doc("moving, planned or waiting.") String state,
-      @Doc("Why it waits; empty: it does not.") String obstacle) {
+      @Doc("Why the move is waiting; empty if it is not.") String obstacle) {
 
     static Move of(ReplicaMove move) {
       return new Move(
@@ -72,7 +72,8 @@ final class ClusterBalanceCommand extends ClusterAction {
 
   @Option(
       names = "--dry-run",
-      description = "Shows what moves now, and what would move next; exits with 3 if anything can.")
+      description =
+          "Shows running and planned replica moves; exits with 3 if any replica can move.")
   boolean dryRun;
 
   @Override

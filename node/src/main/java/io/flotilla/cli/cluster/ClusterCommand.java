@@ -15,11 +15,11 @@ public final class ClusterCommand {
             List.of("flotilla doctor", "flotilla topic describe"))
         .with(
             "describe",
-            "Shows the nodes, who leads what, and every replica with its lag.",
+            "Shows the nodes, the leaders, and every replica with its lag.",
             () -> new ClusterDescribeCommand())
         .with(
             "health",
-            "Says, for scripts, whether the cluster serves with all replicas, or waits for it.",
+            "Checks that the cluster is healthy, or waits until it is. Meant for scripts.",
             () -> new HealthCommand())
         .with(
             "balance",
@@ -27,11 +27,11 @@ public final class ClusterCommand {
             () -> new ClusterBalanceCommand())
         .with(
             "upgrade",
-            "Allows new features, once all nodes run the new version.",
+            "Enables new features, once all nodes run the new version.",
             () -> new ClusterUpgradeCommand())
         .with(
             "recover",
-            "Recovers from the surviving replicas when a majority is lost for good.",
+            "Recovers from the surviving replicas when a majority is permanently lost.",
             () -> new RecoverCommand());
   }
 }

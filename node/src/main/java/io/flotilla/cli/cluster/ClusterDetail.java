@@ -11,17 +11,17 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster, as {@code cluster describe} answers. */
-@Doc("The cluster: nodes, and replicas with those furthest behind first.")
+/** The output of {@code cluster describe}. */
+@Doc("The cluster's nodes and replicas. Replicas with the largest lag come first.")
 record ClusterDetail(
-    @Doc("Chosen at its first start.") String clusterId,
+    @Doc("The cluster's id, chosen at its first start.") String clusterId,
     @Doc("Revision of the metadata.") long revision,
     @Doc("The node that leads the metadata; null when none is known.")
         @Nullable Integer metadataLeader,
     @Doc("The term in which it leads.") long metadataTerm,
     @Doc("How many topics there are.") int topics,
     @Doc("How many partitions there are.") int partitions,
-    @Doc("The node that answered.") int answeredBy,
+    @Doc("The node that responded.") int answeredBy,
     @Doc("The nodes, by id.") List<NodeRow> nodes,
     @Doc("The replicas, the largest lag first.") List<ReplicaRow> replicas) {
 
@@ -32,27 +32,28 @@ record ClusterDetail(
       @Doc("Host and client port.") String address,
       @Doc("up, unreachable or unknown.") String state,
       @Doc("Its replicas move to other nodes, and it gets no new ones.") boolean draining,
-      @Doc("It follows the metadata without a vote: five other nodes vote.") boolean observer,
+      @Doc("It fetches the metadata and does not vote. Five other nodes are the voters.")
+          boolean observer,
       @Doc("How many partitions it leads.") int leaders,
       @Doc("How many replicas it holds.") int replicas,
       @Doc("Version of its software.") String version,
-      @Doc("Changes when its disk was replaced.") String incarnation,
-      @Doc("Where it stands; null: not said.") @Nullable String rack,
-      @Doc("How full its disk is: normal, warn or full; null while it is silent.")
+      @Doc("A random number that changes when its disk is replaced.") String incarnation,
+      @Doc("Its rack; null if not set.") @Nullable String rack,
+      @Doc("Disk state: normal, warn or full; null if the node does not respond.")
           @Nullable String disk,
-      @Doc("Bytes that it can still write.") @Nullable Long diskFreeBytes,
-      @Doc("Bytes of its disk.") @Nullable Long diskTotalBytes) {}
+      @Doc("Free disk space, in bytes.") @Nullable Long diskFreeBytes,
+      @Doc("Disk size, in bytes.") @Nullable Long diskTotalBytes) {}
 
   /** One replica of one partition. */
-  @Doc("A replica of a partition, as its node sees it. Fields are null while its node is silent.")
+  @Doc("A partition replica, as its node reports it. Fields are null if the node does not respond.")
   record ReplicaRow(
       @Doc("The topic.") String topic,
       @Doc("The partition.") int partition,
       @Doc("The node that holds it.") int node,
       @Doc("leader, follower, candidate, joining (being rebuilt) or unknown.") String role,
       @Doc("Its Raft term.") @Nullable Long term,
-      @Doc("The first offset it keeps.") @Nullable Long logStart,
-      @Doc("The first offset it cannot read yet.") @Nullable Long end,
+      @Doc("The log start: the first retained offset.") @Nullable Long logStart,
+      @Doc("The high watermark: the first offset it cannot read yet.") @Nullable Long end,
       @Doc("How many events it is behind the leader.") @Nullable Long lagEvents,
       @Doc("The Raft index it has applied.") @Nullable Long appliedIndex) {}
 
@@ -72,7 +73,7 @@ record ClusterDetail(
             .toList());
   }
 
-  /** Silent replicas first, then by lag; the sort keeps the order by name among equals. */
+  /** The sort key: replicas that did not report first, then by lag. Ties stay in name order. */
   private static long worst(ReplicaRow replica) {
     return replica.lagEvents() == null ? Long.MAX_VALUE : replica.lagEvents();
   }

@@ -16,22 +16,24 @@ import picocli.CommandLine.Option;
 @Command(
     footer = {
       "",
-      "During an upgrade nodes of two versions run side by side. Until this command is run, the",
-      "cluster uses nothing that the older version does not know, so every node can go back to it.",
-      "Afterwards none can."
+      "During an upgrade, nodes of two versions run side by side. Until this command is run, the",
+      "cluster uses only features of the older version, so every node can be rolled back.",
+      "Afterwards no node can be rolled back."
     })
 @Examples(
     value = {"flotilla cluster upgrade --dry-run", "flotilla cluster upgrade"},
     seeAlso = {"flotilla cluster describe", "flotilla doctor"})
 final class ClusterUpgradeCommand extends ClusterAction {
 
-  /** The answer. */
+  /** The command's output. */
   @Doc("Which features the cluster uses.")
   record Answer(
-      @Doc("The feature level at which the cluster works.") int featureLevel,
-      @Doc("The highest one that all nodes know.") int knownFeatureLevel) {}
+      @Doc("The cluster's active feature level.") int featureLevel,
+      @Doc("The highest level that all nodes support.") int knownFeatureLevel) {}
 
-  @Option(names = "--dry-run", description = "Only looks; exits with 3 if there is something new.")
+  @Option(
+      names = "--dry-run",
+      description = "Only checks; exits with 3 if there are new features to enable.")
   boolean dryRun;
 
   @Override

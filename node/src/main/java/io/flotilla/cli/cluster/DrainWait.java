@@ -21,7 +21,7 @@ final class DrainWait {
       while (!left.isDone()) {
         progress.showAndPause(
             who + ": " + held(left) + " left", left.obstacles().stream().findFirst().orElse(""));
-        left = client.admin().drainNodes(nodes, true); // Somebody may have cancelled it.
+        left = client.admin().drainNodes(nodes, true); // It may have been cancelled.
         if (!left.draining()) {
           throw CliException.local(
               "cannot go on: " + who + " would take replicas again",

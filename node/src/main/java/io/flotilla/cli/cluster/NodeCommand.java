@@ -4,7 +4,10 @@ import io.flotilla.cli.command.CommandTable;
 import io.flotilla.cli.local.NodeRunCommand;
 import java.util.List;
 
-/** {@code flotilla node}: the parent of its subcommands. Options alone are those of {@code run}. */
+/**
+ * {@code flotilla node}: the parent of its subcommands. Options without a subcommand go to {@code
+ * run}.
+ */
 public final class NodeCommand {
 
   private NodeCommand() {}
@@ -22,19 +25,19 @@ public final class NodeCommand {
             () -> new NodeRunCommand())
         .with(
             "token",
-            "Makes a token with which one new node joins a secured cluster.",
+            "Creates a token that lets one new node join a secured cluster.",
             () -> new NodeTokenCommand())
         .with(
             "drain",
-            "Moves all replicas on some nodes to other nodes, so that they can be taken away.",
+            "Moves all replicas off the given nodes, so that these nodes can be removed.",
             () -> new NodeDrainCommand())
         .with(
             "remove",
-            "Moves all replicas away from nodes, also from lost ones, and removes them.",
+            "Drains the given nodes, running or lost, and removes them from the cluster.",
             () -> new NodeRemoveCommand())
         .with(
             "replace",
-            "Rebuilds the replicas of a lost node on other nodes now, and removes it.",
+            "Rebuilds the replicas of a lost node on other nodes now, and removes the node.",
             () -> new NodeReplaceCommand())
         .unsaid("run");
   }

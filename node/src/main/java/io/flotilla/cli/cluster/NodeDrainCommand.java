@@ -19,9 +19,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     footer = {
       "",
-      "Programs go on publishing and reading meanwhile. Each replica is copied to its new node",
-      "before the old one is given up. Ctrl-C ends the command, not the drain; the same command",
-      "shows how far it is. The node gets no new replicas until --cancel, also if it restarts."
+      "Clients keep publishing and reading during a drain. Each replica is copied to its new node",
+      "before the old copy is removed. Ctrl-C ends the command, not the drain. Run it again to",
+      "see the progress. The node gets no new replicas until --cancel, even if it restarts."
     })
 @Examples(
     value = {
@@ -32,13 +32,13 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla cluster describe", "flotilla cluster health"})
 final class NodeDrainCommand extends ClusterAction {
 
-  /** The answer. */
-  @Doc("What the nodes hold.")
+  /** The command's output. */
+  @Doc("The drain status of the nodes.")
   record Answer(
       @Doc("The nodes.") List<Integer> nodes,
-      @Doc("Raft groups with replicas on them; 0: they can be taken away.") int groups,
-      @Doc("Replicas of partitions on them.") int replicas,
-      @Doc("Why some of them cannot move now.") List<String> obstacles,
+      @Doc("Raft groups with replicas on these nodes; 0: the nodes can be removed.") int groups,
+      @Doc("Partition replicas on these nodes.") int replicas,
+      @Doc("Why some replicas cannot move now.") List<String> obstacles,
       @Doc("Their replicas move to other nodes, and they get no new ones.") boolean draining) {}
 
   @Parameters(paramLabel = "NODE", arity = "1..*", description = "The ids of the nodes.")
@@ -51,7 +51,7 @@ final class NodeDrainCommand extends ClusterAction {
 
   @Option(
       names = "--cancel",
-      description = "Lets the nodes hold replicas again. Some move back by themselves.")
+      description = "Cancels the drain. Some replicas move back to the nodes automatically.")
   boolean cancel;
 
   @Override

@@ -24,10 +24,10 @@ import picocli.CommandLine.Parameters;
 @Command(
     footer = {
       "",
-      "All their replicas move to other nodes first; those of a node that is lost are rebuilt from",
-      "the other replicas. Then their processes end, if they run. The cluster does not assign",
-      "their ids again. With an empty folder a machine may join again, as a new node. Ctrl-C ends",
-      "the command, not the drain: run it again to complete the removal."
+      "All replicas move to other nodes first. Replicas of a lost node are rebuilt from the other",
+      "replicas. Then the removed nodes exit, if they are running. The cluster does not reuse",
+      "their ids. A machine may join again as a new node, with an empty folder. Ctrl-C ends the",
+      "command, not the drain: run it again to complete the removal."
     })
 @Examples(
     value = {
@@ -40,12 +40,12 @@ final class NodeRemoveCommand extends ClusterAction {
 
   private static final int CALLS_MAX = 12;
 
-  /** The answer. */
-  @Doc("What became of the nodes.")
+  /** The command's output. */
+  @Doc("The result of removing the nodes.")
   record Answer(
       @Doc("The nodes.") List<Integer> nodes,
-      @Doc("Replicas of partitions that have yet to move; 0 when they were removed.") int replicas,
-      @Doc("Why some of them cannot move now.") List<String> obstacles,
+      @Doc("Partition replicas that still have to move; 0 if the nodes were removed.") int replicas,
+      @Doc("Why some replicas cannot move now.") List<String> obstacles,
       @Doc("False with --dry-run.") boolean removed) {}
 
   @Parameters(paramLabel = "NODE", arity = "0..*", description = "The ids of the nodes.")
@@ -86,7 +86,7 @@ final class NodeRemoveCommand extends ClusterAction {
     return remove(client, printer, nodes, above, dryRun);
   }
 
-  /** Drains the nodes, waits until they hold nothing, removes them, and answers. */
+  /** Drains the nodes, waits until they hold no replicas, removes them, and prints the result. */
   static ExitCode remove(
       FlotillaClient client,
       Printer printer,
@@ -111,7 +111,8 @@ final class NodeRemoveCommand extends ClusterAction {
   }
 
   /**
-   * Its vote on the metadata goes last. That can take longer than a call: others catch up first.
+   * Removes a drained node, with retries. Moving its metadata vote can take longer than one call,
+   * because other nodes must catch up first.
    */
   private static void removeEmpty(FlotillaClient client, int node, Terminal terminal)
       throws InterruptedException {

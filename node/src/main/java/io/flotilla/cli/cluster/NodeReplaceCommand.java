@@ -13,14 +13,18 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code flotilla node replace NODE}: {@code node remove}, but never of a node that answers. */
+/**
+ * {@code flotilla node replace NODE}: like {@code node remove}, but only for a node that does not
+ * respond.
+ */
 @Command(
     footer = {
       "",
-      "It does not wait for partitions.replace-after. If too few nodes would be left, first add",
-      "one with flotilla node --join; do not wait until that serves. The lost node cannot come",
-      "back with its data. Ctrl-C ends the command, not the rebuild: run it again to complete the",
-      "removal. Partitions that lost most of their replicas need flotilla cluster recover first."
+      "The rebuild starts without waiting for partitions.replace-after. If too few nodes would be",
+      "left, first add one with flotilla node --join. Run this command without waiting for the",
+      "new node to become ready. The lost node cannot rejoin with its data. Ctrl-C ends the",
+      "command, not the rebuild: run it again to complete the removal. Partitions that lost most",
+      "of their replicas need flotilla cluster recover first."
     })
 @Examples(
     value = {"flotilla node replace 2 --dry-run", "flotilla node replace 2"},

@@ -15,19 +15,19 @@ import picocli.CommandLine.Command;
 @Command(
     footer = {
       "",
-      "The new node fetches the cluster file with it, so keep it secret. It is for one node, and",
-      "for 30 minutes. Only administrators can make one."
+      "The new node uses the token to fetch the cluster file, so keep it secret. It is valid for",
+      "one node and for 30 minutes. Only administrators can create one."
     })
 @Examples(
     value = {"flotilla node token", "flotilla node token -o json"},
     seeAlso = {"flotilla node run"})
 final class NodeTokenCommand extends ClusterAction {
 
-  /** The answer. */
+  /** The command's output. */
   @Doc("What a new node needs to join a secured cluster.")
   record Answer(
       @Doc("For FLOTILLA_JOIN_TOKEN; valid once, for 30 minutes.") String token,
-      @Doc("For `--join`: where the nodes reach each other.") String join) {}
+      @Doc("For `--join`: the nodes' hosts and client ports.") String join) {}
 
   @Override
   public Shape shape() {
@@ -41,7 +41,7 @@ final class NodeTokenCommand extends ClusterAction {
 
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) {
-    // Not the address that this command was given: that is often localhost.
+    // Use a node's advertised address, because the one given to this command is often localhost.
     String join =
         client.admin().describeCluster(false).nodes().stream()
             .map(node -> node.host() + ":" + node.port())

@@ -15,9 +15,10 @@ import picocli.CommandLine.Parameters;
 @Command(
     footer = {
       "",
-      "After a drain the node takes replicas again. After balance, replicas stay where they are",
-      "for partitions.balance-after, or until flotilla cluster balance: end that first if it runs.",
-      "To end replace-2, start node 2. To end replicas-orders, set the number back:",
+      "After a drain is cancelled, the node accepts replicas again. Cancelling balance pauses the",
+      "balancer for partitions.balance-after, or until flotilla cluster balance runs. If that",
+      "command is running, stop it first. To end an operation such as replace-2, start node 2. To",
+      "end one such as replicas-orders, restore the topic's replication factor:",
       "flotilla topic alter orders --replicas 3"
     })
 @Examples(
@@ -25,11 +26,11 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla operation list", "flotilla cluster balance"})
 final class OperationCancelCommand extends ClusterAction {
 
-  /** The answer. */
-  @Doc("What was cancelled.")
+  /** The command's output. */
+  @Doc("The operation that was cancelled.")
   record Answer(@Doc("The operation.") String id) {}
 
-  @Parameters(paramLabel = "ID", description = "As flotilla operation list shows it.")
+  @Parameters(paramLabel = "ID", description = "The operation's id, from flotilla operation list.")
   String id = "";
 
   @Override

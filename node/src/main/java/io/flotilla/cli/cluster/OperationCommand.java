@@ -14,15 +14,15 @@ public final class OperationCommand {
             List.of("flotilla node drain", "flotilla cluster balance"))
         .with(
             "list",
-            "Shows why replicas move, how much is left, and what waits.",
+            "Lists replica moves: their cause, the remaining work, and what is waiting.",
             () -> new OperationListCommand())
         .with(
             "watch",
-            "Shows the progress of one operation, or of all, until the end.",
+            "Shows the progress of one operation, or of all, until completion.",
             () -> new OperationWatchCommand())
         .with(
             "cancel",
-            "Ends a drain, or takes back the moves that balance the nodes.",
+            "Cancels a drain, or the replica moves that balance the nodes.",
             () -> new OperationCancelCommand());
   }
 }

@@ -18,10 +18,10 @@ import picocli.CommandLine.Command;
 @Command(
     footer = {
       "",
-      "drain-4          Node 4 is drained. This is done when it holds nothing.",
+      "drain-4          Node 4 is being drained, until it holds no replicas.",
       "replace-2        Node 2 does not answer. Once it is lost, its replicas are rebuilt.",
       "replicas-orders  The topic orders gets more replicas, or fewer.",
-      "balance          Replicas move for load, disks or racks, a few at a time.",
+      "balance          Replicas move to balance load, disks or racks, a few at a time.",
       "",
       "Operations that have ended are not kept. A drain is listed until its node is removed."
     })
@@ -33,14 +33,15 @@ final class OperationListCommand extends ClusterAction {
   static final String NONE = "there are no operations: no replica is to move";
 
   /** One operation. */
-  @Doc("The moves of replicas that have one cause.")
+  @Doc("An operation: all replica moves that have the same cause.")
   record Row(
       @Doc("drain-NODE, replace-NODE, replicas-TOPIC or balance.") String id,
-      @Doc("What it is to reach, in words.") String goal,
-      @Doc("Raft groups that are left.") int groups,
-      @Doc("Bytes of one replica of each of them, as of the last minute.") long replicaBytes,
+      @Doc("A description of its goal.") String goal,
+      @Doc("Raft groups that still have to move.") int groups,
+      @Doc("Bytes of one replica of each of these groups, as of the last minute.")
+          long replicaBytes,
       @Doc("running, waiting or done.") String state,
-      @Doc("Why it waits, or why one of its groups does; empty: none does.") String obstacle) {
+      @Doc("Why it or one of its groups is waiting; empty if none is.") String obstacle) {
 
     static Row of(ClusterOperation operation) {
       return new Row(
@@ -70,7 +71,7 @@ final class OperationListCommand extends ClusterAction {
     return ExitCode.DONE;
   }
 
-  /** Reasons stand below the table, which would cut them off. */
+  /** Prints reasons below the table, because the table would truncate them. */
   private static List<String> text(List<Row> rows, boolean wide) {
     if (rows.isEmpty()) {
       return List.of(NONE);

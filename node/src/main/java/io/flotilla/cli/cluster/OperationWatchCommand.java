@@ -24,15 +24,15 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla operation list", "flotilla operation cancel"})
 final class OperationWatchCommand extends ClusterAction {
 
-  /** The answer. */
-  @Doc("What has ended.")
+  /** The command's output. */
+  @Doc("The operations that have ended.")
   record Answer(
       @Doc("The operations that were seen. Each is done, or was cancelled.") List<String> ended) {}
 
   @Parameters(
       paramLabel = "ID",
       arity = "0..1",
-      description = "As flotilla operation list shows it. Default: all.")
+      description = "The operation's id, from flotilla operation list. Default: all.")
   @Nullable String id;
 
   @Override

@@ -5,8 +5,8 @@ import io.flotilla.cli.output.Text;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Shows the progress of replica moves: in one line on a terminal, and in a line for each change
- * elsewhere. Confined to the main thread.
+ * Shows the progress of replica moves. On a terminal it updates one line. Otherwise it prints a
+ * line for each change. Confined to the main thread.
  */
 final class Progress implements AutoCloseable {
 
@@ -20,9 +20,9 @@ final class Progress implements AutoCloseable {
   }
 
   /**
-   * Returns when it is time to ask again.
+   * Shows progress, and sleeps until the next poll.
    *
-   * @param obstacle why something waits; empty: nothing does
+   * @param obstacle why a move is blocked; empty if none is
    */
   void showAndPause(String left, String obstacle) throws InterruptedException {
     String line = Text.printable(obstacle.isEmpty() ? left : left + "; waits: " + obstacle);

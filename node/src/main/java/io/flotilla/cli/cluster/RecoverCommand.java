@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code flotilla cluster recover}: asks for the lost nodes to be typed, or demands them. */
+/**
+ * {@code flotilla cluster recover}: prompts for the ids of the lost nodes, or requires {@code
+ * --give-up}.
+ */
 @Command
 @Examples(
     value = {
@@ -35,13 +38,13 @@ import picocli.CommandLine.Option;
     seeAlso = {"flotilla doctor", "flotilla cluster health"})
 final class RecoverCommand extends ClusterAction {
 
-  /** The answer. */
-  @Doc("What lost the majority of its replicas, and the copies that go on.")
+  /** The command's output. */
+  @Doc("Partitions and metadata that lost their quorum, and the copies that recovery keeps.")
   record Answer(
       @Doc("The partitions.") List<Row> partitions,
-      @Doc("The nodes whose replicas are given up; none: nothing can be recovered, or has to be.")
+      @Doc("Nodes whose replicas are abandoned; empty if recovery is impossible or not needed.")
           List<Integer> lostNodes,
-      @Doc("The node whose copy of the metadata counts; null: the metadata has its majority.")
+      @Doc("The node whose copy of the metadata is kept; null if the metadata has a quorum.")
           @Nullable Integer metadataNode,
       @Doc("Topics that are newer than that copy: they are deleted with all their events.")
           List<String> forgottenTopics,
@@ -63,13 +66,13 @@ final class RecoverCommand extends ClusterAction {
   }
 
   /** One partition. */
-  @Doc("The copy of a partition that goes on.")
+  @Doc("The copy of a partition that recovery keeps.")
   record Row(
       @Doc("The topic.") String topic,
       @Doc("The partition.") int partition,
       @Doc("The node that has the copy; null: there is none left.") @Nullable Integer node,
-      @Doc("The first offset behind its events.") long end,
-      @Doc("When its newest event was appended; what came later is lost. Null: it has none.")
+      @Doc("The offset after its last event.") long end,
+      @Doc("When its newest event was appended; null if it has none. Later events are lost.")
           @Nullable Instant newestEvent) {}
 
   @Option(
@@ -77,8 +80,8 @@ final class RecoverCommand extends ClusterAction {
       paramLabel = "NODES",
       split = ",",
       description =
-          "The nodes whose replicas are given up, as --dry-run names them. Without it the command"
-              + " asks for them.")
+          "Ids of the nodes whose replicas are abandoned; --dry-run lists them. Without this"
+              + " option, the command prompts for the ids.")
   List<Integer> givenUp = new ArrayList<>();
 
   @Option(names = "--dry-run", description = "Shows what may be lost; then exits with 3.")
@@ -153,7 +156,7 @@ final class RecoverCommand extends ClusterAction {
     return lines;
   }
 
-  /** What may be lost. */
+  /** A table of the data that may be lost. */
   private List<String> table(Answer answer) {
     List<String> lines = new ArrayList<>();
     lines.add(

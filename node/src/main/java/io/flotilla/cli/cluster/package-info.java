@@ -1,4 +1,4 @@
-/** The cluster as a whole. */
+/** Commands that manage the cluster, its nodes and replica moves. */
 @NullMarked
 package io.flotilla.cli.cluster;
 

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 
 /**
- * A command that does something. The frame answers {@code -o schema} without running it and refuses
- * formats that it does not have; a subclass only says what its answer looks like and finds it.
+ * The base class of executable commands. It handles {@code -o schema} without running the command,
+ * and rejects unsupported formats. A subclass only declares the type of its output and produces it.
  * Confined to the main thread.
  */
 public abstract class Action {
@@ -25,10 +25,10 @@ public abstract class Action {
   private @Nullable Settings settings;
   private @Nullable Format chosen;
 
-  /** What the JSON of the answer is. */
+  /** The shape of the JSON output. */
   public abstract Shape shape();
 
-  /** Does it. Errors that people can do something about are {@link CliException}s. */
+  /** Runs the command. Throws {@link CliException} for errors that the user can fix. */
   protected abstract ExitCode run(Printer printer) throws Exception;
 
   /** The format without {@code -o}. */
@@ -36,12 +36,12 @@ public abstract class Action {
     return Format.TABLE;
   }
 
-  /** The answer is events: {@code -o value} and templates are allowed. */
+  /** Whether the output is events, which allows {@code -o value} and templates. */
   protected boolean givesEvents() {
     return false;
   }
 
-  /** The environment and the profile may choose the output; false: only {@code -o} may. */
+  /** Whether the environment and the profile may set the format; false: only {@code -o} may. */
   protected boolean outputByProfile() {
     return true;
   }
@@ -51,22 +51,22 @@ public abstract class Action {
     return everywhere.profile;
   }
 
-  /** What holds where no flag says so. */
+  /** The settings that apply unless a flag overrides them. */
   final Settings settings() {
     return Objects.requireNonNull(settings, "before execute");
   }
 
-  /** Times are wanted in UTC. */
+  /** Whether times are shown in UTC. */
   protected final boolean utc() {
     return everywhere.utc;
   }
 
-  /** Errors are wanted with all details. */
+  /** Whether errors are shown with all details. */
   public final boolean verbose() {
     return everywhere.verbose;
   }
 
-  /** The format that was asked for. */
+  /** The requested output format. */
   public final Format format() {
     if (everywhere.format != null) {
       return everywhere.format;
@@ -74,7 +74,7 @@ public abstract class Action {
     return chosen == null ? defaultFormat() : chosen;
   }
 
-  /** One for events alone says nothing about other answers. */
+  /** The effective format. A configured format for events only is ignored for other output. */
   private Format chosen(Settings given) {
     if (everywhere.format != null || !outputByProfile()) {
       return format();
@@ -94,7 +94,7 @@ public abstract class Action {
     return format.eventsOnly() && !givesEvents() ? defaultFormat() : format;
   }
 
-  /** Runs the command after the frame's own checks. */
+  /** Runs the common checks, then the command. */
   public final ExitCode execute(Terminal terminal) throws Exception {
     Settings given = new Settings(terminal.environment(), everywhere.profile);
     settings = given;

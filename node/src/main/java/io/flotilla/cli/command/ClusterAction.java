@@ -12,26 +12,26 @@ import java.time.Duration;
 import picocli.CommandLine.ArgGroup;
 
 /**
- * A command that talks to a cluster: connects, and turns what the client reports into an error that
- * names what was asked and where. Confined to the main thread.
+ * A command that calls a cluster. It connects, and converts client exceptions into errors that name
+ * the request and the server. Confined to the main thread.
  */
 public abstract class ClusterAction extends Action {
 
-  /** Whoever types a command learns soon that nobody is there. */
+  /** Short, so that a user learns quickly that no server is reachable. */
   private static final Duration CONNECT_TIMEOUT = Duration.ofMillis(500);
 
   @ArgGroup(validate = false, heading = "%nConnection:%n", order = 90)
   ServerOptions connection = new ServerOptions();
 
-  /** What it is about to do, to go behind "cannot". */
+  /** The action, as it follows "cannot" in an error message. */
   protected abstract String intent();
 
-  /** The topic it is about; empty: about none. */
+  /** The topic that the command is about; empty if none. */
   protected String topic() {
     return "";
   }
 
-  /** The consumer group it is about; empty: about none. */
+  /** The consumer group that the command is about; empty if none. */
   protected String group() {
     return "";
   }
@@ -53,7 +53,7 @@ public abstract class ClusterAction extends Action {
     }
   }
 
-  /** What another user types to log in to the same cluster. */
+  /** The arguments with which another user can log in to the same cluster. */
   protected final String login(Printer printer) {
     String servers = connection.servers(settings());
     Logins.Login own = new Logins(printer.terminal().environment()).find(servers);
@@ -65,7 +65,7 @@ public abstract class ClusterAction extends Action {
     return connection.timeout(settings());
   }
 
-  /** As whom it connects. */
+  /** A client builder with this user's credentials. */
   protected FlotillaClient.Builder client(String servers, Printer printer) {
     return new Logins(printer.terminal().environment()).client(servers);
   }

@@ -9,18 +9,18 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * A group of commands: their names, one sentence each, and how to make them. A command line is
- * built for the words that were typed only, because reading the annotations of all commands takes
- * longer than most commands do. Immutable once it is filled.
+ * A group of commands, with the name, summary and factory of each. The parser is built only for the
+ * command that was typed. Reading the annotations of all commands would take longer than most
+ * commands run. Immutable once it is filled.
  */
 public final class CommandTable {
 
-  /** Beside the word itself: build all, as help and tests need it. */
+  /** Arguments that make {@link #build} build all commands, for help and tests. */
   public static final List<String> EVERYTHING = List.of("*");
 
   private static final List<String> HELP = List.of("-h", "--help");
 
-  /** A command, or a group below. */
+  /** A command, or a nested group. */
   private record Entry(String name, String sentence, Supplier<Object> maker) {}
 
   private final List<String> examples;
@@ -33,19 +33,19 @@ public final class CommandTable {
     this.seeAlso = seeAlso;
   }
 
-  /** Adds a command, or a group: the maker makes either. */
+  /** Adds a command or a group. The factory creates either. */
   public CommandTable with(String command, String does, Supplier<Object> maker) {
     entries.add(new Entry(command, does, maker));
     return this;
   }
 
-  /** The command that is meant where the word behind the group is none of them. */
+  /** Sets the default command, used when the argument after the group's name is not a command. */
   public CommandTable unsaid(String command) {
     unsaid = command;
     return this;
   }
 
-  /** The words with the command that goes without saying, where it was not said. */
+  /** The arguments with default commands inserted. */
   public List<String> spelledOut(List<String> words) {
     String first = words.isEmpty() ? "" : words.get(0);
     Entry named =
@@ -71,7 +71,7 @@ public final class CommandTable {
     return seeAlso;
   }
 
-  /** The parser for these words; commands that they do not name are there in name only. */
+  /** Builds the parser for these arguments. Commands that they do not name are only stubs. */
   public CommandLine build(List<String> words) {
     CommandSpec spec = CommandSpec.wrapWithoutInspection(this);
     spec.addOption(

@@ -5,12 +5,12 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** Two or three command lines that work as they stand; the first thing that help shows. */
+/** Two or three example command lines that work unchanged. Help shows them before the options. */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
 public @interface Examples {
   String[] value();
 
-  /** Commands that a reader of this help may look for. */
+  /** Related commands, listed under "see also". */
   String[] seeAlso() default {};
 }

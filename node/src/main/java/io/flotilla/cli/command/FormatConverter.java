@@ -4,7 +4,7 @@ import io.flotilla.cli.output.Format;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Reads the value of {@code --output}. */
+/** Parses the value of {@code --output}. */
 final class FormatConverter implements ITypeConverter<Format> {
 
   @Override

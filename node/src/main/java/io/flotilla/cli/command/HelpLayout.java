@@ -13,8 +13,8 @@ import picocli.CommandLine.IHelpSectionRenderer;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
 /**
- * How every help looks: one sentence, usage, examples, then the flags in groups, exit codes, see
- * also. Stateless.
+ * The layout of every help text: summary, usage, examples, grouped options, exit codes, see also.
+ * Stateless.
  */
 public final class HelpLayout {
 
@@ -40,7 +40,7 @@ public final class HelpLayout {
 
   private HelpLayout() {}
 
-  /** Sets the layout of a command and of everything below it. */
+  /** Sets the layout of a command and of all its subcommands. */
   public static void apply(CommandLine command, Terminal terminal) {
     Map<String, IHelpSectionRenderer> renderers = new LinkedHashMap<>(command.getHelpSectionMap());
     renderers.put(EXAMPLES, help -> examples(command, help));
@@ -84,7 +84,7 @@ public final class HelpLayout {
   private static String exitCodes() {
     StringBuilder text = new StringBuilder("\nExit codes:\n");
     for (ExitCode code : ExitCode.values()) {
-      // Not by String.format: a number in it makes Java read its locale data, 30 ms.
+      // Avoid String.format: formatting a number loads locale data, which takes 30 ms.
       String number = String.valueOf(code.number());
       text.append("  ").append(" ".repeat(3 - number.length())).append(number);
       text.append("  ").append(code.meaning()).append('\n');

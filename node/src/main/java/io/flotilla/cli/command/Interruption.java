@@ -5,9 +5,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Handles Ctrl-C and SIGTERM for a command that has to clean up. Its thread checks {@link #came},
- * finishes, and closes this. The process waits for that with a timeout, since the thread may be
- * blocked on a pipe. Its exit code is 130, or 143.
+ * Handles Ctrl-C and SIGTERM for a command that has to clean up. The command's thread polls {@link
+ * #came}, cleans up, and calls {@link #close}. A shutdown hook waits for that with a timeout, since
+ * the thread may be blocked on a pipe. The exit code is 130 after Ctrl-C and 143 after SIGTERM.
  */
 public final class Interruption implements AutoCloseable {
 
@@ -18,7 +18,7 @@ public final class Interruption implements AutoCloseable {
 
   private Interruption() {}
 
-  /** Heeded from now on. */
+  /** Installs the shutdown hook. */
   public static Interruption heeded() {
     Interruption interruption = new Interruption();
     Runtime.getRuntime().addShutdownHook(new Thread(interruption::come, "interruption"));
@@ -34,12 +34,12 @@ public final class Interruption implements AutoCloseable {
     }
   }
 
-  /** The command is to end now. */
+  /** Whether the signal has arrived, so the command must stop. */
   public boolean came() {
     return came;
   }
 
-  /** It has finished. */
+  /** Signals that the command has finished. */
   @Override
   public void close() {
     finished.countDown();

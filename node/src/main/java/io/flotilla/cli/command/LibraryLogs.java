@@ -4,8 +4,8 @@ import java.util.logging.Level;
 import java.util.logging.LogManager;
 
 /**
- * Turns off the logs of libraries, since commands report errors themselves. To be called before the
- * client is loaded; also spares the start of a logging library. Not for {@code node}.
+ * Turns off the logs of libraries, since commands report errors themselves. Call it before the
+ * client is loaded. It also saves the startup time of a logging library. Not used for {@code node}.
  */
 public final class LibraryLogs {
 

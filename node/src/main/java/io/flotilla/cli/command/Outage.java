@@ -7,7 +7,7 @@ import java.util.Set;
 
 /**
  * Lets polling commands continue through a temporary outage, such as a node's restart, once they
- * have reached the cluster. Reports when the outage begins and ends. Confined.
+ * have reached the cluster. Reports when the outage begins and ends. Not thread-safe.
  */
 public final class Outage {
 
@@ -21,7 +21,10 @@ public final class Outage {
     this.terminal = terminal;
   }
 
-  /** Looks; true when there was an answer. What no waiting heals is thrown. */
+  /**
+   * Polls once, and returns true if the cluster responded. Throws errors that are not transient,
+   * and any error before the first response.
+   */
   public boolean outlive(Runnable look) {
     try {
       look.run();

@@ -12,27 +12,27 @@ public final class OutputOptions {
       paramLabel = "FORMAT",
       converter = FormatConverter.class,
       description =
-          "table, wide, json, ndjson, or schema (the JSON Schema of what json gives); for events"
-              + " also value, or a template such as '{{key}}\\t{{value}}'.")
+          "table, wide, json, ndjson, or schema (the JSON Schema of the json output); for"
+              + " events also value, or a template such as '{{key}}\\t{{value}}'.")
   @Nullable Format format;
 
   @Option(
       names = {"-p", "--profile"},
       paramLabel = "NAME",
       description =
-          "Takes what no flag and no FLOTILLA_* variable says from this profile. Default:"
+          "The profile to use. Flags and FLOTILLA_* variables override its settings. Default:"
               + " FLOTILLA_PROFILE, or the one in use.")
   @Nullable String profile;
 
-  @Option(names = "--utc", description = "Times in UTC instead of local ones.")
+  @Option(names = "--utc", description = "Shows times in UTC instead of local time.")
   boolean utc;
 
-  @Option(names = "--no-color", description = "No colours; so do NO_COLOR and TERM=dumb.")
+  @Option(names = "--no-color", description = "Turns off colours, as NO_COLOR and TERM=dumb do.")
   boolean noColor;
 
   @Option(
       names = {"-v", "--verbose"},
-      description = "With an error, where in the program it arose.")
+      description = "Shows the stack trace of an error.")
   boolean verbose;
 
   @Option(

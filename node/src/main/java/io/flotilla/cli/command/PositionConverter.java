@@ -8,13 +8,13 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Reads a position: {@code earliest}, {@code latest}, {@code offset:N}, {@code time:T} with T in
- * RFC 3339 or milliseconds since 1970, or {@code -15m} for a while ago.
+ * Parses a position: {@code earliest}, {@code latest}, {@code offset:N}, {@code time:T} with T in
+ * RFC 3339 or milliseconds since 1970, or {@code -15m} for a time relative to now.
  */
 public final class PositionConverter implements ITypeConverter<StartPosition> {
 
   public static final String FORMS =
-      "earliest, latest, offset:N, time:2026-11-22T10:00:00Z, or -15m for a quarter of an hour ago";
+      "earliest, latest, offset:N, time:2026-11-22T10:00:00Z, or -15m for 15 minutes ago";
 
   @Override
   public StartPosition convert(String text) {

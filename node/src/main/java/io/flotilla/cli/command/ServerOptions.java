@@ -22,8 +22,8 @@ public final class ServerOptions {
       names = {"-s", "--server"},
       paramLabel = "HOST:PORT",
       description =
-          "Any node, or several with commas between. Default: FLOTILLA_SERVER, or the profile's,"
-              + " or localhost:9095.")
+          "Any node, or several separated by commas. Default: FLOTILLA_SERVER, or the"
+              + " profile's, or localhost:9095.")
   @Nullable String server;
 
   @Option(
@@ -31,11 +31,11 @@ public final class ServerOptions {
       paramLabel = "DURATION",
       converter = DurationConverter.class,
       description =
-          "How long to try, such as 500ms, 10s, 1m. Default: FLOTILLA_TIMEOUT, or the profile's,"
-              + " or 10s.")
+          "How long to keep trying, such as 500ms, 10s, 1m. Default: FLOTILLA_TIMEOUT, or the"
+              + " profile's, or 10s.")
   @Nullable Duration timeout;
 
-  /** Flag before environment before profile before default. */
+  /** The servers from the flag, the environment, the profile or the default, in that order. */
   String servers(Settings settings) {
     if (server != null) {
       return checked(server, "--server");
@@ -44,7 +44,7 @@ public final class ServerOptions {
     return checked(value.text(), value.origin());
   }
 
-  /** The same of the time. */
+  /** The timeout, with the same precedence. */
   Duration timeout(Settings settings) {
     if (timeout != null) {
       return timeout;
@@ -61,8 +61,8 @@ public final class ServerOptions {
   }
 
   /**
-   * The servers, or an error that says whose they are. Blanks around them, and the line feed that a
-   * mounted file or secret ends with, mean nothing.
+   * Validates the servers; an error names their source. Ignores surrounding whitespace, such as the
+   * final line feed of a mounted file or secret.
    */
   public static String checked(String servers, String origin) {
     List<String> each = Stream.of(servers.split(",", -1)).map(String::strip).toList();

@@ -7,15 +7,15 @@ import java.io.IOException;
 /**
  * Confirms a destructive command: the user has to type the target's name, or the number of targets.
  *
- * @param what it is done to, such as {@code topic "orders"}
- * @param typed what has to be typed
- * @param verb what is done to it, such as "delete"
- * @param participle that, done
+ * @param what the target, such as {@code topic "orders"}
+ * @param typed the text that the user must type
+ * @param verb the action, such as "delete"
+ * @param participle the past participle of the verb
  */
 public record TypedName(String what, String typed, String verb, String participle) {
 
   /**
-   * One, whose name has to be typed.
+   * A single target, whose name has to be typed.
    *
    * @param kind such as "topic"
    */
@@ -23,7 +23,7 @@ public record TypedName(String what, String typed, String verb, String participl
     return new TypedName(kind + " \"" + name + "\"", name, verb, participle);
   }
 
-  /** Before anything is asked: there must be somebody to ask. */
+  /** Throws if standard input is not a terminal. Call it before prompting. */
   public void requireSomebody(Terminal terminal) {
     if (!terminal.inIsTerminal()) {
       throw CliException.usage(

@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Option;
 
 /**
- * A read-only command that supports {@code --watch}. Then it repeats its answer: redrawn on a
- * terminal, and as a line of JSON each time elsewhere. Confined to the main thread.
+ * A read-only command that supports {@code --watch}. With that option it redraws its output on a
+ * terminal. Otherwise it prints a line of JSON for each refresh. Confined to the main thread.
  */
 public abstract class WatchableAction extends ClusterAction {
 
@@ -16,10 +16,10 @@ public abstract class WatchableAction extends ClusterAction {
 
   @Option(
       names = {"-w", "--watch"},
-      description = "Shows it again every two seconds, until Ctrl-C; on a pipe as ndjson.")
+      description = "Refreshes every two seconds, until Ctrl-C. Piped output is ndjson.")
   boolean watch;
 
-  /** Answers once. */
+  /** Queries the cluster and prints the result once. */
   protected abstract void look(FlotillaClient client, Printer printer);
 
   @Override

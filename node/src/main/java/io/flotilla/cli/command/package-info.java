@@ -1,6 +1,6 @@
 /**
- * What every command shares: its options, the way it is run, and the way its help looks. Imported
- * by the commands, imports none of them.
+ * Code that all commands share: common options, execution and help layout. The commands import this
+ * package. It imports none of them.
  */
 @NullMarked
 package io.flotilla.cli.command;

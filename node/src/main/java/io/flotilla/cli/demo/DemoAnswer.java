@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** How the demo ended. */
+/** The result of the demo. */
 @Doc("How the demo ended. It is a success when nothing was lost or duplicated.")
 record DemoAnswer(
     @Doc("Events handed to the producer.") long published,

@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 
 /**
  * {@code flotilla demo}: starts a cluster in a temporary folder, runs the demo, and checks its
- * result. The folder goes when all went well and stays otherwise; processes go in any case.
+ * result. The folder is deleted on success and kept on failure. The processes are always stopped.
  */
 @Command
 @Examples(

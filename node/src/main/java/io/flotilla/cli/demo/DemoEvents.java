@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the demo publishes: notifications for a few users, keyed by the user's id, each with its
- * number in a header. The n-th notification is always the same. Stateless.
+ * The demo's events: notifications for a few users, keyed by the user's id, each with its number in
+ * a header. The n-th notification is always the same. Stateless.
  */
 final class DemoEvents {
 
@@ -32,13 +32,13 @@ final class DemoEvents {
 
   private DemoEvents() {}
 
-  /** Notification 0 is Bruno's, for Emma. */
+  /** The notification with this number. Number 0 is from Bruno to Emma. */
   static Event event(long number) {
     return Event.of(String.valueOf(recipient(number) + 1), text(number))
         .withHeader(NUMBER, String.valueOf(number));
   }
 
-  /** How the event is told on the screen. */
+  /** Formats the event for display. */
   static String tell(ReceivedEvent event) {
     int user = Integer.parseInt(String.valueOf(event.keyText())) - 1;
     return USERS.get(user) + " (key " + event.keyText() + ") reads: " + event.valueText();

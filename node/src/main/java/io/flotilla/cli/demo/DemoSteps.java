@@ -27,8 +27,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The steps of the demo, in order. Runs on the command's thread; publisher and reader have their
- * own. It shows what happens as it happens, in few lines.
+ * The steps of the demo, in order. Runs on the command's thread; the publisher and the reader have
+ * their own threads. Prints brief progress messages.
  */
 final class DemoSteps {
 
@@ -108,7 +108,7 @@ final class DemoSteps {
         .build();
   }
 
-  /** Publish, kill a leader, go on, start it again, wait until it caught up. */
+  /** Publishes, kills a leader, continues, restarts the node, and waits until it has caught up. */
   private void stream(SteadyPublisher publisher) throws Exception {
     toTell.set(EVENTS_TOLD_AT_ONCE);
     say("publishing 200 notifications a second; a subscriber follows:");
@@ -188,9 +188,7 @@ final class DemoSteps {
             + Text.duration(since(restarted)));
   }
 
-  /**
-   * The node is up, and its replicas have all that the partitions held when the question was put.
-   */
+  /** Whether the node is up, and its replicas have reached the end offsets as of this call. */
   private boolean caughtUp(int node) {
     Map<Integer, Long> ends = new HashMap<>();
     client

@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Checks the demo: records for each event's number where it was acknowledged and where it was
- * received. Thread-safe: told by the producer's, the reader's and the client's threads. An
- * acknowledged event that is received at another offset counts as lost.
+ * Checks the demo: records the partition and offset at which each event was acknowledged, and at
+ * which it was received. Thread-safe: called by the producer's, the reader's and the client's
+ * threads. An acknowledged event that is received at another offset counts as lost.
  */
 final class Ledger {
 
@@ -29,7 +29,7 @@ final class Ledger {
     published++;
   }
 
-  /** Between two acknowledgements of one partition lies a pause; the longest one is shown. */
+  /** Records an acknowledgement, and tracks the longest gap between two in one partition. */
   synchronized void acknowledged(long number, Position position, long nowNanos) {
     acknowledged.put(number, new Place(position.partition(), position.offset()));
     Long before = lastAckNanos.put(position.partition(), nowNanos);
@@ -52,7 +52,7 @@ final class Ledger {
     return acknowledged.size();
   }
 
-  /** Acknowledged events that have not been received where they were promised to be. */
+  /** The number of acknowledged events that were not received at their acknowledged position. */
   synchronized long missing() {
     return acknowledged.entrySet().stream()
         .filter(entry -> !arrived(entry.getKey(), entry.getValue()))

@@ -19,7 +19,7 @@ final class LiveReader {
   private volatile @Nullable RuntimeException failure;
 
   /**
-   * @param teller shows some of the events; called for each
+   * @param teller called for each event; shows some of them
    */
   LiveReader(Subscriber subscriber, Ledger ledger, Consumer<ReceivedEvent> teller) {
     this.subscriber = subscriber;
@@ -32,7 +32,7 @@ final class LiveReader {
     thread.start();
   }
 
-  /** Ends reading; throws what ended it early, if something did. */
+  /** Stops reading. Throws the failure that stopped it earlier, if any. */
   void stop() throws InterruptedException {
     stopped = true;
     thread.join();
@@ -58,7 +58,7 @@ final class LiveReader {
         }
       }
     } catch (RuntimeException e) {
-      failure = e; // Thrown on by stop().
+      failure = e; // Rethrown by stop().
     }
   }
 }

@@ -36,14 +36,14 @@ final class SteadyPublisher implements AutoCloseable {
     this.ledger = ledger;
   }
 
-  /** Begins, and says where the first event went: Emma's, with key 1. */
+  /** Starts publishing. Returns the position of the first event, which is Emma's, with key 1. */
   CompletableFuture<Position> start() {
     var unused =
         clock.scheduleAtFixedRate(this::publishOne, 0, EVERY_MICROS, TimeUnit.MICROSECONDS);
     return first;
   }
 
-  /** Events whose publication failed for good. */
+  /** The number of events that failed permanently. */
   long failed() {
     return failed.get();
   }
@@ -71,7 +71,7 @@ final class SteadyPublisher implements AutoCloseable {
     }
   }
 
-  /** Publishes no more and waits until everything is answered. */
+  /** Stops publishing, and waits for all responses. */
   @Override
   public void close() throws InterruptedException {
     clock.shutdown();

@@ -1,4 +1,4 @@
-/** The story of a cluster that loses a node and no event, played with real processes. */
+/** A demo with real processes: one node of a cluster is killed, and no event is lost. */
 @NullMarked
 package io.flotilla.cli.demo;
 

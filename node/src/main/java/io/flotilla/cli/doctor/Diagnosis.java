@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** What {@code doctor} answers. */
-@Doc("What is wrong with a cluster, and what to do about it.")
+/** The output of {@code doctor}. */
+@Doc("A cluster's problems, and how to fix them.")
 record Diagnosis(
     @Doc("The worst result: ok, warn or fail.") String result,
     @Doc("The checks, the worst first.") List<Row> checks) {
@@ -24,12 +24,12 @@ record Diagnosis(
   /** One check. */
   @Doc("A check.")
   record Row(
-      @Doc("Its name; where Prometheus has an alert of it, the alert's without Flotilla.")
+      @Doc("Its name. If it has a Prometheus alert, the alert's name without the prefix Flotilla.")
           String check,
-      @Doc("ok, warn, fail, or unknown when it could not be looked at.") String result,
+      @Doc("ok, warn, fail, or unknown if the check could not run.") String result,
       @Doc("What was found, the most important first.") List<String> findings,
       @Doc("What to do; empty when nothing is wrong.") String remedy,
-      @Doc("The command that shows more of it, or whether it is over; empty when nothing is wrong.")
+      @Doc("A command that shows details, or whether the problem is fixed; empty if all is ok.")
           String command,
       @Doc("The runbook's section in the repository; empty when there is none.") String runbook) {
 

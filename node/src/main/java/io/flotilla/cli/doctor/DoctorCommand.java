@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
     seeAlso = {"flotilla cluster health", "flotilla explain"})
 public final class DoctorCommand extends ClusterAction {
 
-  /** From when on the exit code is 1. */
+  /** The lowest severity that causes exit code 1. */
   enum FailOn {
     FAIL,
     WARN
@@ -38,13 +38,14 @@ public final class DoctorCommand extends ClusterAction {
       names = "--only",
       paramLabel = "CHECK",
       split = ",",
-      description = "Only these checks, such as NodeDown; with commas between, or repeated.")
+      description =
+          "Only these checks, such as NodeDown. Separate them by commas, or repeat the option.")
   List<String> only = new ArrayList<>();
 
   @Option(
       names = "--fail-on",
       paramLabel = "RESULT",
-      description = "Exit code 1 from this result on: warn or fail. Default: fail.")
+      description = "The lowest severity that causes exit code 1: warn or fail. Default: fail.")
   FailOn failOn = FailOn.FAIL;
 
   @Override

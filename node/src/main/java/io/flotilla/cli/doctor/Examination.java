@@ -18,15 +18,13 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the data for the doctor's checks; blocks. For one thread. */
+/** Collects the data for the checks of {@code flotilla doctor}. Blocks. Not thread-safe. */
 final class Examination {
 
-  /** Each is a call, which asks all leaders of its partitions. */
+  /** The maximum number of groups to check. Each costs a call to all leaders of its partitions. */
   static final int GROUPS_MAX = 100;
 
-  /**
-   * For one server: long enough for a node that is busy, short enough for one that is not there.
-   */
+  /** The timeout per server: long enough for a busy node, short enough for one that is down. */
   private static final Duration SERVER_MAX = Duration.ofSeconds(3);
 
   private final FlotillaClient client;
@@ -35,9 +33,9 @@ final class Examination {
   private final boolean withGroups;
 
   /**
-   * @param timeout how long one server may take to answer, at most {@link #SERVER_MAX}
+   * @param timeout how long one server may take to respond, at most {@link #SERVER_MAX}
    * @param withAddresses connect to every address that a node advertises
-   * @param withGroups ask for consumer groups
+   * @param withGroups also describe consumer groups
    */
   Examination(FlotillaClient client, Duration timeout, boolean withAddresses, boolean withGroups) {
     this.client = client;
@@ -72,7 +70,7 @@ final class Examination {
     }
   }
 
-  /** How many groups there are beside those that were taken. */
+  /** Adds group descriptions to the list. Returns how many groups were left out. */
   private static int take(Admin admin, List<GroupDescription> groups) {
     List<GroupDescription> briefs = admin.listGroups();
     for (GroupDescription brief : briefs.subList(0, Math.min(GROUPS_MAX, briefs.size()))) {
@@ -82,13 +80,13 @@ final class Examination {
         if (e.reason() != ErrorReason.ERROR_REASON_GROUP_NOT_FOUND) {
           throw e;
         }
-        // It was deleted just now: one that is not looked at, for there is nothing to see.
+        // The group was just deleted. It counts as left out.
       }
     }
     return briefs.size() - groups.size();
   }
 
-  /** How far the connection to the server comes, if not to an answer. */
+  /** How far the connection to the server got, and the error; null if the server responded. */
   private @Nullable String problem(String server) {
     try (FlotillaClient one =
         client

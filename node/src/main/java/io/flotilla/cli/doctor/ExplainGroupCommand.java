@@ -22,14 +22,14 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla group describe", "flotilla group reset"})
 public final class ExplainGroupCommand extends ClusterAction {
 
-  /** Between two looks, which tell whether less waits or more. */
+  /** The interval between the two samples that show whether the lag grows or shrinks. */
   private static final Duration APART = Duration.ofSeconds(2);
 
   @Parameters(
       paramLabel = "GROUP",
       description =
-          "The consumer group. Where something waits it is looked at twice, two seconds apart."
-              + " Exit code 0 when it keeps up or catches up, 1 when not.")
+          "The consumer group. If it has lag, it is sampled twice, two seconds apart. Exit code"
+              + " 0 if it keeps up or catches up, otherwise 1.")
   String name = "";
 
   @Override

@@ -26,7 +26,7 @@ public final class ExplainPartitionCommand extends ClusterAction {
   @Parameters(
       paramLabel = "TOPIC-PARTITION",
       converter = PartitionConverter.class,
-      description = "The partition. Exit code 0 when all is well with it, 1 when not.")
+      description = "The partition. Exit code 0 if it is healthy, otherwise 1.")
   TopicPartition which = new TopicPartition("-", 0);
 
   @Override

@@ -9,17 +9,17 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** What {@code explain group} answers. */
-@Doc("How a consumer group is doing, why, and what to do.")
+/** The output of {@code explain group}. */
+@Doc("A consumer group's status, its causes, and what to do.")
 record GroupCase(
     @Doc("The group.") String group,
     @Doc("ok, or warn when something is wrong.") String result,
-    @Doc("How it is doing, in a sentence.") String message,
-    @Doc("Who was asked.") String where,
+    @Doc("Its status, in one sentence.") String message,
+    @Doc("The nodes that were queried.") String where,
     @Doc("What is wrong, the worst first; empty when nothing is.") List<Reason> reasons,
-    @Doc("How long the two looks were apart; 0: one was enough.") long lookedMs,
-    @Doc("What happened to it last; null: nothing is remembered.") @Nullable String lastChange,
-    @Doc("When that was.") @Nullable Instant lastChangeTime,
+    @Doc("Time between the two samples; 0: one was enough.") long lookedMs,
+    @Doc("The group's last change; null if none is recorded.") @Nullable String lastChange,
+    @Doc("When that change happened.") @Nullable Instant lastChangeTime,
     @Doc("Its partitions, the worst first.") List<PartitionRow> partitions) {
 
   /** One partition. */
@@ -31,13 +31,13 @@ record GroupCase(
               "untold, no_members, no_owner, owner_lost, not_committing, falling_behind,"
                   + " events_deleted, catching_up, never_committed, keeping_up or caught_up.")
           String standing,
-      @Doc("The id of the member that has it; null: none.") @Nullable String member,
-      @Doc("How many events wait; null: its leader cannot tell.") @Nullable Long lagEvents,
-      @Doc("How long the oldest of them has been waiting; null: its leader cannot tell.")
+      @Doc("The id of the member that owns it; null: none.") @Nullable String member,
+      @Doc("The lag in events; null if its leader did not report it.") @Nullable Long lagEvents,
+      @Doc("Age of the oldest unprocessed event; null if its leader did not report it.")
           @Nullable Long lagMs,
-      @Doc("By how many events a second more wait; negative: fewer. Null: looked once only.")
+      @Doc("Lag growth in events per second; negative if it shrinks; null with only one sample.")
           @Nullable Double growthPerSecond,
-      @Doc("When nothing will wait any more; null: it cannot be told.") @Nullable Long catchUpMs) {}
+      @Doc("Estimated time until the lag is 0; null if unknown.") @Nullable Long catchUpMs) {}
 
   List<String> text(boolean wide, boolean utc) {
     Table<PartitionRow> table =

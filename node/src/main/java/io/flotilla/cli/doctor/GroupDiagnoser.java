@@ -23,7 +23,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Explains why a consumer group lags, from two samples of it. Pure; for one thread. */
+/** Explains why a consumer group lags, from two samples of it. Pure; not thread-safe. */
 final class GroupDiagnoser {
 
   private final GroupDescription group;
@@ -31,9 +31,9 @@ final class GroupDiagnoser {
   private final List<PartitionLag> lags;
 
   /**
-   * @param first null: one look was enough
-   * @param apart how long before the second the first look was
-   * @param time of the second, by the clock here
+   * @param first null if one sample was enough
+   * @param apart the time between the two samples
+   * @param time the local time of the second sample
    */
   GroupDiagnoser(
       @Nullable GroupDescription first, GroupDescription second, Duration apart, Instant time) {
@@ -55,7 +55,7 @@ final class GroupDiagnoser {
             .toList();
   }
 
-  /** More is learned by a second look: something waits, and somebody reads. */
+  /** Whether a second sample is useful: the group has lag, and it has members. */
   static boolean wantsSecondLook(GroupDescription first) {
     return first.memberCount() + first.members().size() > 0
         && first.partitions().stream()

@@ -15,19 +15,19 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What {@code cluster health} answers, by those of the doctor's checks that are about serving. */
-@Doc("Whether a cluster serves, with all its replicas.")
+/** The output of {@code cluster health}, based on the doctor's availability checks. */
+@Doc("Whether a cluster is available, with all its replicas.")
 record Health(
-    @Doc("It does.") boolean healthy,
-    @Doc("The same in a sentence.") String message,
-    @Doc("What is in the way, the worst first; empty when it is healthy.") List<Reason> problems,
-    @Doc("How many nodes it has; 0: no server could tell.") int nodes,
-    @Doc("How many partitions; 0: it has none, or no server could tell.") int partitions,
-    @Doc("How long was waited for it with --wait; 0: it was so at once.") long waitedMs) {
+    @Doc("Whether the cluster is healthy.") boolean healthy,
+    @Doc("Its health, in one sentence.") String message,
+    @Doc("The problems, the worst first; empty when it is healthy.") List<Reason> problems,
+    @Doc("Number of nodes; 0 if no server reported it.") int nodes,
+    @Doc("Number of partitions; 0 if there are none, or no server reported it.") int partitions,
+    @Doc("Time spent waiting with --wait; 0 if it was healthy immediately.") long waitedMs) {
 
   /**
-   * From when on a check makes a cluster unhealthy. A replica that is missing does, though all can
-   * be read and written: a script that goes on would risk the next.
+   * The verdict at which each check makes the cluster unhealthy. A missing replica counts even if
+   * all partitions are available, because a script that continued could take down another.
    */
   private static final Map<Check, Verdict> LIMITS =
       Map.of(
@@ -62,7 +62,9 @@ record Health(
     return new Health(problems.isEmpty(), message, problems, nodes, partitions, 0);
   }
 
-  /** It could be reached, and then the call failed: as a rule nodes come or go just now. */
+  /**
+   * The server was reachable but the call failed, usually because nodes are starting or stopping.
+   */
   static Health failed(@Nullable String problem) {
     String because = problem == null ? "the cluster could not be described" : problem;
     return new Health(

@@ -18,10 +18,11 @@ import picocli.CommandLine.Option;
 @Command(
     footer = {
       "",
-      "Healthy: a server that was given answers, all nodes answer each other, the metadata and",
-      "every partition have a leader and all replicas, none is damaged or far behind, and no disk",
-      "is full. flotilla doctor looks at more (clocks, versions, limits, consumer groups, disks",
-      "that fill) and says what to do within the day; this is what a script may wait for."
+      "Healthy means: a given server responds, and all nodes reach each other. The metadata and",
+      "every partition have a leader and all replicas. No replica is damaged or far behind, and",
+      "no disk is full. Scripts can wait for this state. flotilla doctor checks more: clocks,",
+      "versions, limits, consumer groups, and disks that are filling up. It also reports problems",
+      "that are less urgent."
     })
 @Examples(
     value = {
@@ -37,8 +38,8 @@ public final class HealthCommand extends ClusterAction {
   @Option(
       names = "--wait",
       description =
-          "Waits until it is healthy, for as long as --timeout says, and tells on standard error"
-              + " what it waits for. Exit code 0 as soon as it is, 1 when it was not in time.")
+          "Waits up to --timeout until the cluster is healthy. Reports on standard error what"
+              + " it is waiting for. Exit code 0 once it is healthy, 1 on timeout.")
   boolean wait;
 
   @Override

@@ -2,7 +2,9 @@ package io.flotilla.cli.doctor;
 
 import java.util.Locale;
 
-/** What the lag of a consumer group in one partition means, the worst first. */
+/**
+ * The status of a consumer group's lag in one partition. The values are ordered from worst to best.
+ */
 enum LagStatus {
   UNTOLD("GroupUntold"),
   NO_MEMBERS("GroupWithoutMembers"),
@@ -22,7 +24,7 @@ enum LagStatus {
     this.cause = cause;
   }
 
-  /** Its name as a cause; empty: it is none, for nothing is wrong. */
+  /** The name of this status as a cause of lag; empty if nothing is wrong. */
   String cause() {
     return cause;
   }

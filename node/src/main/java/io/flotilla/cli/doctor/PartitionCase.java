@@ -7,19 +7,19 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What {@code explain partition} answers. */
-@Doc("How a partition is, why, and what to do.")
+/** The output of {@code explain partition}. */
+@Doc("A partition's status, its causes, and what to do.")
 record PartitionCase(
     @Doc("The topic.") String topic,
     @Doc("The partition.") int partition,
-    @Doc("ok; warn: something is wrong, and it can be written to; fail: it cannot.") String result,
-    @Doc("How it is, in a sentence.") String message,
-    @Doc("Who was asked.") String where,
+    @Doc("ok, warn (it has a problem but is writable) or fail (it is not writable).") String result,
+    @Doc("Its status, in one sentence.") String message,
+    @Doc("The nodes that were queried.") String where,
     @Doc("What is wrong, the worst first; empty when all is well.") List<Reason> reasons,
     @Doc("Events can be published to it.") boolean writable,
     @Doc("The node that leads it; null: none.") @Nullable Integer leader,
-    @Doc("The term in which it leads; null: it does not, or did not say.") @Nullable Long term,
-    @Doc("How many replicas have to answer for anything to be written.") int majority,
+    @Doc("The leader's term; null if there is no leader, or it reported none.") @Nullable Long term,
+    @Doc("The quorum: how many replicas must respond for a write to succeed.") int majority,
     @Doc("Its replicas, the preferred leader's first.") List<ReplicaRow> replicas) {
 
   /** One replica. */
@@ -27,12 +27,12 @@ record PartitionCase(
   record ReplicaRow(
       @Doc("The node that holds it.") int node,
       @Doc("Where clients reach that node.") String address,
-      @Doc("leader, follower, candidate, joining, damaged, or unknown when it does not answer.")
+      @Doc("leader, follower, candidate, joining, damaged, or unknown if it does not respond.")
           String role,
-      @Doc("How long its node has been silent; null: it answers, or nobody knows.")
+      @Doc("How long its node has not responded; null if it responds, or if unknown.")
           @Nullable Long silentMs,
-      @Doc("Behind the last event that it can show; null: it did not say.") @Nullable Long end,
-      @Doc("How many events it is behind the leader; null: it did not say.")
+      @Doc("The offset after its last readable event; null if not reported.") @Nullable Long end,
+      @Doc("How many events it is behind the leader; null if not reported.")
           @Nullable Long lagEvents) {}
 
   List<String> text(boolean wide) {

@@ -4,7 +4,7 @@ import io.flotilla.client.TopicPartition;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Reads {@code orders-2}. Stateless. */
+/** Parses {@code orders-2}. Stateless. */
 final class PartitionConverter implements ITypeConverter<TopicPartition> {
 
   @Override
@@ -16,7 +16,7 @@ final class PartitionConverter implements ITypeConverter<TopicPartition> {
         return new TopicPartition(value.substring(0, dash), partition);
       }
     } catch (IllegalArgumentException e) {
-      // As without a dash.
+      // Falls through to the same error as for a missing dash.
     }
     throw new TypeConversionException("\"" + value + "\" is not TOPIC-PARTITION, such as orders-2");
   }

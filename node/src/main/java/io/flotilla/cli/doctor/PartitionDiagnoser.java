@@ -28,12 +28,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies the doctor's checks to one partition, and says whether it can be written to. Pure; for
- * one thread.
+ * Applies the doctor's checks to one partition, and reports whether it is writable. Pure; not
+ * thread-safe.
  */
 final class PartitionDiagnoser {
 
-  /** A damaged replica serves no reader, but it follows and votes. */
+  /** A damaged replica serves no reads, but it still replicates and votes. */
   private static final Set<Role> VOTING =
       Set.of(Role.LEADER, Role.FOLLOWER, Role.CANDIDATE, Role.DAMAGED);
 
@@ -47,7 +47,7 @@ final class PartitionDiagnoser {
   private final int majority;
 
   /**
-   * @param cluster with its replicas
+   * @param cluster the cluster's description, including replicas
    */
   PartitionDiagnoser(
       TopicPartition which, PartitionDescription partition, ClusterDescription cluster) {
@@ -71,7 +71,7 @@ final class PartitionDiagnoser {
     this.majority = replicas.size() / 2 + 1;
   }
 
-  /** A cluster of this partition and the nodes that hold it. */
+  /** The cluster's description, reduced to this partition and the nodes that hold it. */
   private static ClusterDescription alone(
       ClusterDescription all, long group, List<ReplicaDescription> replicas) {
     Set<Integer> holders =
@@ -95,7 +95,7 @@ final class PartitionDiagnoser {
         all.securityWarnings());
   }
 
-  /** What is said of the moves of one Raft group. */
+  /** The descriptions of the moves of one Raft group. */
   private static List<String> about(long group, List<String> moves) {
     String named = "Raft group " + group + ": ";
     return moves.stream()
@@ -104,7 +104,10 @@ final class PartitionDiagnoser {
         .toList();
   }
 
-  /** One call tells of 10,000 replicas; of others it is known whether their nodes answer. */
+  /**
+   * Infers replica roles from node states, for a partition beyond the 10,000 replicas that one call
+   * reports.
+   */
   private static List<ReplicaDescription> guessed(
       TopicPartition which, PartitionDescription partition, ClusterDescription cluster) {
     Set<Integer> up =
@@ -186,7 +189,7 @@ final class PartitionDiagnoser {
   private List<Reason> reasons() {
     List<Finding> findings = new ArrayList<>(ReplicaChecks.all(cluster));
     findings.add(NodeChecks.down(cluster, Map.of()));
-    if (!full().isEmpty()) { // One that is nearly full hinders nobody yet: the doctor tells.
+    if (!full().isEmpty()) { // A nearly full disk blocks nothing; doctor reports it.
       findings.add(NodeChecks.disks(cluster));
     }
     return findings.stream()
@@ -196,7 +199,7 @@ final class PartitionDiagnoser {
         .toList();
   }
 
-  /** What the doctor says of many partitions, said of this one. */
+  /** Rewords a cluster-wide finding for this partition. */
   private List<Reason> reasons(Finding finding) {
     return switch (finding.check()) {
       case NODE_DOWN -> List.of(silence());
@@ -258,7 +261,7 @@ final class PartitionDiagnoser {
         Check.PARTITIONS_LEADERLESS.runbook());
   }
 
-  /** Replicas that are missing although their nodes answer. */
+  /** Replicas that are missing although their nodes are up. */
   private List<Reason> rebuilding() {
     Set<Integer> silent =
         silentNodes().stream().map(NodeDescription::nodeId).collect(Collectors.toSet());

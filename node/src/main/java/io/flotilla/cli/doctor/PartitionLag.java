@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The lag of a consumer group in one partition, from two samples a short time apart. Pure.
  *
- * @param now how it was at the second look
- * @param owner the member that has it; null: none
- * @param growth by how many events a second more wait; null: there was one look only
- * @param catchUp when nothing will wait any more; null: it cannot be told
+ * @param now the partition in the second sample
+ * @param owner the member that it is assigned to; null: none
+ * @param growth growth of the lag in events per second; null: there was only one sample
+ * @param catchUp estimated time until the lag is zero; null: unknown
  */
 record PartitionLag(
     LagStatus status,
@@ -23,16 +23,16 @@ record PartitionLag(
     @Nullable Double growth,
     @Nullable Duration catchUp) {
 
-  /** Less is on its way: whoever commits every few seconds is always that far behind. */
+  /** Less lag is normal: a member that commits every few seconds is always that far behind. */
   static final Duration WAITING_MIN = Duration.ofSeconds(10);
 
-  /** Longer than any member of ours goes without a commit while it works. */
+  /** Longer than a working Flotilla consumer ever goes without a commit. */
   static final Duration SILENT_MIN = Duration.ofSeconds(30);
 
   /**
-   * @param before the same partition at the first look; null: there was one look only
-   * @param apart how long before that was
-   * @param time of the second look
+   * @param before the same partition in the first sample; null if there was only one sample
+   * @param apart the time between the samples
+   * @param time when the second sample was taken
    */
   static PartitionLag of(
       GroupDescription group,
@@ -65,7 +65,10 @@ record PartitionLag(
         : (now.lagEvents() - before.lagEvents()) * 1000.0 / apart.toMillis();
   }
 
-  /** The leader's rates are of a longer time; without any, what was seen between the looks. */
+  /**
+   * The time to catch up. Prefers the leader's estimate, which covers a longer time, to the rate
+   * between the two samples.
+   */
   private static @Nullable Duration catchUp(Progress now, @Nullable Double growth) {
     if (now.catchUp() != null || growth == null || growth >= 0) {
       return now.catchUp();
@@ -73,7 +76,10 @@ record PartitionLag(
     return Duration.ofMillis(Math.round(now.lagEvents() * 1000.0 / -growth));
   }
 
-  /** Where it began is not known: whether it reads shows by what is published meanwhile. */
+  /**
+   * The status without a committed offset. The member's position is unknown, so only events
+   * published between the samples show that it does not commit.
+   */
   private static LagStatus uncommitted(
       Progress now, @Nullable Progress before, GroupMemberDescription owner, Instant time) {
     if (now.endOffset() == now.logStartOffset()) {
@@ -117,7 +123,7 @@ record PartitionLag(
     return catchUp == null ? LagStatus.FALLING_BEHIND : LagStatus.CATCHING_UP;
   }
 
-  /** By the leader's clock: for how long its owner has committed nothing. */
+  /** How long the partition's owner has not committed, by the leader's clock. */
   static Duration silence(
       GroupPartitionDescription now, Progress progress, GroupMemberDescription owner) {
     Instant oldest = progress.oldestUnprocessed();

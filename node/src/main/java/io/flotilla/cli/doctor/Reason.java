@@ -6,10 +6,13 @@ import io.flotilla.doctor.Check;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The cause of a problem, in the same form as an error. Immutable. */
-@Doc("Something that is wrong.")
+/**
+ * A diagnosed problem: its name, what was found, the suggested fix and a runbook link. It is
+ * printed in the same layout as an error message. Immutable.
+ */
+@Doc("A problem.")
 record Reason(
-    @Doc("Its name; that of the doctor's check, where it has one.") String cause,
+    @Doc("Its name. If flotilla doctor has a check for it, the name of that check.") String cause,
     @Doc("What was found.") String because,
     @Doc("What to do about it.") String hint,
     @Doc("The runbook's section in the repository; empty when there is none.") String runbook) {
@@ -18,7 +21,7 @@ record Reason(
     return new Reason(check.label(), because, check.remedy(), check.runbook());
   }
 
-  /** An answer in four parts: what, who was asked, why, what to do. */
+  /** Formats four parts: the problem, the server that was asked, the cause, and the fix. */
   static List<String> text(String message, String where, List<Reason> reasons) {
     List<String> lines = new ArrayList<>();
     lines.add(Text.printable(message));

@@ -1,6 +1,6 @@
 /**
- * What is wrong with a cluster, a partition or a consumer group, and what to do about it: {@code
- * flotilla doctor}, {@code explain}, {@code cluster health}. One set of checks judges for all.
+ * Commands that diagnose a cluster, a partition or a consumer group, and suggest fixes: {@code
+ * flotilla doctor}, {@code explain}, {@code cluster health}. All use the same checks.
  */
 @NullMarked
 package io.flotilla.cli.doctor;

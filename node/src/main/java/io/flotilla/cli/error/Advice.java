@@ -5,17 +5,19 @@ import io.flotilla.client.FlotillaClientException.Details;
 import io.flotilla.proto.types.v1.ErrorReason;
 
 /**
- * Corrects the rule that a refusal suggests. Some commands describe a topic before they use it. The
- * node sees only that first call, and suggests a rule that is not enough. Stateless.
+ * Corrects the ACL rule that a permission error suggests. Some commands describe a topic before
+ * they use it. The node rejects that first call, and suggests a rule that allows only {@code
+ * describe}. This class substitutes the operation that the command needs. Stateless.
  */
 public final class Advice {
 
   private Advice() {}
 
   /**
-   * The failure, with the advice to allow what the command is for. That allows describing, too.
+   * Returns the failure with a suggested rule for the command's real operation. That rule also
+   * allows describing.
    *
-   * @param verb as {@code flotilla acl allow} takes it
+   * @param verb the operation, as {@code flotilla acl allow} takes it
    */
   public static FlotillaClientException toAllow(String verb, FlotillaClientException failure) {
     if (failure.reason() != ErrorReason.ERROR_REASON_PERMISSION_DENIED) {

@@ -6,8 +6,8 @@ import io.flotilla.proto.types.v1.ErrorSpec;
 import io.flotilla.proto.types.v1.Options;
 
 /**
- * What the protocol's error catalogue says about a reason, and which exit code it ends a command
- * with. Stateless.
+ * Looks up an error reason in the protocol's error catalogue, and maps it to an exit code.
+ * Stateless.
  */
 public final class Catalogue {
 
@@ -20,13 +20,13 @@ public final class Catalogue {
     return reason.name().substring(PREFIX.length());
   }
 
-  /** Why it happens and what to do. */
+  /** The reason's cause and fix. */
   public static ErrorSpec spec(ErrorReason reason) {
     EnumValueDescriptor value = reason.getValueDescriptor();
     return value.getOptions().getExtension(Options.error);
   }
 
-  /** Where to read more. */
+  /** The link to the reason's documentation. */
   public static String docs(ErrorReason reason) {
     return "errors.proto, " + reason.name();
   }

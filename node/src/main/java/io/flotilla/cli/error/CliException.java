@@ -12,17 +12,17 @@ public final class CliException extends RuntimeException {
     this.report = report;
   }
 
-  /** The command line, or what it was given, is wrong. */
+  /** An invalid command line or input. */
   public static CliException usage(String message, String because, String hint) {
     return of("USAGE", ExitCode.USAGE, message, because, hint);
   }
 
-  /** Something on this machine is in the way: a file, a port, a process. */
+  /** A problem on this machine, with a file, a port or a process. */
   public static CliException local(String message, String because, String hint) {
     return of("LOCAL", ExitCode.NO, message, because, hint);
   }
 
-  /** What was asked for is not there. */
+  /** The requested resource does not exist. */
   public static CliException notFound(String message, String because, String hint) {
     return of("NOT_FOUND", ExitCode.NO, message, because, hint);
   }

@@ -8,19 +8,20 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** An error as people and programs see it; four lines at most. Immutable. */
+/** An error message for users and scripts, of at most four lines. Immutable. */
 @Doc("An error. Written to standard error.")
 public record ErrorReport(
-    @Doc("Why, for programs: a name of the error catalogue, or one of flotilla explain.")
+    @Doc("The machine-readable reason: a name from the error catalogue or from flotilla explain.")
         String reason,
     @Doc("The exit code of the command.") int code,
-    @Doc("What was asked and what happened, for people.") String message,
-    @Doc("Which server was asked and how far the connection came.") @Nullable String where,
+    @Doc("A human-readable description of the request and the failure.") String message,
+    @Doc("The server that was called, and how far the connection attempt got.")
+        @Nullable String where,
     @Doc("Why it happened.") @Nullable String because,
     @Doc("What to do about it.") @Nullable String hint,
     @Doc("Where the reason is documented.") @Nullable String docs) {
 
-  /** In the form that {@code -o} asked for. */
+  /** Formats the report in the format that {@code -o} selects. */
   public List<String> lines(Format format) {
     return switch (format.kind()) {
       case JSON -> List.of(Json.pretty(this));

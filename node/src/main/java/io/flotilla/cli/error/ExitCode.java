@@ -6,13 +6,13 @@ package io.flotilla.cli.error;
  */
 public enum ExitCode {
   DONE(0, "done"),
-  NO(1, "the answer is no: not found, refused, unhealthy"),
-  USAGE(2, "the command line, or what it was given, is wrong"),
+  NO(1, "negative result: not found, refused, unhealthy"),
+  USAGE(2, "invalid arguments or input"),
   WOULD_CHANGE(3, "a dry run would change something"),
   UNREACHABLE(4, "the cluster cannot be reached"),
-  FORBIDDEN(5, "permission refused"),
+  FORBIDDEN(5, "permission denied"),
   UNKNOWN_OUTCOME(6, "timed out with unknown outcome"),
-  INTERRUPTED(130, "interrupted by Ctrl-C; by SIGTERM it is 143");
+  INTERRUPTED(130, "interrupted by Ctrl-C (143 for SIGTERM)");
 
   private final int number;
   private final String meaning;

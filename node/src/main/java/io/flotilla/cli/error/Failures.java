@@ -13,21 +13,21 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns a failure of the client into a report: what it reached, why it failed, what to do.
- * Stateless.
+ * Converts a client exception into an error report: how far the connection got, the cause, and the
+ * fix. Stateless.
  */
 public final class Failures {
 
   /**
-   * What a command wanted.
+   * The request that failed.
    *
    * @param what such as {@code cannot describe topic "orders"}
-   * @param topic the topic it was about; empty: about none
-   * @param group the consumer group it was about; empty: about none
+   * @param topic the topic of the request; empty: none
+   * @param group the consumer group of the request; empty: none
    */
   public record Asked(String what, String topic, String group) {
 
-    /** The catalogue says NAME where the name of the topic, or of the group, belongs. */
+    /** Replaces the catalogue's placeholder NAME with the name of the topic or group. */
     String named(String remedy) {
       String named =
           group.isEmpty()
@@ -43,11 +43,11 @@ public final class Failures {
   private Failures() {}
 
   /**
-   * The report, as something to throw.
+   * Builds the exception with the report.
    *
-   * @param asked what the command wanted
-   * @param servers the servers it was given
-   * @param waited for how long it tried
+   * @param asked the request that failed
+   * @param servers the servers that the command was given
+   * @param waited how long it tried
    */
   public static CliException of(
       Asked asked, String servers, Duration waited, FlotillaClientException failure) {
@@ -69,7 +69,9 @@ public final class Failures {
     return new CliException(withoutReason(asked.what(), message, where, failure));
   }
 
-  /** Nobody gave a reason of ours: the connection, or something that is not a node. */
+  /**
+   * Reports an error without a Flotilla reason: a connection error, or a server that is no node.
+   */
   private static ErrorReport withoutReason(
       String asked, String message, String where, FlotillaClientException failure) {
     String code = failure.code();
@@ -141,7 +143,7 @@ public final class Failures {
         null);
   }
 
-  /** The commonest obstacle without the words of the transport. */
+  /** Rewords the most common transport errors. */
   private static String problem(ServerAttempt attempt) {
     if (attempt.problem().contains("frame was not SETTINGS")) {
       return attempt.server() + " does not speak gRPC: a node's console has a port of its own";
@@ -175,7 +177,7 @@ public final class Failures {
     return reason == null ? "" : " (" + ladder(Reached.GRPC_ANSWERED) + ")";
   }
 
-  /** How far the connection came. */
+  /** Describes how far the connection got. */
   static String ladder(Reached reached) {
     return switch (reached) {
       case NOTHING -> "name not resolved";

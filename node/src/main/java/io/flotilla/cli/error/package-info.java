@@ -1,6 +1,6 @@
 /**
- * What went wrong, said in one form: what was asked, which server and how far the connection came,
- * why, and what to do. Texts come from the error catalogue of the protocol.
+ * Error reports in one format: the request, the server, how far the connection got, the cause, and
+ * the fix. Texts come from the error catalogue of the protocol.
  */
 @NullMarked
 package io.flotilla.cli.error;

@@ -12,27 +12,27 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * Writes a file of {@code docker/monitoring}, which the build puts into the jar as it is. Confined
- * to the main thread.
+ * Outputs one of the files in {@code docker/monitoring}. The build copies them into the jar
+ * unchanged. Confined to the main thread.
  */
 abstract class BundledFile extends Action {
 
-  /** The answer. */
-  @Doc("A file for a tool beside the cluster.")
+  /** The command's output. */
+  @Doc("A file for a monitoring tool.")
   record Answer(
       @Doc("Its name in the repository's docker/monitoring.") String name,
       @Doc("Where to put it.") String use,
-      @Doc("What is in it.") String content) {}
+      @Doc("Its content.") String content) {}
 
   /** Its name in {@code docker/monitoring}. */
   abstract String name();
 
-  /** Where to put it. */
+  /** Where to put the file. */
   abstract String use();
 
   @Override
   protected boolean outputByProfile() {
-    return false; // Another tool is to read it.
+    return false; // The output is for another tool.
   }
 
   @Override

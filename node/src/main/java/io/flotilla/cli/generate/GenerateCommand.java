@@ -14,11 +14,11 @@ public final class GenerateCommand {
             List.of("flotilla top", "flotilla doctor"))
         .with(
             "grafana",
-            "Writes the Grafana dashboard that fits the metrics of this version.",
+            "Writes the Grafana dashboard for the metrics of this version.",
             () -> new GrafanaCommand())
         .with(
             "prometheus-rules",
-            "Writes the Prometheus alert rules that fit the metrics of this version.",
+            "Writes the Prometheus alert rules for the metrics of this version.",
             () -> new PrometheusRulesCommand());
   }
 }

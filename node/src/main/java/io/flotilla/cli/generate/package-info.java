@@ -1,4 +1,4 @@
-/** Files that the node carries, for the tools beside it. */
+/** Commands that print the bundled files for Grafana and Prometheus. */
 @NullMarked
 package io.flotilla.cli.generate;
 

@@ -18,15 +18,15 @@ public final class GroupCommand {
         .with("list", "Lists consumer groups by name.", () -> new GroupListCommand())
         .with(
             "describe",
-            "Shows a consumer group: how far it is behind, where, and who its members are.",
+            "Shows a consumer group: its lag, its partitions and its members.",
             () -> new GroupDescribeCommand())
         .with(
             "reset",
-            "Moves a consumer group without members to another offset in a topic.",
+            "Resets the offsets of a consumer group in a topic. The group must have no members.",
             () -> new GroupResetCommand())
         .with(
             "delete",
-            "Deletes a consumer group without members, or what it has committed in one topic.",
+            "Deletes a consumer group without members, or its committed offsets in one topic.",
             () -> new GroupDeleteCommand());
   }
 }

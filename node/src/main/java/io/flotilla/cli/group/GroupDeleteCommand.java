@@ -19,8 +19,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code flotilla group delete NAME}, or only what it has committed in a {@code --topic}: asks for
- * the name to be typed, or demands {@code --yes}.
+ * {@code flotilla group delete NAME}: deletes a group, or with {@code --topic} only its committed
+ * offsets in that topic. Asks for the name to be typed, or requires {@code --yes}.
  */
 @Command
 @Examples(
@@ -32,13 +32,13 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla group list"})
 final class GroupDeleteCommand extends ClusterAction {
 
-  /** The answer. */
-  @Doc("The consumer group that is gone, or would be.")
+  /** The command's output. */
+  @Doc("The consumer group that was deleted, or would be.")
   record Answer(
       @Doc("Its name.") String name,
-      @Doc("The topic in which it forgets what it had committed; null: the whole group goes.")
+      @Doc("The topic whose committed offsets are deleted; null if the whole group is deleted.")
           @Nullable String topic,
-      @Doc("In how many partitions it had committed something.") int partitions,
+      @Doc("Number of partitions with a committed offset.") int partitions,
       @Doc("False with --dry-run.") boolean deleted) {}
 
   @Parameters(paramLabel = "NAME", description = "The consumer group.")
@@ -48,13 +48,13 @@ final class GroupDeleteCommand extends ClusterAction {
       names = "--topic",
       paramLabel = "TOPIC",
       description =
-          "Deletes only what it has committed in this topic. The group may have members, but none"
-              + " that reads the topic.")
+          "Deletes only the committed offsets in this topic. The group may have members, but"
+              + " none that reads the topic.")
   @Nullable String topic;
 
   @Option(
       names = {"-y", "--yes"},
-      description = "Does not ask; needed when nobody is there to be asked.")
+      description = "Does not ask for confirmation. Required without a terminal.")
   boolean yes;
 
   @Option(names = "--dry-run", description = "Shows what would be deleted, and exits with 3.")

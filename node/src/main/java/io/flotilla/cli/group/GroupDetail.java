@@ -13,65 +13,67 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A group with all that is known about it, as {@code group describe} answers. */
+/** The output of {@code group describe}: all details of a consumer group. */
 @Doc("A consumer group with its partitions and members.")
 record GroupDetail(
     @Doc("Its name.") String name,
-    @Doc("How it is doing, in words.") String headline,
+    @Doc("A summary of its status.") String headline,
     @Doc("empty (it has no members), stable, rebalancing or unknown.") String state,
-    @Doc("Rises with each change of who should have what.") long generation,
-    @Doc("How partitions are shared out: sticky, range or rack_aware.") String assignor,
-    @Doc("When it was made.") Instant created,
+    @Doc("Increases with each change of the target assignment.") long generation,
+    @Doc("The assignment strategy: sticky, range or rack_aware.") String assignor,
+    @Doc("When it was created.") Instant created,
     @Doc("The node that leads its coordinator; null when none is known.")
         @Nullable Integer coordinator,
-    @Doc("Its partitions, those that wait longest first.") List<PartitionRow> partitions,
+    @Doc("Its partitions, those with the longest lag first.") List<PartitionRow> partitions,
     @Doc("Its members.") List<MemberRow> members,
-    @Doc("What happened to it last, newest first.") List<ChangeRow> changes) {
+    @Doc("Its recent changes, newest first.") List<ChangeRow> changes) {
 
-  /** One partition. Fields of progress are null while its leader cannot tell. */
+  /** One partition. The progress fields are null while its leader cannot report them. */
   @Doc("A partition that is assigned or has a committed offset.")
   record PartitionRow(
       @Doc("The topic.") String topic,
       @Doc("The partition.") int partition,
-      @Doc("The id of the member that has it; null: none.") @Nullable String member,
+      @Doc("The id of the member that owns it; null: none.") @Nullable String member,
       @Doc("The next event to process; null: nothing is committed.") @Nullable Long committed,
       @Doc("When that was committed.") @Nullable Instant committedTime,
-      @Doc("The first offset that is kept.") @Nullable Long logStart,
+      @Doc("The log start: the first retained offset.") @Nullable Long logStart,
       @Doc("The offset that the next event gets.") @Nullable Long end,
-      @Doc("The group has members, and none reads the topic: nothing here is lag.") boolean unread,
+      @Doc("The group has members, but none reads the topic. Its events do not count as lag.")
+          boolean unread,
       @Doc("How many offsets are between the committed one and the end.") @Nullable Long lagEvents,
-      @Doc("How long the oldest unprocessed event has been waiting; 0: nothing waits.")
+      @Doc("How long the oldest unprocessed event has been waiting; 0: no lag.")
           @Nullable Long lagMs,
-      @Doc("When that event was appended; null: nothing waits.")
-          @Nullable Instant oldestUnprocessed,
-      @Doc("Events a second that the group commits, of late.") @Nullable Double consumedPerSecond,
-      @Doc("Events a second that are published, of late.") @Nullable Double publishedPerSecond,
-      @Doc("When the lag will be gone; null: nothing waits, or it cannot be told.")
+      @Doc("When that event was appended; null: no lag.") @Nullable Instant oldestUnprocessed,
+      @Doc("The group's recent commit rate, in events per second.")
+          @Nullable Double consumedPerSecond,
+      @Doc("The recent publish rate, in events per second.") @Nullable Double publishedPerSecond,
+      @Doc("Estimated time until the lag is 0; null if there is no lag or no estimate.")
           @Nullable Long catchUpMs,
-      @Doc("At these rates the lag will not go.") boolean fallingBehind,
-      @Doc("Why its numbers are missing; null when they are there.") @Nullable String problem) {}
+      @Doc("At these rates the group will not catch up.") boolean fallingBehind,
+      @Doc("Why its figures are missing; null if they are present.") @Nullable String problem) {}
 
   /** One member. */
   @Doc("A member.")
   record MemberRow(
       @Doc("Its id.") String id,
-      @Doc("Its name across restarts; null: none.") @Nullable String instance,
-      @Doc("As it called itself; null: it did not.") @Nullable String client,
+      @Doc("Its instance id, which stays the same across restarts; null: none.")
+          @Nullable String instance,
+      @Doc("The client name that it sent; null: none.") @Nullable String client,
       @Doc("Where it connects from.") String host,
-      @Doc("Where it stands; null: not said.") @Nullable String rack,
+      @Doc("Its rack; null if not set.") @Nullable String rack,
       @Doc("The node that serves it; null: its connection is lost.") @Nullable Integer node,
-      @Doc("What it wants, names and patterns.") List<String> topics,
+      @Doc("The topic names and patterns that it subscribes to.") List<String> topics,
       @Doc("When it joined.") Instant joined,
-      @Doc("What it has, as TOPIC-PARTITION.") List<String> partitions,
-      @Doc("What it is to let go, part of what it has.") List<String> revoking,
-      @Doc("How long it outlives a lost connection.") long sessionTimeoutMs) {}
+      @Doc("The partitions that it owns, as TOPIC-PARTITION.") List<String> partitions,
+      @Doc("The partitions that it still owns and has to release.") List<String> revoking,
+      @Doc("How long it stays a member after its connection is lost.") long sessionTimeoutMs) {}
 
   /** One change. */
   @Doc("A change of the group.")
   record ChangeRow(
-      @Doc("The generation that it made.") long generation,
-      @Doc("When.") Instant time,
-      @Doc("What, in words.") String what) {}
+      @Doc("The generation that the change created.") long generation,
+      @Doc("When it happened.") Instant time,
+      @Doc("A description of the change.") String what) {}
 
   static GroupDetail of(GroupDescription group) {
     return new GroupDetail(
@@ -93,7 +95,7 @@ record GroupDetail(
         group.changes().stream().map(GroupDetail::change).toList());
   }
 
-  /** Partitions nothing is known of are the first to look at. */
+  /** The sort key: the lag. Partitions with unknown progress come first. */
   private static Duration worst(GroupPartitionDescription partition) {
     Progress progress = partition.progress();
     return progress == null ? Duration.ofDays(Short.MAX_VALUE) : progress.lag();

@@ -28,10 +28,10 @@ final class GroupListCommand extends WatchableAction {
       @Doc("Its name.") String name,
       @Doc("empty (it has no members), stable, rebalancing or unknown.") String state,
       @Doc("How many members.") int members,
-      @Doc("Rises with each change of who should have what.") long generation,
+      @Doc("Increases with each change of the target assignment.") long generation,
       @Doc("The node that leads its coordinator; null when none is known.")
           @Nullable Integer coordinator,
-      @Doc("When it was made.") Instant created) {}
+      @Doc("When it was created.") Instant created) {}
 
   @Parameters(
       paramLabel = "PREFIX",

@@ -22,7 +22,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code flotilla group reset NAME}: shows what it means first, and asks. */
+/** {@code flotilla group reset NAME}: shows the effect first, and asks for confirmation. */
 @Command
 @Examples(
     value = {
@@ -34,10 +34,10 @@ import picocli.CommandLine.Parameters;
 final class GroupResetCommand extends ClusterAction {
 
   /** One partition. */
-  @Doc("A partition in which the group was moved, or would be.")
+  @Doc("A partition whose committed offset was reset, or would be.")
   record Row(
       @Doc("Its number.") int partition,
-      @Doc("The next event to process before; null: nothing was committed.")
+      @Doc("The committed offset before the reset; null if there was none.")
           @Nullable Long oldOffset,
       @Doc("The next event to process.") long newOffset,
       @Doc("How many offsets are processed again; null: not known.") @Nullable Long repeated,
@@ -67,13 +67,13 @@ final class GroupResetCommand extends ClusterAction {
       names = "--topic",
       paramLabel = "TOPIC",
       required = true,
-      description = "The topic in which to move it.")
+      description = "The topic whose offsets are reset.")
   String topic = "";
 
   @Option(
       names = "--partition",
       paramLabel = "P",
-      description = "Only this one. Repeatable. Default: all.")
+      description = "Only this partition. Repeatable. Default: all.")
   List<Integer> partitions = new ArrayList<>();
 
   @Option(
@@ -86,7 +86,7 @@ final class GroupResetCommand extends ClusterAction {
 
   @Option(
       names = {"-y", "--yes"},
-      description = "Does not ask; needed when nobody is there to be asked.")
+      description = "Does not ask for confirmation. Required without a terminal.")
   boolean yes;
 
   @Option(names = "--dry-run", description = "Shows what would be moved; then exits with 3.")

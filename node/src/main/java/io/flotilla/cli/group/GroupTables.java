@@ -11,14 +11,14 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A described group for people: a sentence, partitions, members, history.
+ * Formats a consumer group as text: summary, partitions, members, history.
  *
- * @param utc times in UTC
- * @param wide all columns
+ * @param utc whether to show times in UTC
+ * @param wide whether to show all columns
  */
 record GroupTables(boolean utc, boolean wide) {
 
-  /** So much of the history is shown, unless wide. */
+  /** How many changes of the history are shown without {@code -o wide}. */
   private static final int CHANGES = 5;
 
   List<String> of(GroupDetail group) {

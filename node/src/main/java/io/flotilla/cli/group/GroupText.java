@@ -25,7 +25,7 @@ public final class GroupText {
     return value == null ? Text.NONE : value;
   }
 
-  /** How the group is doing, in one sentence. */
+  /** The group's status in one sentence. */
   public static String headline(GroupDescription group) {
     List<GroupPartitionDescription> known =
         group.partitions().stream().filter(each -> each.progress() != null).toList();
@@ -109,7 +109,10 @@ public final class GroupText {
     return Objects.requireNonNull(partition.progress());
   }
 
-  /** {@code 850 ms}, {@code 42 s}, {@code 2 min}, {@code 3 h}, {@code 4 days}: one number. */
+  /**
+   * Formats a duration in one unit: {@code 850 ms}, {@code 42 s}, {@code 2 min}, {@code 3 h},
+   * {@code 4 days}.
+   */
   public static String span(Duration time) {
     if (time.compareTo(Duration.ofSeconds(1)) < 0) {
       return time.toMillis() + " ms";

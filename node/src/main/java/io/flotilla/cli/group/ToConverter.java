@@ -5,11 +5,11 @@ import io.flotilla.client.StartPosition;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Reads where to move a group: an offset, or a position as elsewhere. */
+/** Parses the target of a group reset: an offset, or a position as in other commands. */
 final class ToConverter implements ITypeConverter<StartPosition> {
 
   static final String FORMS =
-      "earliest, latest, OFFSET, time:2026-11-22T10:00:00Z, or -15m for a quarter of an hour ago";
+      "earliest, latest, OFFSET, time:2026-11-22T10:00:00Z, or -15m for 15 minutes ago";
 
   @Override
   public StartPosition convert(String text) {

@@ -1,4 +1,4 @@
-/** Consumer groups: who takes part, how far they are, and moving them. */
+/** Commands for consumer groups: members, lag, and offset resets. */
 @NullMarked
 package io.flotilla.cli.group;
 

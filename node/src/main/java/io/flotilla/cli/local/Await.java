@@ -13,7 +13,7 @@ public final class Await {
 
   private Await() {}
 
-  /** Looks until the condition holds; a cluster that cannot answer yet counts as "not yet". */
+  /** Polls until the condition holds. A cluster that cannot respond yet counts as "not yet". */
   public static void until(String what, Duration limit, BooleanSupplier condition) {
     long deadline = System.nanoTime() + limit.toNanos();
     String last = "";
@@ -33,7 +33,7 @@ public final class Await {
         "look at the logs of the nodes in the folder named above");
   }
 
-  /** Lets what runs run for a while. */
+  /** Sleeps for the duration. */
   public static void pass(Duration time) {
     long deadline = System.nanoTime() + time.toNanos();
     for (long left = time.toNanos(); left > 0; left = deadline - System.nanoTime()) {

@@ -25,16 +25,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The folder of a local cluster: {@code cluster.json} with the ports, chosen at first use and kept,
- * and a folder a node with its configuration, log, process id and data. Immutable.
+ * The folder of a local cluster. {@code cluster.json} stores the ports, which are chosen at first
+ * use. Each node has a subfolder with its configuration, log, process id and data. Immutable.
  */
 public final class ClusterFolder {
 
-  /** What {@code cluster.json} holds. */
+  /** The content of {@code cluster.json}. */
   @Doc("The nodes of a local cluster and their ports.")
   record Plan(
       @Doc("The nodes, by id.") List<NodeAddresses> nodes,
-      @Doc("Those that formed the cluster, as id@host:grpcPort:raftPort; all others joined it.")
+      @Doc(
+              "The nodes that bootstrapped the cluster, as id@host:grpcPort:raftPort. The others"
+                  + " joined.")
           List<String> founders) {}
 
   private static final String PLAN = "cluster.json";
@@ -42,7 +44,7 @@ public final class ClusterFolder {
   /** A node that was removed from its cluster leaves this file in its data folder. */
   private static final String REMOVED = "removed";
 
-  /** A token lasts ten minutes, but a laptop that wakes up needs a new one soon. */
+  /** The renewal interval. A token lasts ten minutes, but a laptop that wakes up needs one soon. */
   private static final int RENEW_SECONDS = 5;
 
   private final Path path;
@@ -58,7 +60,7 @@ public final class ClusterFolder {
   }
 
   /**
-   * The same folder, whose nodes are started with more settings.
+   * Returns this folder with additional settings for its nodes.
    *
    * @param yaml lines at the top level of a node's configuration
    */
@@ -66,7 +68,7 @@ public final class ClusterFolder {
     return new ClusterFolder(path, new Plan(nodes, founders), yaml);
   }
 
-  /** Has its nodes encrypt all connections, and ask for tokens, from their next start on. */
+  /** Enables TLS and authentication on the nodes, from their next start. */
   void secure() throws IOException {
     if (!isSecured()) {
       ClusterFile.create(Instant.now()).write(clusterFile());
@@ -92,7 +94,7 @@ public final class ClusterFolder {
     }
   }
 
-  /** On a daemon thread of the JDK. */
+  /** Schedules the renewal of the administrator token, on a daemon thread of the JDK. */
   private static void renewLater(NodeAddresses node, Logins logins) {
     CompletableFuture.delayedExecutor(RENEW_SECONDS, TimeUnit.SECONDS)
         .execute(() -> renew(node, logins));
@@ -117,12 +119,12 @@ public final class ClusterFolder {
     }
   }
 
-  /** There is a cluster in this folder. */
+  /** Whether the folder holds a cluster. */
   static boolean exists(Path path) {
     return Files.exists(path.resolve(PLAN));
   }
 
-  /** A new cluster; the caller has made sure that there is none. */
+  /** Creates a cluster. The caller has checked that none exists. */
   public static ClusterFolder create(Path path, int nodes, int basePort) throws IOException {
     List<NodeAddresses> places = Ports.choose(nodes, basePort);
     if (basePort != 0) {
@@ -139,7 +141,7 @@ public final class ClusterFolder {
     return new ClusterFolder(path.toAbsolutePath().normalize(), plan, "");
   }
 
-  /** The id of a node that is to be added. */
+  /** The id for the next new node. */
   int nextId() {
     return 1
         + Math.max(
@@ -150,17 +152,17 @@ public final class ClusterFolder {
                 .orElse(0));
   }
 
-  /** The same folder with one more node, which will join the others. */
+  /** Returns this folder with one more node, which will join the others. */
   ClusterFolder grown() throws IOException {
     NodeAddresses more = Ports.next(nextId(), nodes.get(0).grpcPort());
     return change(
         now ->
-            now.stream().anyMatch(node -> node.id() == more.id()) // Of another process.
+            now.stream().anyMatch(node -> node.id() == more.id()) // Added by another process.
                 ? now
                 : Stream.concat(now.stream(), Stream.of(more)).toList());
   }
 
-  /** Each process of {@code flotilla up} may, for its nodes. */
+  /** Changes the node list under a file lock, because several {@code flotilla up} processes may. */
   private ClusterFolder change(UnaryOperator<List<NodeAddresses>> change) throws IOException {
     try (FileChannel lock =
         FileChannel.open(
@@ -171,12 +173,12 @@ public final class ClusterFolder {
     }
   }
 
-  /** The node ended since it was removed from the cluster. */
+  /** Whether the node exited because it was removed from the cluster. */
   boolean isRemoved(NodeAddresses node) {
     return Files.exists(data(node).resolve(REMOVED));
   }
 
-  /** Forgets a node that has left the cluster, or never joined it, with its data. */
+  /** Deletes the entry and the data of a node that has left the cluster or never joined it. */
   void forget(NodeAddresses gone) throws IOException {
     var unused = change(now -> now.stream().filter(node -> node.id() != gone.id()).toList());
     if (Files.exists(data(gone))) {
@@ -184,7 +186,7 @@ public final class ClusterFolder {
     }
   }
 
-  /** The cluster that is in the folder. */
+  /** Opens the cluster in the folder. */
   public static ClusterFolder open(Path path) throws IOException {
     Path plan = path.resolve(PLAN);
     try {
@@ -196,14 +198,14 @@ public final class ClusterFolder {
                 node.required("id").intValue(),
                 node.required("host").textValue(),
                 node.required("grpc_port").intValue(),
-                // Folders made before there was a console have none.
+                // Folders from versions without a console have no HTTP or console port.
                 node.path("http_port").asInt(0),
                 node.required("raft_port").intValue(),
                 node.path("console_port").asInt(0)));
       }
       List<String> founders = new ArrayList<>();
       json.path("founders").forEach(founder -> founders.add(founder.textValue()));
-      if (founders.isEmpty()) { // As they were when no node could be added.
+      if (founders.isEmpty()) { // A folder from a version that could not add nodes.
         places.forEach(place -> founders.add(place.member()));
       }
       return new ClusterFolder(path.toAbsolutePath().normalize(), new Plan(places, founders), "");
@@ -221,7 +223,7 @@ public final class ClusterFolder {
     return nodes;
   }
 
-  /** The node of this id, or an error that names those there are. */
+  /** The node with this id. Otherwise throws an error that lists the existing nodes. */
   public NodeAddresses node(int id) {
     return nodes.stream()
         .filter(node -> node.id() == id)
@@ -251,17 +253,17 @@ public final class ClusterFolder {
     return folder(node).resolve("data");
   }
 
-  /** Where a node's output goes. */
+  /** The node's log file. */
   public Path log(NodeAddresses node) {
     return folder(node).resolve("log.txt");
   }
 
-  /** Where a node's process id stands. */
+  /** The file with the node's process id. */
   Path pid(NodeAddresses node) {
     return folder(node).resolve("pid");
   }
 
-  /** Writes a node's configuration, anew at each start, and says where. */
+  /** Writes a node's configuration, at each start, and returns its path. */
   Path configure(NodeAddresses node) throws IOException {
     Files.createDirectories(folder(node));
     boolean founder = founders.contains(node.member());

@@ -15,24 +15,24 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code up --dev}: one node for development, with HTTP and with topics that come into being when
- * they are published to. Without a folder of its own everything is in a temporary one, which is
- * removed when the command ends, by Ctrl-C, too; only SIGKILL and a node that does not start leave
- * it. Runs on the command's thread.
+ * {@code up --dev}: one node for development, with HTTP and automatic topic creation. If no folder
+ * is given, it uses a temporary one. That folder is removed when the command ends, also after
+ * Ctrl-C. It remains only after SIGKILL, or if the node does not start. Runs on the command's
+ * thread.
  */
 final class DevNode {
 
   private static final int DEFAULT_PORT = 9095;
 
-  /** Asking costs the node next to nothing, and whoever waits sees each tenth of a second. */
+  /** The polling interval. Polling is cheap, and users notice each tenth of a second. */
   private static final int LOOK_AGAIN_MS = 20;
 
   private static final String JAVA_OPTS = "FLOTILLA_JAVA_OPTS";
 
-  /** A node that nobody measures is there sooner with the first compiler alone. */
+  /** Uses only the C1 compiler, which starts faster. A development node is not benchmarked. */
   private static final String FAST_START = "-XX:TieredStopAtLevel=1";
 
-  /** One node has nobody to wait for before it leads. */
+  /** Election timeouts are short, because a single node has no peers to wait for. */
   private static final String SETTINGS =
       """
       topics: {auto-create: true}
@@ -45,12 +45,12 @@ final class DevNode {
   private final boolean secure;
   private volatile @Nullable LocalCluster cluster;
 
-  /** It did not start: its folder says why, and stays. */
+  /** The node did not start. Its folder is kept, because the log shows why. */
   private volatile boolean failed;
 
   /**
-   * @param basePort the client port; 0: any that are free
-   * @param secure encrypt all connections, and ask for tokens
+   * @param basePort the client port; 0: any free ports
+   * @param secure enables TLS and authentication
    */
   DevNode(Printer printer, int basePort, boolean secure) {
     this.secure = secure;
@@ -60,9 +60,9 @@ final class DevNode {
   }
 
   /**
-   * Starts it, says so, and stays until it has ended.
+   * Starts the node, prints its addresses, and waits until it exits.
    *
-   * @param data keeps everything; null: nothing is kept
+   * @param data the data folder; null: a temporary one
    */
   ExitCode run(@Nullable Path data) throws Exception {
     Path dir = data == null ? temporary() : data;
@@ -95,7 +95,7 @@ final class DevNode {
     }
   }
 
-  /** Removed when this process ends, after the node has ended. */
+  /** Creates a folder that is deleted when this process exits, after the node has stopped. */
   private Path temporary() throws IOException {
     Path dir = Files.createTempDirectory("flotilla-dev-");
     Runtime.getRuntime().addShutdownHook(new Thread(() -> remove(dir), "remove-data"));

@@ -33,10 +33,10 @@ public final class LocalCluster implements AutoCloseable {
   private static final long LOOK_AGAIN_MS = 100;
   private static final Duration TELL_EVERY = Duration.ofSeconds(5);
 
-  /** Most nodes are often enough, and ready by then. */
+  /** The delay before reporting nodes that are not running. A majority is often ready by then. */
   private static final Duration SAY_AFTER = Duration.ofSeconds(3);
 
-  /** A process that ended by itself. */
+  /** A process that exited without being stopped. */
   public record Ended(NodeProcess node, int exitCode) {}
 
   private final ClusterFolder folder;
@@ -52,7 +52,7 @@ public final class LocalCluster implements AutoCloseable {
     Runtime.getRuntime().addShutdownHook(new Thread(this::close, "stop-nodes"));
   }
 
-  /** Starts a node, also one that has ended before. */
+  /** Starts or restarts a node. */
   public synchronized NodeProcess start(NodeAddresses place) throws IOException {
     if (closed) {
       throw new IllegalStateException("the cluster is being stopped");
@@ -72,33 +72,33 @@ public final class LocalCluster implements AutoCloseable {
     return process;
   }
 
-  /** Nodes that were started here and still run. */
+  /** The number of nodes that this process started and that still run. */
   public synchronized long alive() {
     return running.values().stream().filter(NodeProcess::alive).count();
   }
 
-  /** The nodes are being stopped, or have been. */
+  /** Whether the nodes are stopping or have stopped. */
   public boolean closed() {
     return closed;
   }
 
-  /** Waits for the next process to end. */
+  /** Waits for the next process to exit. */
   public Ended awaitEnded() throws InterruptedException {
     return ended.take();
   }
 
-  /** The same for who has started all nodes of the folder: nobody else is waited for. */
+  /** Waits until the nodes are ready, for a caller that has started all nodes of the folder. */
   public ClusterDescription awaitReady(FlotillaClient client, List<NodeAddresses> places)
       throws InterruptedException {
     return awaitReady(client, places, note -> {});
   }
 
   /**
-   * Waits until the given nodes are up and the metadata is led; fails when one ends before that.
-   * Has no end while nodes of the folder do not run that others have to start.
+   * Waits until the given nodes are up and the metadata has a leader. Fails if a node exits first.
+   * Has no timeout while nodes that other processes must start are not running.
    *
-   * @param note told for whom it waits
-   * @return what the cluster said of itself
+   * @param note receives a message that names the nodes being waited for
+   * @return the cluster's description
    */
   public ClusterDescription awaitReady(
       FlotillaClient client, List<NodeAddresses> places, Consumer<String> note)
@@ -123,11 +123,11 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   /**
-   * Asks again and again whether it is ready; fails when a node ends before that.
+   * Polls until the cluster is ready. Fails if a node exits first.
    *
-   * @param everyMs between two questions
-   * @param note told for whom it waits, if for others
-   * @param obstacle what is still missing; empty: nothing
+   * @param everyMs the polling interval
+   * @param note receives a message when nodes of other processes are being waited for
+   * @param obstacle what is still missing; empty when ready
    */
   void awaitReady(long everyMs, Consumer<String> note, Supplier<String> obstacle)
       throws InterruptedException {
@@ -165,10 +165,10 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   /**
-   * Waits until the given nodes have caught up with the others, however long a new disk takes to
-   * fill; fails when a node ends before that.
+   * Waits without a timeout until the given nodes have caught up, since a new disk can take long to
+   * fill. Fails if a node exits first.
    *
-   * @param note told from time to time what is waited for
+   * @param note periodically receives what is being waited for
    */
   void awaitWhole(List<NodeAddresses> places, Consumer<String> note) throws InterruptedException {
     long told = System.nanoTime();
@@ -192,11 +192,11 @@ public final class LocalCluster implements AutoCloseable {
     try {
       return place.httpPort() == 0 ? "" : ReadyPage.obstacle(place.httpPort());
     } catch (IOException elsewhere) {
-      return ""; // The environment gave it another port, or none.
+      return ""; // The environment changed or disabled the HTTP port.
     }
   }
 
-  /** The nodes of the folder that were not started here, nor anywhere else. */
+  /** The folder's nodes that no process has started. */
   private synchronized List<Integer> absent() {
     return folder.nodes().stream()
         .filter(node -> !running.containsKey(node.id()) && !Ports.answers(node))
@@ -218,7 +218,7 @@ public final class LocalCluster implements AutoCloseable {
     return cluster.nodes().stream().map(node -> node.nodeId() + " " + node.state()).toList();
   }
 
-  /** A node that was removed from the cluster ends in order; the others go on. */
+  /** Throws unless the node exited with code 0, as it does after removal from the cluster. */
   private void demandRemoved(Ended early, Consumer<String> note) {
     if (early.exitCode() != 0) {
       throw endedEarly(early);
@@ -230,7 +230,7 @@ public final class LocalCluster implements AutoCloseable {
             + (forgetRemoved(early) ? " was removed from the cluster" : " was stopped"));
   }
 
-  /** Takes a node out of the folder that ended since it was removed from the cluster. */
+  /** Deletes a node from the folder if it exited because it was removed from the cluster. */
   boolean forgetRemoved(Ended ended) {
     NodeAddresses place = ended.node().place();
     boolean gone = folder.isRemoved(place);
@@ -240,7 +240,7 @@ public final class LocalCluster implements AutoCloseable {
     return gone;
   }
 
-  /** Takes a node out of the folder. */
+  /** Deletes a node from the folder. */
   void forget(NodeAddresses place) {
     try {
       folder.forget(place);
@@ -264,7 +264,7 @@ public final class LocalCluster implements AutoCloseable {
         "see all of it: " + folder.log(node.place()));
   }
 
-  /** Shows the end of the log of every node that ended by itself. */
+  /** Shows the end of the log of every node that exited without being stopped. */
   public void showLogs(Terminal terminal) {
     List<NodeProcess> dead;
     synchronized (this) {
@@ -277,10 +277,7 @@ public final class LocalCluster implements AutoCloseable {
     }
   }
 
-  /**
-   * SIGTERM to all, and SIGKILL to whatever is left after a minute. Again: waits for the first
-   * call.
-   */
+  /** Sends SIGTERM to all nodes, and SIGKILL after a minute. A second call waits for the first. */
   @Override
   public synchronized void close() {
     closed = true;

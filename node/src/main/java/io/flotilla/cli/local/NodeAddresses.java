@@ -8,10 +8,9 @@ public record NodeAddresses(
     @Doc("Its id.") int id,
     @Doc("The host, always loopback.") String host,
     @Doc("The port for clients.") int grpcPort,
-    @Doc("The port for health, metrics, and browsers if nobody has to log in; 0: none.")
-        int httpPort,
+    @Doc("The port for health, metrics, and the console without a login; 0: none.") int httpPort,
     @Doc("The port for the other nodes.") int raftPort,
-    @Doc("The port for browsers if they have to log in; 0: none.") int consolePort) {
+    @Doc("The port for the console with a login; 0: none.") int consolePort) {
 
   static final String LOOPBACK = "127.0.0.1";
 
@@ -20,13 +19,13 @@ public record NodeAddresses(
     return host + ":" + grpcPort;
   }
 
-  /** Where a browser finds the node's console; empty: nowhere. */
+  /** The URL of the node's console; empty if it has none. */
   String console(boolean secured) {
     int port = secured ? consolePort : httpPort;
     return port == 0 ? "" : (secured ? "https://" : "http://") + host + ":" + port + "/";
   }
 
-  /** As a node's configuration names it. */
+  /** The node as a member in a node's configuration. */
   String member() {
     return id + "@" + host + ":" + grpcPort + ":" + raftPort;
   }

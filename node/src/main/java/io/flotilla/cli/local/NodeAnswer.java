@@ -7,33 +7,34 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What {@code node --check} found. */
-@Doc("What --check found. Without it a node answers nothing: it writes its log.")
+/** The output of {@code node --check}. */
+@Doc("The result of --check. Without --check, a node only writes its log.")
 record NodeAnswer(
     @Doc("The file that was checked.") String config,
-    @Doc("Which node it would be.") int node,
-    @Doc("Where it would keep its data; not looked at.") String dir,
-    @Doc("Where it would stand; empty: not said.") String rack,
+    @Doc("The id that the node would have.") int node,
+    @Doc("Its data folder, which is not checked.") String dir,
+    @Doc("Its rack; empty if not set.") String rack,
     @Doc("The nodes of its cluster, id@host:grpcPort:raftPort.") List<String> nodes,
-    @Doc("What is not left at its default.") List<Given> settings,
-    @Doc("Who would get how much of the memory that is here.") Memory memory,
-    @Doc("What does not fit; a node would start nevertheless.") List<String> warnings) {
+    @Doc("The settings that are not left at their defaults.") List<Given> settings,
+    @Doc("How the available memory would be divided.") Memory memory,
+    @Doc("Warnings. They do not prevent the node from starting.") List<String> warnings) {
 
   /** One setting. */
-  @Doc("A setting that was given.")
+  @Doc("A setting that was set explicitly.")
   record Given(
       @Doc("Its key.") String key,
-      @Doc("Its value, as written; a password in an address is left out.") String value,
-      @Doc("A line of the file, or a variable of the environment, which wins.") String origin) {}
+      @Doc("Its value, as written. A password in a URL is omitted.") String value,
+      @Doc("A line of the file, or an environment variable, which overrides the file.")
+          String origin) {}
 
   /** The memory plan. */
-  @Doc("A node's memory plan, bytes.")
+  @Doc("A node's memory plan, in bytes.")
   record Memory(
-      @Doc("Of the machine or container.") long totalBytes,
-      @Doc("The largest heap.") long heapBytes,
-      @Doc("The most direct memory.") long directBytes,
-      @Doc("The store's, outside the heap.") long storeBytes,
-      @Doc("The part of it for unflushed writes.") long writeBufferBytes,
+      @Doc("Memory of the machine or container.") long totalBytes,
+      @Doc("The maximum heap size.") long heapBytes,
+      @Doc("The maximum direct memory.") long directBytes,
+      @Doc("The store's off-heap memory.") long storeBytes,
+      @Doc("The part of the store's memory for unflushed writes.") long writeBufferBytes,
       @Doc("Heap for the latest entries of Raft logs.") long raftCacheBytes,
       @Doc("How many Raft groups the node may hold.") int groupsMax,
       @Doc("Files that the store keeps open.") int openFilesMax) {
@@ -91,7 +92,7 @@ record NodeAnswer(
     return texts;
   }
 
-  /** Every default that was left alone goes without saying. */
+  /** Omits settings that have their default value. */
   List<String> text() {
     List<String> lines = new ArrayList<>();
     lines.add("the configuration is fine: " + config);

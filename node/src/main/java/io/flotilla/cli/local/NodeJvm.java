@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The Java options of a node's process. The flags stand in {@code node.jvm}, which the start script
- * reads, too; FLOTILLA_JAVA_OPTS comes after them and wins. Stateless.
+ * The Java options of a node's process. The flags are in {@code node.jvm}, which the start script
+ * also reads. FLOTILLA_JAVA_OPTS overrides them. Stateless.
  */
 final class NodeJvm {
 
@@ -22,7 +22,10 @@ final class NodeJvm {
   private static final String EXTRA = "FLOTILLA_JAVA_OPTS";
   private static final String MAIN = "io.flotilla.node.Main";
 
-  /** From this version on Java warns of what RocksDB and Netty need, unless it is allowed. */
+  /**
+   * From this Java version on, the use of Unsafe by libraries causes a warning unless it is
+   * allowed.
+   */
   private static final int WARNS_OF_UNSAFE = 24;
 
   private NodeJvm() {}
@@ -47,7 +50,7 @@ final class NodeJvm {
     return command;
   }
 
-  /** Beside our jar, where a build with the start script puts it, one for each Java version. */
+  /** The CDS archive next to our jar. The build creates one for each Java version. */
   private static Path archive(String classPath) {
     Path first = Path.of(classPath.split(File.pathSeparator, 2)[0]);
     return first.resolveSibling("node-" + Runtime.version().feature() + ".jsa");

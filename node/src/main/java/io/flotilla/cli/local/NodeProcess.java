@@ -13,9 +13,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A node as a real process of its own, with its output in {@code log.txt} and its process id in
- * {@code pid}. Thread-safe. It never outlives the one who started it, as long as {@link #terminate}
- * or {@link #kill} is called.
+ * A node that runs as a child process, with its output in {@code log.txt} and its process id in
+ * {@code pid}. Thread-safe. It never outlives its parent, as long as {@link #terminate} or {@link
+ * #kill} is called.
  */
 public final class NodeProcess {
 
@@ -34,7 +34,7 @@ public final class NodeProcess {
     this.process = process;
   }
 
-  /** Starts a node of the folder; refuses when it runs already or its ports are taken. */
+  /** Starts a node of the folder. Throws if it is already running or its ports are in use. */
   public static NodeProcess start(
       ClusterFolder cluster, NodeAddresses place, Map<String, String> environment)
       throws IOException {
@@ -49,7 +49,7 @@ public final class NodeProcess {
             .directory(cluster.folder(place).toFile())
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
-    // That is the file of another cluster, for which this user's commands are.
+    // This variable names the file of another cluster, which the user's commands connect to.
     builder.environment().remove(Logins.CLUSTER_FILE);
     Logins.NODE_FILES.forEach(builder.environment()::remove);
     Process process = builder.start();
@@ -69,7 +69,7 @@ public final class NodeProcess {
     }
   }
 
-  /** The live process whose id the file holds; the start time tells it from a later namesake. */
+  /** The running process whose id is in the file. The start time detects a reused process id. */
   private static Optional<ProcessHandle> running(Path pidFile) throws IOException {
     if (!Files.exists(pidFile)) {
       return Optional.empty();
@@ -80,7 +80,7 @@ public final class NodeProcess {
           .filter(ProcessHandle::isAlive)
           .filter(handle -> words.length < 2 || started(handle) == Long.parseLong(words[1]));
     } catch (NumberFormatException unreadable) {
-      return Optional.empty(); // Cut short by a crash; the ports tell whether it runs.
+      return Optional.empty(); // Truncated by a crash; the port check decides.
     }
   }
 
@@ -104,35 +104,35 @@ public final class NodeProcess {
     return process.isAlive();
   }
 
-  /** Done when the process has ended, with its exit code. */
+  /** Completes with the exit code when the process exits. */
   public CompletableFuture<Integer> ended() {
     return process.onExit().thenApply(Process::exitValue);
   }
 
-  /** Asks it to end (SIGTERM) without waiting. */
+  /** Sends SIGTERM without waiting. */
   public void terminate() {
     process.destroy();
   }
 
-  /** Waits until it has ended; after a minute it is killed. */
+  /** Waits until the process exits, and kills it after a minute. */
   public void awaitEnd() throws InterruptedException {
     if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {
       kill();
     }
   }
 
-  /** Ends it at once (SIGKILL). */
+  /** Sends SIGKILL and waits until the process exits. */
   public void kill() throws InterruptedException {
     killNow();
     process.waitFor();
   }
 
-  /** Ends it at once without waiting. */
+  /** Sends SIGKILL without waiting. */
   void killNow() {
     process.destroyForcibly();
   }
 
-  /** What it wrote last. */
+  /** The end of the node's log. */
   public String logTail() {
     try {
       List<String> lines = Files.readAllLines(log);

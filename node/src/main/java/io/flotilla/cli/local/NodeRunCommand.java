@@ -19,8 +19,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * {@code flotilla node run}: runs one node in this process, or says what a start would find in its
- * configuration. The node is found by its name, so that no other command ever loads a class of it.
+ * {@code flotilla node run}: runs one node in this process, or only checks its configuration. The
+ * node's class is loaded by name, so that other commands never load node classes.
  */
 @Command
 @Examples(
@@ -47,10 +47,10 @@ public final class NodeRunCommand extends Action {
       names = "--join",
       paramLabel = "SERVERS",
       description =
-          "Joins a running cluster. SERVERS: HOST:PORT of one or more of its nodes, with commas"
-              + " between. The cluster gives this node an id and replicas. For a secured"
-              + " cluster, put what flotilla node token prints into FLOTILLA_JOIN_TOKEN, or into"
-              + " the file that FLOTILLA_JOIN_TOKEN_FILE names.")
+          "Joins a running cluster. SERVERS: HOST:PORT of one or more of its nodes, separated by"
+              + " commas. The cluster assigns this node an id and moves replicas to it. For a"
+              + " secured cluster, put the output of flotilla node token into FLOTILLA_JOIN_TOKEN,"
+              + " or into the file that FLOTILLA_JOIN_TOKEN_FILE names.")
   @Nullable String join;
 
   @Option(names = "--data", paramLabel = "DIR", description = "The folder for the node's data.")
@@ -58,8 +58,7 @@ public final class NodeRunCommand extends Action {
 
   @Option(
       names = "--check",
-      description =
-          "Starts nothing: says what a start would find in the configuration and the environment.")
+      description = "Checks the configuration and the environment without starting the node.")
   boolean check;
 
   @Override

@@ -28,7 +28,7 @@ final class Ports {
 
   private Ports() {}
 
-  /** Places for nodes from a base port on; base 0 takes any free ports. */
+  /** Assigns ports to nodes, starting at a base port. Base 0 uses any free ports. */
   static List<NodeAddresses> choose(int nodes, int base) {
     if (base == 0) {
       return free(nodes);
@@ -43,7 +43,7 @@ final class Ports {
     return places;
   }
 
-  /** A place for one more node: behind the others, or wherever ports are free. */
+  /** Ports for one more node: after those of the others if free, otherwise any free ports. */
   static NodeAddresses next(int id, int base) {
     NodeAddresses place = choose(id, base).get(id - 1);
     try {
@@ -56,14 +56,14 @@ final class Ports {
     }
   }
 
-  /** Refuses when one of the ports of a node is in use. */
+  /** Throws if one of the node's ports is in use. */
   static void demandFree(NodeAddresses place, String remedy) {
     demandFree(place, place.grpcPort(), remedy);
     demandFree(place, place.httpPort(), remedy);
     demandFree(place, place.raftPort(), remedy);
   }
 
-  /** Whether something takes connections for the node's clients. */
+  /** Whether the node's client port accepts connections. */
   static boolean answers(NodeAddresses place) {
     try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress(place.host(), place.grpcPort()), CONNECT_MS_MAX);
@@ -86,7 +86,7 @@ final class Ports {
     }
   }
 
-  /** Held open together, so that no port is given twice. */
+  /** Finds free ports. Holds all of them open at the same time, so that none is returned twice. */
   private static List<NodeAddresses> free(int nodes) {
     List<ServerSocket> held = new ArrayList<>();
     try {

@@ -18,7 +18,7 @@ final class ReadyPage {
 
   private ReadyPage() {}
 
-  /** What the node says that it waits for; empty: nothing, it is ready. */
+  /** What the node reports that it is waiting for; empty if it is ready. */
   static String obstacle(int httpPort) throws IOException {
     try (Socket socket = new Socket()) {
       socket.connect(

@@ -4,13 +4,12 @@ import io.flotilla.cli.output.Doc;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What {@code up} answers when the cluster can be used. */
-@Doc("A local cluster that can be used.")
+/** The output of {@code up} once the cluster is ready. */
+@Doc("A local cluster that is ready.")
 record UpAnswer(
     @Doc("The nodes that were started.") List<Started> nodes,
-    @Doc("For --server.") String ready,
-    @Doc("Where a browser finds the node; null: it does not answer HTTP.")
-        @Nullable String console) {
+    @Doc("The value for --server.") String ready,
+    @Doc("The console's URL; null if the node does not serve HTTP.") @Nullable String console) {
 
   /** One process. */
   @Doc("A node that was started.")
@@ -18,8 +17,8 @@ record UpAnswer(
       @Doc("Its id.") int node,
       @Doc("Its process id.") long pid,
       @Doc("Host and client port.") String address,
-      @Doc("Its console; empty: none.") String console,
-      @Doc("Its configuration, log and data.") String folder) {
+      @Doc("Its console's URL; empty: none.") String console,
+      @Doc("The folder with its configuration, log and data.") String folder) {
 
     static Started of(NodeProcess node, ClusterFolder cluster) {
       return new Started(
@@ -30,7 +29,7 @@ record UpAnswer(
           node.folder().toString());
     }
 
-    /** How to get into the console of a secured cluster: up creates no user. */
+    /** How to log in to the console of a secured cluster, since {@code up} creates no user. */
     String login() {
       return "login: flotilla user create anna --role admin -s "
           + address

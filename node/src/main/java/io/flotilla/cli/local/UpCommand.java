@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code flotilla up}: keeps a cluster on this machine until Ctrl-C. */
+/** {@code flotilla up}: runs a cluster on this machine until Ctrl-C. */
 @Command
 @Examples(
     value = {"flotilla up --dev", "flotilla up", "flotilla up --dir ./flotilla-data --node 4"},
@@ -39,49 +39,55 @@ public final class UpCommand extends Action {
   @Option(
       names = "--nodes",
       paramLabel = "N",
-      description = "1, 3 or 5, decided at first use of the folder. Default: 3.")
+      description = "Number of nodes: 1, 3 or 5. Set when the data folder is created. Default: 3.")
   @Nullable Integer nodes;
 
   @Option(
       names = "--dir",
       paramLabel = "DIR",
-      description = "Keeps everything; used again it has everything. Default: ./flotilla-data.")
+      description =
+          "The data folder. Reuse it to restart the same cluster. Default: ./flotilla-data.")
   @Nullable Path dir;
 
   @Option(
       names = "--base-port",
       paramLabel = "P",
       description =
-          "Client port of node 1; node N has P + 10 (N - 1), one more for its console, 2 more for"
-              + " Raft. 0: free ports. Decided at first use of the folder. Default:"
-              + " FLOTILLA_BASE_PORT, or 9095.")
+          "Client port of node 1. Node N uses P + 10 * (N - 1) for clients, and the next two ports"
+              + " for its console and for Raft. 0: any free ports. Set when the data folder is"
+              + " created. Default: FLOTILLA_BASE_PORT, or 9095.")
   @Nullable Integer basePort;
 
   @Option(
       names = "--node",
       paramLabel = "N",
       description =
-          "Starts only this node of the folder. The next number adds a node: it joins the others.")
+          "Starts only node N of the cluster in --dir. To add a node, give the next unused node"
+              + " id.")
   @Nullable Integer node;
 
   @Option(
       names = "--dev",
       description =
-          "For development: one node with HTTP, in a temporary folder that is removed in the end;"
-              + " topics are created when something is published to them.")
+          "For development: one node with HTTP, in a temporary folder that is removed on exit."
+              + " Publishing to a missing topic creates it.")
   boolean dev;
 
   @Option(
       names = "--secure",
       description =
-          "Encrypts all connections and asks every caller for a token, from now on in this folder."
-              + " Your own commands and Java programs are an administrator's while it runs.")
+          "Encrypts all connections and requires a token from every caller. Later starts from the"
+              + " same data folder are also secured. While the cluster runs, your own commands and"
+              + " Java programs have administrator rights.")
   boolean secure;
 
-  /** The node is new: it has yet to join. */
+  /** Whether the node is new and has not joined yet. */
   private boolean added;
 
-  @Option(names = "--data", paramLabel = "DIR", description = "With --dev: keeps everything.")
+  @Option(
+      names = "--data",
+      paramLabel = "DIR",
+      description = "With --dev: keeps the data in this folder.")
   @Nullable Path data;
 
   @Override
@@ -117,7 +123,7 @@ public final class UpCommand extends Action {
         awaitReady(cluster, folder, places, terminal);
       } catch (CliException e) {
         if (added && cluster.alive() == 0) {
-          cluster.forget(places.get(0)); // Or it would fail with all others at each start.
+          cluster.forget(places.get(0)); // Or every later start would fail.
         }
         throw e;
       }
@@ -162,7 +168,7 @@ public final class UpCommand extends Action {
     }
   }
 
-  /** The folder's cluster, or a new one in it. */
+  /** Opens the folder's cluster, or creates one. */
   private ClusterFolder folder(Map<String, String> environment) throws IOException {
     if (!ClusterFolder.exists(dir())) {
       if (node != null) {
@@ -267,7 +273,7 @@ public final class UpCommand extends Action {
     return "flotilla up --dir " + dir() + " --node " + id;
   }
 
-  /** Until all nodes have ended; Ctrl-C ends this process and the shutdown hook the nodes. */
+  /** Waits until all nodes have exited. On Ctrl-C, the shutdown hook stops the nodes. */
   private ExitCode keep(LocalCluster cluster, Terminal terminal)
       throws InterruptedException, IOException {
     while (cluster.alive() > 0) {
@@ -283,7 +289,7 @@ public final class UpCommand extends Action {
               : "node " + id + how + ". To start it again: " + command(id));
     }
     if (node != null && ClusterFolder.open(dir()).nodes().stream().noneMatch(n -> n.id() == node)) {
-      return ExitCode.DONE; // It was removed.
+      return ExitCode.DONE; // The node was removed.
     }
     throw CliException.local(
         "no node of " + dir() + " runs any more",

@@ -1,6 +1,6 @@
 /**
- * Nodes on this machine: a folder that remembers the ports, a process a node, and the commands that
- * start and stop them.
+ * Local clusters: a folder that stores the ports, one process per node, and the commands that start
+ * and stop them.
  */
 @NullMarked
 package io.flotilla.cli.local;

@@ -5,12 +5,12 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * What {@code -o} asked for: one of the kinds, or a template with fields in double braces.
- * Immutable. {@code value} and templates make sense for events only.
+ * The output format that {@code -o} selects: one of the kinds, or a template with fields in double
+ * braces. Immutable. {@code value} and templates apply to events only.
  */
 public record Format(Kind kind, String template) {
 
-  /** How an answer is written. */
+  /** The kinds of output format. */
   public enum Kind {
     TABLE,
     WIDE,
@@ -37,12 +37,12 @@ public record Format(Kind kind, String template) {
         .findFirst();
   }
 
-  /** Answers and errors are for programs. */
+  /** Whether output and errors are machine-readable. */
   public boolean structured() {
     return kind == Kind.JSON || kind == Kind.NDJSON;
   }
 
-  /** Only events can be written like this. */
+  /** Whether the format applies only to events. */
   public boolean eventsOnly() {
     return kind == Kind.VALUE || kind == Kind.TEMPLATE;
   }

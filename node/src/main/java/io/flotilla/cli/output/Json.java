@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes records as JSON: a component becomes a field in snake case, an absent value {@code null},
- * a time RFC 3339 in UTC. A few lines of reflection instead of a data-binding library, because a
- * command line pays for every class it loads. Stateless.
+ * a time RFC 3339 in UTC. It uses reflection instead of a data-binding library, because every
+ * loaded class adds to the startup time. Stateless.
  */
 public final class Json {
 
@@ -35,7 +35,7 @@ public final class Json {
 
   private Json() {}
 
-  /** Over several lines, for {@code -o json}. */
+  /** Multi-line JSON, for {@code -o json}. */
   public static String pretty(Object value) {
     DefaultIndenter indent = new DefaultIndenter("  ", "\n");
     DefaultPrettyPrinter printer = new DefaultPrettyPrinter();
@@ -44,7 +44,7 @@ public final class Json {
     return write(value, printer);
   }
 
-  /** On one line, for {@code -o ndjson}. */
+  /** Single-line JSON, for {@code -o ndjson}. */
   public static String line(Object value) {
     return write(value, null);
   }
@@ -54,7 +54,7 @@ public final class Json {
     return RFC_3339.format(instant.atOffset(ZoneOffset.UTC));
   }
 
-  /** The value that the parser stands at, in maps, lists and plain values: {@link #pretty}'s. */
+  /** Reads the parser's current value as maps, lists and scalars, which {@link #pretty} accepts. */
   public static @Nullable Object read(JsonParser parser) throws IOException {
     return switch (parser.currentToken()) {
       case START_OBJECT -> {

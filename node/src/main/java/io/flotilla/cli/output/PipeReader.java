@@ -6,14 +6,14 @@ import java.io.IOException;
 import java.lang.reflect.Method;
 
 /**
- * Finds out whether the reader of standard output's pipe is alive, and how much it has not read.
- * Writing tells neither, since a pipe holds 64 KiB and most commands write nothing for a while. The
- * start script says that there is a pipe and opens the method of the JDK that is used here.
- * Stateless.
+ * Checks whether the process that reads the standard output pipe is alive, and how many bytes are
+ * unread. Writes reveal neither, since a pipe buffers 64 KiB and most commands write nothing for a
+ * while. The start script sets {@code flotilla.piped} if output is a pipe, and grants access to the
+ * JDK-internal poll method. Stateless.
  */
 interface PipeReader {
 
-  /** For terminals and files: never gone, and takes everything at once. */
+  /** For terminals and files: the reader never exits, and no bytes are unread. */
   PipeReader NONE =
       new PipeReader() {
         @Override
@@ -27,13 +27,13 @@ interface PipeReader {
         }
       };
 
-  /** Nobody will ever read what is written. */
+  /** Whether the reading process has closed the pipe. */
   boolean gone();
 
-  /** Bytes that were written and wait in the pipe; 0 where the system does not tell. */
+  /** The unread bytes in the pipe; 0 if the system does not report them. */
   int untaken();
 
-  /** The one of this process. */
+  /** The reader of this process's standard output. */
   static PipeReader system() {
     if (!Boolean.getBoolean("flotilla.piped")) {
       return NONE;
@@ -50,10 +50,10 @@ interface PipeReader {
   }
 
   /**
-   * Asks the operating system.
+   * Queries the operating system.
    *
    * @param poll poll(2): a descriptor, the events asked for, milliseconds to wait
-   * @param out the pipe's own end, of which only the length of the queue is asked
+   * @param out this process's end of the pipe, used only to get the number of unread bytes
    */
   record Polled(Method poll, FileInputStream out) implements PipeReader {
 

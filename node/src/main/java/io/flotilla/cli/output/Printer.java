@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Writes one answer in the form that {@code -o} asked for. Confined to the command's thread; it
- * never decides what is in an answer, only how it looks.
+ * Prints a command's output in the format that {@code -o} selects. It decides only the format,
+ * never the content. Confined to the command's thread.
  */
 public final class Printer {
 
-  /** Moves to the first line and empties what follows. */
+  /** The escape sequence that moves the cursor to the top and clears the screen. */
   private static final byte[] FROM_THE_TOP = "\u001b[H\u001b[J".getBytes(StandardCharsets.UTF_8);
 
   private final Terminal terminal;
@@ -28,22 +28,22 @@ public final class Printer {
   }
 
   /**
-   * For an answer that is given again and again: drawn over itself on a terminal, and elsewhere
-   * each a line of JSON, a list, too.
+   * A printer for repeated output. On a terminal it redraws the screen. Otherwise it prints each
+   * result, even a list, as one line of JSON.
    */
   public Printer watching() {
     boolean drawn = terminal.outIsLive() && !format.structured();
     return new Printer(terminal, drawn ? format : new Format(Format.Kind.NDJSON, ""), true);
   }
 
-  /** Before each of them. */
+  /** Call before each repeated result. Clears the screen if the output is redrawn. */
   public void sample() {
     if (samples && !format.structured()) {
       terminal.write(FROM_THE_TOP);
     }
   }
 
-  /** One record; for people, the text made of it. */
+  /** Prints one record, using the function for text output. */
   public <R extends Record> void one(R answer, Function<R, List<String>> text) {
     switch (format.kind()) {
       case JSON -> terminal.line(Json.pretty(answer));
@@ -53,7 +53,7 @@ public final class Printer {
     terminal.flush();
   }
 
-  /** Many records; for people, a table of them, or a note when there are none. */
+  /** Prints records. Text output is a table, or a note if there are none. */
   public <R extends Record> void list(List<R> answers, Table<R> table, String whenEmpty) {
     switch (format.kind()) {
       case JSON -> terminal.line(Json.pretty(answers));
@@ -75,7 +75,7 @@ public final class Printer {
     terminal.flush();
   }
 
-  /** Many records; for people, the text made of them. */
+  /** Prints records, using the function for text output. */
   public <R extends Record> void list(List<R> answers, Function<List<R>, List<String>> text) {
     switch (format.kind()) {
       case JSON -> terminal.line(Json.pretty(answers));
@@ -85,13 +85,13 @@ public final class Printer {
     terminal.flush();
   }
 
-  /** The schema of the answers of a command. */
+  /** Prints the JSON Schema of a command's output. */
   public void schema(Shape shape) {
     terminal.line(Json.pretty(Schema.of(shape)));
     terminal.flush();
   }
 
-  /** The columns that do not fit are wanted, too. */
+  /** Whether {@code -o wide} was given. */
   public boolean wide() {
     return format.kind() == Format.Kind.WIDE;
   }

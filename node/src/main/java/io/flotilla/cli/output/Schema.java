@@ -11,14 +11,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Derives the JSON Schema of an answer from its record, so that it cannot differ from what {@link
- * Json} writes. Stateless.
+ * Derives the JSON Schema of a command's output from its record, so that it cannot differ from what
+ * {@link Json} writes. Stateless.
  */
 public final class Schema {
 
   private Schema() {}
 
-  /** The schema of one answer, or of a list of them. */
+  /** The schema of one record, or of a list of records. */
   public static Map<String, Object> of(Shape shape) {
     Map<String, Object> schema = new LinkedHashMap<>();
     schema.put("$schema", "https://json-schema.org/draft/2020-12/schema");

@@ -1,6 +1,6 @@
 package io.flotilla.cli.output;
 
-/** What the JSON of a command's answer is: one record, or a list of them. */
+/** The JSON shape of a command's output: one record, or a list of records. */
 public record Shape(Class<? extends Record> type, boolean list) {
 
   public static Shape one(Class<? extends Record> type) {

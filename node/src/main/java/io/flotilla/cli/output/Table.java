@@ -5,13 +5,13 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * A table for people: no boxes, two blanks between columns, numbers to the right, the header once.
+ * A text table: no borders, two spaces between columns, right-aligned numbers, one header line.
  * Columns are declared once and used for any number of rows; {@code wide} ones appear on request.
  * Confined to one thread.
  */
 public final class Table<R> {
 
-  /** No table is wider than this, unless asked for. */
+  /** The maximum table width without {@code -o wide}. */
   public static final int COLUMNS_MAX = 100;
 
   private static final int TEXT_COLUMN_MIN = 8;
@@ -20,25 +20,25 @@ public final class Table<R> {
 
   private final List<Column<R>> columns = new ArrayList<>();
 
-  /** Text. */
+  /** Adds a text column. */
   public Table<R> text(String header, Function<R, Object> cell) {
     columns.add(new Column<>(header, false, false, cell));
     return this;
   }
 
-  /** A number. */
+  /** Adds a number column. */
   public Table<R> number(String header, Function<R, Object> cell) {
     columns.add(new Column<>(header, true, false, cell));
     return this;
   }
 
-  /** Text that only {@code -o wide} shows. */
+  /** Adds a text column that only {@code -o wide} shows. */
   public Table<R> wideText(String header, Function<R, Object> cell) {
     columns.add(new Column<>(header, false, true, cell));
     return this;
   }
 
-  /** A number that only {@code -o wide} shows. */
+  /** Adds a number column that only {@code -o wide} shows. */
   public Table<R> wideNumber(String header, Function<R, Object> cell) {
     columns.add(new Column<>(header, true, true, cell));
     return this;
@@ -78,7 +78,7 @@ public final class Table<R> {
     return widths;
   }
 
-  /** Takes from the widest text column until everything fits. */
+  /** Narrows the widest text column until the table fits. */
   private void fit(int[] widths, List<Column<R>> shown) {
     while (total(widths) > COLUMNS_MAX) {
       int widest = -1;

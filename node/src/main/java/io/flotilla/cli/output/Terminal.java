@@ -14,10 +14,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
 /**
- * The three standard streams and what is known about them. Data goes to standard output, everything
- * else to standard error; standard output is buffered until {@link #flush}. A reader that went away
- * shows as {@link BrokenPipeException}, anything else that keeps data from being written, such as a
- * full disk, as {@link OutputException}. Thread-safe: one line is written as a whole.
+ * The three standard streams and their properties. Data goes to standard output, and everything
+ * else to standard error. Standard output is buffered until {@link #flush}. A closed pipe causes
+ * {@link BrokenPipeException}. Any other write error, such as a full disk, causes {@link
+ * OutputException}. Thread-safe: each line is written atomically.
  */
 public final class Terminal {
 
@@ -61,7 +61,7 @@ public final class Terminal {
     this.reader = reader;
   }
 
-  /** The process's own. The start script says which streams are terminals: Java cannot tell. */
+  /** This process's streams. The start script reports which are terminals, since Java cannot. */
   public static Terminal system() {
     return new Terminal(
         new FileInputStream(FileDescriptor.in),
@@ -84,17 +84,17 @@ public final class Terminal {
     return terminals.contains("1");
   }
 
-  /** What is drawn over itself may be shown on standard output. */
+  /** Whether standard output can be redrawn in place. */
   public boolean outIsLive() {
     return outIsTerminal() && !"dumb".equals(environment.get("TERM"));
   }
 
-  /** Progress that is drawn over itself may be shown. */
+  /** Whether standard error can show a progress line that is redrawn in place. */
   public boolean errIsLive() {
     return terminals.contains("2") && !"dumb".equals(environment.get("TERM"));
   }
 
-  /** Colours may be used on standard output. */
+  /** Whether standard output may use colours. */
   public boolean colours() {
     return outIsLive() && environment.getOrDefault("NO_COLOR", "").isEmpty();
   }
@@ -104,7 +104,7 @@ public final class Terminal {
     return environment;
   }
 
-  /** How wide help may be. */
+  /** The maximum width of help text. */
   public int columns() {
     try {
       int columns = Integer.parseInt(environment.getOrDefault("COLUMNS", ""));
@@ -114,7 +114,7 @@ public final class Terminal {
     }
   }
 
-  /** The next line of standard input; empty at its end. What follows the line is not taken. */
+  /** Reads the next line of standard input, and nothing beyond it. Empty at the end of input. */
   public String answer() throws IOException {
     ByteArrayOutputStream line = new ByteArrayOutputStream();
     int next = in.read();
@@ -125,7 +125,7 @@ public final class Terminal {
     return line.toString(StandardCharsets.UTF_8).strip();
   }
 
-  /** The same; what somebody types is not shown. */
+  /** Prompts for a line, without echoing the input. */
   public String secret(String prompt) throws IOException {
     Console console = inIsTerminal() && in instanceof FileInputStream ? System.console() : null;
     if (console != null) {
@@ -138,12 +138,12 @@ public final class Terminal {
     return answer();
   }
 
-  /** A line of data. */
+  /** Writes a line to standard output. */
   public void line(String text) {
     write((text + "\n").getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Bytes of data. */
+  /** Writes bytes to standard output. */
   public synchronized void write(byte[] bytes) {
     try {
       out.write(bytes);
@@ -153,7 +153,7 @@ public final class Terminal {
     }
   }
 
-  /** Hands over what was written. */
+  /** Flushes standard output. */
   public synchronized void flush() {
     try {
       out.flush();
@@ -162,14 +162,14 @@ public final class Terminal {
     }
   }
 
-  /** How many bytes of data were written, handed over or not. */
+  /** How many bytes were written to standard output, flushed or not. */
   public synchronized long written() {
     return written;
   }
 
   /**
-   * Hands over what was written; answers how many bytes of it, from the first one on, whoever reads
-   * has taken out of the pipe, and throws {@link BrokenPipeException} when nobody reads any more.
+   * Flushes, and returns how many bytes in total the reader has consumed from the pipe. Throws
+   * {@link BrokenPipeException} if the reader has closed the pipe.
    */
   public synchronized long taken() {
     flush();
@@ -184,12 +184,12 @@ public final class Terminal {
     return nobodyReads ? new BrokenPipeException(e) : new OutputException(e);
   }
 
-  /** A line that is not data. */
+  /** Writes a line to standard error. */
   public void note(String text) {
     error(text + "\n");
   }
 
-  /** Draws over the line that it drew before; an empty text takes it away. */
+  /** Replaces the progress line. An empty text clears it. */
   public void progress(String text) {
     if (errIsLive()) {
       error("\r" + Text.clip(text, columns() - 1) + "\u001b[K");
@@ -197,7 +197,7 @@ public final class Terminal {
   }
 
   private void error(String text) {
-    synchronized (err) { // guards errGone; data that waits for a slow reader holds up no word
+    synchronized (err) { // guards errGone; a blocked stdout does not block stderr
       if (errGone) {
         return;
       }
@@ -205,7 +205,7 @@ public final class Terminal {
         err.write(text.getBytes(StandardCharsets.UTF_8));
         err.flush();
       } catch (IOException gone) {
-        errGone = true; // Nobody is left to tell; the exit code still speaks.
+        errGone = true; // stderr is closed; only the exit code is left.
       }
     }
   }

@@ -8,7 +8,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
 
-/** Numbers, times and foreign text as people read them. Stateless. */
+/** Formats numbers, times and untrusted text for display. Stateless. */
 public final class Text {
 
   /** Not applicable. */
@@ -16,7 +16,7 @@ public final class Text {
 
   private Text() {}
 
-  /** {@code 101,229}. By hand, because formatting a number makes Java read its locale data. */
+  /** {@code 101,229}. Formatted by hand, because Java's formatter loads locale data. */
   public static String count(long number) {
     return DisplayFormat.count(number);
   }
@@ -36,7 +36,7 @@ public final class Text {
     return DisplayFormat.duration(duration);
   }
 
-  /** To the second, with its zone. */
+  /** Formats a time to the second, with its zone. */
   public static String time(Instant instant, boolean utc) {
     ZoneId zone = utc ? ZoneOffset.UTC : ZoneId.systemDefault();
     return DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(
@@ -44,14 +44,14 @@ public final class Text {
   }
 
   /**
-   * Text of somebody else, made safe for a terminal and for one line: control characters are
-   * written as escapes, so that an event cannot move the cursor or fake a row.
+   * Makes untrusted text safe for one line of a terminal. Escapes control characters, so that an
+   * event cannot move the cursor or fake a row.
    */
   public static String printable(String text) {
     return DisplayFormat.printable(text);
   }
 
-  /** At most this many characters, the last one an ellipsis when something was cut. */
+  /** Truncates to this many characters. Truncated text ends with an ellipsis. */
   public static String clip(String text, int columns) {
     if (text.codePointCount(0, text.length()) <= columns) {
       return text;

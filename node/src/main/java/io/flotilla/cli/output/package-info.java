@@ -1,7 +1,6 @@
 /**
- * The one output layer: every answer of every command leaves through here, as a table, as JSON or
- * as lines of JSON, and the JSON of each is described by a schema that is derived from the same
- * records.
+ * The output layer of all commands: tables, JSON and lines of JSON. The JSON and its schema are
+ * derived from the same records.
  */
 @NullMarked
 package io.flotilla.cli.output;

@@ -8,8 +8,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command about profiles. How it answers is not decided by one, so that a profile can always be
- * fixed.
+ * A command that manages profiles. It ignores the profile's output format, so that a broken profile
+ * can always be fixed.
  */
 abstract class ProfileAction extends Action {
 
@@ -17,10 +17,10 @@ abstract class ProfileAction extends Action {
   @Doc("A profile.")
   record Row(
       @Doc("Its name.") String name,
-      @Doc("It is in use.") boolean current,
-      @Doc("The nodes to ask; null: not set.") @Nullable String server,
-      @Doc("How long to try; null: not set.") @Nullable String timeout,
-      @Doc("As --output; null: not set.") @Nullable String output) {
+      @Doc("Whether it is the current profile.") boolean current,
+      @Doc("The nodes to connect to; null: not set.") @Nullable String server,
+      @Doc("The timeout; null: not set.") @Nullable String timeout,
+      @Doc("The output format, as for --output; null: not set.") @Nullable String output) {
 
     static Row of(Profiles profiles, String name) {
       Map<Setting, String> settings = profiles.profile(name);

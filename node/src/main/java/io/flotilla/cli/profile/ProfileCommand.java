@@ -15,12 +15,12 @@ public final class ProfileCommand {
                 "flotilla profile use staging",
                 "flotilla profile show --effective"),
             List.of("flotilla cluster describe"))
-        .with("list", "Lists profiles, with the one in use.", () -> new ProfileListCommand())
+        .with("list", "Lists profiles, and marks the one in use.", () -> new ProfileListCommand())
         .with(
             "use",
-            "Uses a profile from now on; - goes back to the one before.",
+            "Switches to a profile; '-' switches back to the previous one.",
             () -> new ProfileUseCommand())
-        .with("set", "Makes or changes a profile.", () -> new ProfileSetCommand())
+        .with("set", "Creates or changes a profile.", () -> new ProfileSetCommand())
         .with("remove", "Removes a profile.", () -> new ProfileRemoveCommand())
         .with(
             "show",

@@ -17,11 +17,11 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla profile list"})
 final class ProfileRemoveCommand extends ProfileAction {
 
-  /** The answer. */
-  @Doc("What is left.")
+  /** The command's output. */
+  @Doc("The result of removing a profile.")
   record Answer(
-      @Doc("The profile that is gone.") String removed,
-      @Doc("The one that is in use now.") String current) {}
+      @Doc("The profile that was removed.") String removed,
+      @Doc("The profile that is in use now.") String current) {}
 
   @Parameters(paramLabel = "NAME", description = "The profile.")
   String name = "";

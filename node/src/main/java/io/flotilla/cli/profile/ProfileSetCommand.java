@@ -32,7 +32,10 @@ final class ProfileSetCommand extends ProfileAction {
 
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._][A-Za-z0-9._-]{0,63}");
 
-  @Parameters(index = "0", paramLabel = "NAME", description = "The profile, made if need be.")
+  @Parameters(
+      index = "0",
+      paramLabel = "NAME",
+      description = "The profile. It is created if it is missing.")
   String name = "";
 
   @Parameters(
@@ -40,8 +43,8 @@ final class ProfileSetCommand extends ProfileAction {
       arity = "1..*",
       paramLabel = "KEY=VALUE",
       description =
-          "server=HOST:PORT (several with commas between), timeout=10s, output=table (or wide,"
-              + " json, ndjson, value, a template). Nothing behind = takes it out.")
+          "server=HOST:PORT (several separated by commas), timeout=10s, output=table (or wide,"
+              + " json, ndjson, value, a template). An empty value removes the setting.")
   Map<String, String> values = new LinkedHashMap<>();
 
   @Override

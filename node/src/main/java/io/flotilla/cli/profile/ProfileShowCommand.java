@@ -32,8 +32,8 @@ final class ProfileShowCommand extends ProfileAction {
   @Doc("A setting.")
   record SettingRow(
       @Doc("profile, server, timeout or output.") String setting,
-      @Doc("Its value; empty: each command's own.") String value,
-      @Doc("A flag, a variable, a profile, a file, or default.") String origin) {}
+      @Doc("Its value; empty if each command uses its own default.") String value,
+      @Doc("Its source: a flag, a variable, a profile, a file, or default.") String origin) {}
 
   @Parameters(paramLabel = "NAME", arity = "0..1", description = "Default: the one in use.")
   String name = "";
@@ -41,8 +41,8 @@ final class ProfileShowCommand extends ProfileAction {
   @Option(
       names = "--effective",
       description =
-          "The settings of commands without flags, from the environment, the profile and the"
-              + " defaults, and the source of each value.")
+          "Shows the settings that apply when no flags are given. Also shows the source of each"
+              + " value: environment, profile or default.")
   boolean effective;
 
   @Override

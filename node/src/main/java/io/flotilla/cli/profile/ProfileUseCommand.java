@@ -20,14 +20,14 @@ final class ProfileUseCommand extends ProfileAction {
 
   private static final String BACK = "-";
 
-  /** The answer. */
+  /** The command's output. */
   @Doc("Which profile is in use now.")
   record Answer(
       @Doc("Its name.") String name,
       @Doc("The one that was in use before.") String previous,
-      @Doc("The nodes that commands ask.") String server) {}
+      @Doc("The nodes that commands connect to.") String server) {}
 
-  @Parameters(paramLabel = "NAME", description = "The profile; - is the one used before.")
+  @Parameters(paramLabel = "NAME", description = "The profile, or '-' for the previous one.")
   String name = "";
 
   @Override

@@ -1,4 +1,4 @@
-/** Profiles: which cluster commands mean, and how they answer, where no flag says so. */
+/** Commands for profiles: named defaults for server, timeout and output format. */
 @NullMarked
 package io.flotilla.cli.profile;
 

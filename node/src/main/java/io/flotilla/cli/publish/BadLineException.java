@@ -1,6 +1,6 @@
 package io.flotilla.cli.publish;
 
-/** A line of input is not an event. The message says what is wrong with it. */
+/** A line of input is not a valid event. The message says what is wrong with it. */
 final class BadLineException extends Exception {
 
   private static final long serialVersionUID = 1L;

@@ -7,13 +7,13 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Splits a stream into lines of bytes, without decoding them: what was in the file is what is
- * published. A line ends with LF or CR LF; the last one may end with the stream. Memory: one buffer
- * and one line. Confined to one thread.
+ * Splits a stream into lines of bytes, without decoding them, so they are published unchanged. A
+ * line ends with LF or CR LF; the last one may end with the stream. Memory: one buffer and one
+ * line. Confined to one thread.
  */
 final class ByteLines {
 
-  /** A longer line is taken for a file that has no lines. */
+  /** The maximum line length. A longer line suggests a file without line breaks. */
   static final int LINE_BYTES_MAX = 16 << 20;
 
   private final InputStream in;
@@ -31,7 +31,7 @@ final class ByteLines {
     return line;
   }
 
-  /** The next line without its end, or null at the end of the stream. */
+  /** The next line without its terminator, or null at the end of the stream. */
   byte @Nullable [] next() throws IOException, BadLineException {
     ByteArrayOutputStream begun = new ByteArrayOutputStream(0);
     boolean any = false;

@@ -4,7 +4,7 @@ import io.flotilla.client.Header;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Reads {@code K:V}. */
+/** Parses {@code K:V}. */
 final class HeaderConverter implements ITypeConverter<Header> {
 
   @Override

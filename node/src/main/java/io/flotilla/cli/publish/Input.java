@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.zip.GZIPInputStream;
 
 /**
- * Opens what is to be published: a file, one that zstd or gzip compressed, or standard input.
+ * Opens the input of {@code publish}: a plain file, a zstd or gzip file, or standard input.
  * Stateless.
  */
 public final class Input {
@@ -37,7 +37,7 @@ public final class Input {
           "name a file, or - for standard input; for a single event use --value");
     }
     try {
-      // Not by Files: its streams ask for the position, which a pipe such as <(command) has not.
+      // Avoid Files: its streams query the position, which fails on a pipe such as <(command).
       InputStream raw = new BufferedInputStream(new FileInputStream(file), 64 << 10);
       if (file.endsWith(".gz")) {
         return new GZIPInputStream(raw, 64 << 10);
@@ -51,7 +51,7 @@ public final class Input {
     }
   }
 
-  /** Its lines are not those of the file. */
+  /** Whether the file is compressed, judged by its name. */
   static boolean isPacked(String file) {
     return file.endsWith(".zst") || file.endsWith(".gz");
   }
@@ -65,7 +65,7 @@ public final class Input {
 
       @Override
       public void close() {
-        // Standard input belongs to the process.
+        // Do not close standard input, which belongs to the process.
       }
     };
   }

@@ -12,12 +12,14 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** The bytes that stand for a JSON value: a string's text, else compact JSON. Stateless. */
+/**
+ * Converts a JSON value to bytes: a string to its text, anything else to compact JSON. Stateless.
+ */
 public final class JsonBytes {
 
   private JsonBytes() {}
 
-  /** Consumes the value at which the parser stands; null for null. */
+  /** Consumes the parser's current value; null for a JSON null. */
   static byte @Nullable [] of(JsonParser parser) throws IOException, BadLineException {
     return switch (parser.currentToken()) {
       case VALUE_NULL -> null;
@@ -26,7 +28,7 @@ public final class JsonBytes {
     };
   }
 
-  /** Text in UTF-8; half a surrogate pair has no bytes and must not become a question mark. */
+  /** Encodes text as UTF-8. Rejects an unpaired surrogate instead of writing a question mark. */
   static byte[] utf8(String text) throws BadLineException {
     try {
       ByteBuffer bytes = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
@@ -38,7 +40,7 @@ public final class JsonBytes {
     }
   }
 
-  /** Consumes a value and writes it without blanks, numbers as they were written. */
+  /** Consumes a value and writes it without whitespace. Numbers keep their original form. */
   public static byte[] compact(JsonParser parser) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (JsonGenerator generator = Json.FACTORY.createGenerator(bytes)) {

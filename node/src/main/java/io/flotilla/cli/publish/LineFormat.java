@@ -3,7 +3,7 @@ package io.flotilla.cli.publish;
 import io.flotilla.client.Event;
 import org.jspecify.annotations.Nullable;
 
-/** Makes an event of a line; null: there is none on it. */
+/** Parses a line into an event. Returns null if the line holds no event. */
 interface LineFormat {
 
   @Nullable Event parse(byte[] line) throws BadLineException;

@@ -18,11 +18,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes an event of {@code {"key","value","headers","timestamp"}} on one line. A value that is a
- * string is stored as its text, any other JSON as compact JSON with its numbers as they were
- * written; absent or null is a tombstone. What {@code subscribe -o ndjson} adds (topic, partition,
- * offset, append_time) is known and not needed; anything else is an error, so that nothing is
- * skipped silently but empty lines, which files often have at their end. Stateless.
+ * Parses a line of {@code {"key","value","headers","timestamp"}} into an event. A string value is
+ * stored as its text. Other JSON is stored as compact JSON, with its numbers unchanged. An absent
+ * or null value is a tombstone. The fields that {@code subscribe -o ndjson} adds (topic, partition,
+ * offset, append_time) are ignored. Any other field is an error. Only empty lines are skipped
+ * silently, since files often end with them. Stateless.
  */
 final class NdjsonFormat implements LineFormat {
 
@@ -63,8 +63,7 @@ final class NdjsonFormat implements LineFormat {
     Set<String> seen = new HashSet<>();
     while (parser.nextToken() != JsonToken.END_OBJECT) {
       String field = parser.currentName();
-      // Text and bytes of a key or value exclude each other; an event may have headers of both
-      // kinds.
+      // A key or value is either text or base64, not both. Headers may be of both kinds.
       if (!seen.add(field.startsWith("headers") ? field : field.replace("_base64", ""))) {
         throw new BadLineException("it has \"" + field + "\" more than once");
       }

@@ -7,13 +7,15 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The value that {@code --value} means: the text itself; with {@code @FILE} all bytes of that file,
- * as they are; with {@code -} all of standard input. A text that begins so is written with a
- * second @ in front. Stateless.
+ * Resolves the argument of {@code --value}. {@code @FILE} means the unchanged bytes of that file,
+ * and {@code -} means all of standard input. Any other text is the value itself. A leading @ is
+ * escaped with a second one. Stateless.
  */
 final class OneValue {
 
-  /** More than any cluster takes, which says so itself then; no file is read to its end for it. */
+  /**
+   * The maximum bytes to read. It is above any cluster's limit, so a truncated value is rejected.
+   */
   private static final int BYTES_MAX = 16 << 20;
 
   private static final String AT = "@";

@@ -36,16 +36,17 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla subscribe", "flotilla topic create"})
 public final class PublishCommand extends ClusterAction {
 
-  /** After Ctrl-C, for answers to what is in flight. */
+  /** How long to wait for responses to events in flight after Ctrl-C. */
   private static final Duration LAST_ANSWERS = Duration.ofSeconds(3);
 
   /**
-   * An event's time counts from when it is handed over, so what waits before it must fit through a
-   * slow line within {@code --timeout}: 0.4 MB/s by default. Many times what is in flight at once.
+   * The producer's buffer size. An event's timeout starts when it is buffered, so a slow network
+   * must drain the buffer within {@code --timeout}: 0.4 MB/s by default. This is still many times
+   * the bytes in flight.
    */
   private static final long BUFFER_BYTES = 4 << 20;
 
-  /** How lines become events. */
+  /** The input formats. */
   enum LineKind {
     LINES,
     NDJSON
@@ -58,7 +59,9 @@ public final class PublishCommand extends ClusterAction {
       index = "1",
       arity = "0..1",
       paramLabel = "FILE",
-      description = "What to publish; - is standard input, .zst and .gz are unpacked. Default: -")
+      description =
+          "The file to publish; - is standard input. Files in .zst and .gz format are"
+              + " decompressed. Default: -")
   String file = Input.STANDARD;
 
   @Option(
@@ -66,23 +69,23 @@ public final class PublishCommand extends ClusterAction {
       paramLabel = "FORMAT",
       description =
           "lines: each line is a value. ndjson: each line is {\"key\", \"value\", \"headers\","
-              + " \"timestamp\"}; a value that is a string is stored as its text, other JSON as"
-              + " compact JSON, null as a tombstone; a timestamp is RFC 3339 or milliseconds."
-              + " Default: lines.")
+              + " \"timestamp\"}. A string value is stored as its text, other JSON as compact"
+              + " JSON, null as a tombstone. A timestamp is RFC 3339 or milliseconds. Default:"
+              + " lines.")
   LineKind format = LineKind.LINES;
 
   @Option(
       names = "--value",
       paramLabel = "TEXT",
       description =
-          "Publishes this one event. @FILE: its bytes are the value; -: all of standard input;"
-              + " @@TEXT: a text that begins with @.")
+          "Publishes one event with this value. @FILE reads the value from a file, and - from"
+              + " standard input. Use @@ for a value that begins with @.")
   @Nullable String value;
 
   @Option(
       names = {"-k", "--key"},
       paramLabel = "KEY",
-      description = "The key of events that bring none; equal keys keep their order.")
+      description = "The key for events that have none. Events with the same key keep their order.")
   @Nullable String key;
 
   @Option(
@@ -115,7 +118,7 @@ public final class PublishCommand extends ClusterAction {
   @Option(
       names = "--producer",
       paramLabel = "NAME",
-      description = "A stable producer name; a new producer with it fences the old one.")
+      description = "A stable producer name. A new producer with the same name fences the old one.")
   @Nullable String producerName;
 
   @Option(
@@ -123,7 +126,7 @@ public final class PublishCommand extends ClusterAction {
       description = "Creates the topic if it is missing, with the cluster's defaults.")
   boolean create;
 
-  /** Filled when some events failed: part of the error's first line. */
+  /** Set when some events failed. It is part of the error's first line. */
   private String counts = "";
 
   @Override
@@ -193,7 +196,7 @@ public final class PublishCommand extends ClusterAction {
         .build();
   }
 
-  /** Ctrl-C, at whatever the command's thread waits: says how far it came. The exit code is 130. */
+  /** Handles Ctrl-C, wherever the command's thread waits, and reports progress. Exit code 130. */
   private void interrupted(Tally tally, Printer printer) {
     if (!tally.conclude()) {
       return;
@@ -254,13 +257,13 @@ public final class PublishCommand extends ClusterAction {
         "correct the line and publish from there on" + rest(line));
   }
 
-  /** How to get at the lines from this one on. */
+  /** A shell command that prints the input from this line on; empty unless it is a plain file. */
   private String rest(long line) {
     boolean plain = value == null && !file.equals(Input.STANDARD) && !Input.isPacked(file);
     return plain ? ": tail -n +" + line + " " + file : "";
   }
 
-  /** Says how far it came, and why it ended. */
+  /** If an event failed, throws an error with the progress and the cause. */
   private void failOn(Tally tally) {
     Tally.FirstFailure first = tally.firstFailure();
     if (first == null) {

@@ -14,14 +14,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One run of {@code publish}: hands events to the producer, which blocks when its buffer is full,
- * and counts them. Confined to the command's thread; {@link Tally} hears the answers.
+ * and counts them. Confined to the command's thread; {@link Tally} receives the results.
  */
 final class Publishing {
 
   private static final long PROGRESS_FIRST_NANOS = 1_000_000_000L;
   private static final long PROGRESS_EVERY_NANOS = 250_000_000L;
 
-  /** What all events have in common. */
+  /** Values that all events share. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Defaults(
       String topic, byte @Nullable [] key, List<Header> headers, @Nullable Integer partition) {}
@@ -42,7 +42,7 @@ final class Publishing {
     this.terminal = terminal;
   }
 
-  /** Hands over one event; false when there is no point in going on: one failed, or Ctrl-C. */
+  /** Passes one event to the producer. Returns false after a failure or Ctrl-C. */
   boolean add(Event event, long line) {
     Tally.Sent sent = tally.sending(line);
     if (sent == null) {
@@ -62,7 +62,7 @@ final class Publishing {
     return tally.firstFailure() == null;
   }
 
-  /** Waits until everything is answered. */
+  /** Waits for all responses. */
   void finish() {
     producer.flush();
     terminal.progress("");
@@ -73,9 +73,9 @@ final class Publishing {
   }
 
   /**
-   * What came of it.
+   * The result of the run.
    *
-   * @param created the topic was created for it
+   * @param created whether the topic was created for this run
    */
   PublishAnswer answer(boolean created) {
     long elapsedMs = (System.nanoTime() - started) / 1_000_000;

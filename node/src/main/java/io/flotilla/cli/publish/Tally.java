@@ -9,15 +9,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts what the cluster answered and keeps the first failure. Thread-safe: told by the client's
- * threads, asked by the command's, and by the one that ends the command after Ctrl-C.
+ * Counts publish results and keeps the first failure. Thread-safe: the client's threads update it.
+ * The command's thread reads it, and so does the thread that handles Ctrl-C.
  */
 final class Tally {
 
   /** The first event that was not acknowledged. */
   record FirstFailure(long line, Throwable cause) {}
 
-  /** An event on its way. */
+  /** An event in flight. */
   static final class Sent {
     private final long line;
     private boolean answered;
@@ -29,7 +29,7 @@ final class Tally {
 
   private final BitSet partitions = new BitSet();
 
-  /** Those that wait for an answer, and answered ones behind the first of these. */
+  /** Events in flight, and answered events that were sent after the first of them. */
   private final Deque<Sent> open = new ArrayDeque<>();
 
   private @Nullable Position last;
@@ -41,7 +41,7 @@ final class Tally {
   private boolean concluded;
   private @Nullable FirstFailure first;
 
-  /** An event is about to be handed over; null: it is not to be, the command ends. */
+  /** Registers an event before it is sent. Null: the command is ending, so do not send it. */
   synchronized @Nullable Sent sending(long line) {
     if (concluded) {
       return null;
@@ -75,14 +75,14 @@ final class Tally {
     notifyAll();
   }
 
-  /** No event is handed over any more; true for the first caller, who says how it ended. */
+  /** Stops accepting events. Returns true only to the first caller, which reports the result. */
   synchronized boolean conclude() {
     boolean now = !concluded;
     concluded = true;
     return now;
   }
 
-  /** Waits until all that was handed over is answered, but not for longer than this. */
+  /** Waits for the responses to all sent events, at most for this duration. */
   synchronized void awaitAnswers(Duration atMost) throws InterruptedException {
     long deadline = System.nanoTime() + atMost.toNanos();
     long left = atMost.toNanos();
@@ -92,18 +92,18 @@ final class Tally {
     }
   }
 
-  /** For how long events have waited without an answer to any. */
+  /** How long events have been in flight without any response. */
   synchronized Duration silence() {
     return open.isEmpty() ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - movedAt);
   }
 
-  /** The first line of which it is not certain that it is published. */
+  /** The first line that is not known to be published. */
   synchronized long nextLine() {
     long next = open.isEmpty() ? lastLine + 1 : open.element().line;
     return first == null ? next : Math.min(next, first.line());
   }
 
-  /** Handed over and not acknowledged. */
+  /** The number of events that were sent but not acknowledged. */
   synchronized long uncertain() {
     return sent - acknowledged;
   }
@@ -112,7 +112,7 @@ final class Tally {
     return acknowledged;
   }
 
-  /** Where the event is, when there was one only. */
+  /** The event's position, if there was only one event. */
   synchronized @Nullable Position only() {
     return acknowledged == 1 ? last : null;
   }

@@ -9,7 +9,7 @@ import java.time.Instant;
 import java.time.OffsetDateTime;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a timestamp: RFC 3339, or milliseconds since 1970. Stateless. */
+/** Parses a timestamp: RFC 3339, or milliseconds since 1970. Stateless. */
 final class TimestampText {
 
   private TimestampText() {}

@@ -10,15 +10,15 @@ import io.flotilla.client.TopicDescription;
 import io.flotilla.proto.types.v1.ErrorReason;
 
 /**
- * Makes sure before anything is sent that the topic is there, so that a wrong name or address fails
- * early and within {@code --timeout}. With {@code --create}, or where nodes run for development, a
- * topic that is missing is created, and that is said. Stateless.
+ * Checks that the topic exists before anything is sent. A wrong name or address then fails early,
+ * within {@code --timeout}. With {@code --create}, or on development nodes, it creates a missing
+ * topic and reports that. Stateless.
  */
 final class TopicCheck {
 
   private TopicCheck() {}
 
-  /** True when it was created. */
+  /** Returns true if the topic was created. */
   static boolean demand(Admin admin, String topic, boolean create, Terminal terminal) {
     try {
       admin.describeTopic(topic);
@@ -40,7 +40,7 @@ final class TopicCheck {
       return true;
     } catch (FlotillaClientException e) {
       if (is(e, ErrorReason.ERROR_REASON_TOPIC_EXISTS)) {
-        return false; // Another publisher was faster.
+        return false; // Another publisher created it first.
       }
       throw e;
     }

@@ -12,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Says what {@code publish} waits for, once for each time that no answer has come for two seconds.
- * Has a thread of its own until it is closed.
+ * Reports what {@code publish} is waiting for when no response has arrived for two seconds, once
+ * per stall. Runs its own thread until it is closed.
  */
 final class WaitNote implements AutoCloseable {
 
@@ -27,7 +27,7 @@ final class WaitNote implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
 
   /**
-   * @param patience when an event is given up
+   * @param patience the timeout of an event
    */
   WaitNote(Tally tally, Admin admin, Terminal terminal, Duration patience) {
     this.tally = tally;

@@ -1,4 +1,7 @@
-/** Events in: read from lines or lines of JSON, streamed with bounded memory, counted honestly. */
+/**
+ * The {@code publish} command: reads events from text or JSON lines, streams them with bounded
+ * memory, and counts the results.
+ */
 @NullMarked
 package io.flotilla.cli.publish;
 

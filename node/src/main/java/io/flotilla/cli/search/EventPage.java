@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One event with everything that it has, for people. Stateless. */
+/** Formats all fields of one event as text. Stateless. */
 final class EventPage {
 
   private EventPage() {}

@@ -43,15 +43,16 @@ public final class GetCommand extends ClusterAction {
   @Parameters(
       paramLabel = "EVENT",
       description =
-          "Where it is, such as orders-0@17, as publish and search say it; with --key the topic.")
+          "The event's position, such as orders-0@17, as publish and search print it. With"
+              + " --key: the topic.")
   String event = "";
 
   @Option(
       names = {"-k", "--key"},
       paramLabel = "KEY",
       description =
-          "The newest event of this key, in the partition that the key decides. Read backwards:"
-              + " the newer the faster.")
+          "Gets the newest event with this key. The key's partition is read backwards, so newer"
+              + " events are found faster.")
   @Nullable String key;
 
   @Override
@@ -74,7 +75,7 @@ public final class GetCommand extends ClusterAction {
     return "get an event of \"" + topic() + "\"";
   }
 
-  /** The position that a text names, such as orders-2@17; empty: it names none. */
+  /** Parses a position such as orders-2@17; empty if the text is not one. */
   static Optional<Position> position(String text) {
     Matcher matcher = POSITION.matcher(text);
     return matcher.matches()

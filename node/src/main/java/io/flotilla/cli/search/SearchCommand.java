@@ -46,21 +46,21 @@ public final class SearchCommand extends ClusterAction {
       names = {"-k", "--key"},
       paramLabel = "KEY",
       description =
-          "Events of this key. Only the partition that the key decides is read, unless --partition"
-              + " names others.")
+          "Events with this key. Only the key's partition is read, unless --partition names"
+              + " others.")
   @Nullable String key;
 
   @Option(
       names = "--where",
       paramLabel = "CONDITION",
       converter = ConditionConverter.class,
-      description = Condition.FORMS + " May be repeated; all must hold.")
+      description = Condition.FORMS + " May be repeated; all must match.")
   List<Condition> conditions = List.of();
 
   @Option(
       names = {"-H", "--header"},
       paramLabel = "NAME[:VALUE]",
-      description = "Events with this header. May be repeated; all must be there.")
+      description = "Events with this header. May be repeated; all must be present.")
   List<String> headers = List.of();
 
   @Option(
@@ -74,7 +74,7 @@ public final class SearchCommand extends ClusterAction {
       names = "--until",
       paramLabel = "POSITION",
       converter = PositionConverter.class,
-      description = "Where to end (exclusive). Default: latest, the end as it is now.")
+      description = "Where to end (exclusive). Default: latest, the current end.")
   StartPosition until = StartPosition.latest();
 
   @Option(
@@ -87,7 +87,7 @@ public final class SearchCommand extends ClusterAction {
   @Option(
       names = {"-n", "--max"},
       paramLabel = "N",
-      description = "Ends after so many were found. Default: no limit.")
+      description = "Stops after this many matches. Default: no limit.")
   long max = Long.MAX_VALUE;
 
   @Override
@@ -141,16 +141,16 @@ public final class SearchCommand extends ClusterAction {
     }
   }
 
-  /** Ctrl-C: what was found stays, with how far that was; the exit code is 130. */
+  /** Handles Ctrl-C: keeps the results so far, and reports what was read. The exit code is 130. */
   private static void interrupted(SearchOutput output) {
     try {
       output.end();
     } catch (BrokenPipeException readerHasEnough) {
-      return; // Nobody reads, so nothing is lost.
+      return; // The pipe is closed, so nothing is lost.
     }
   }
 
-  /** Reads a condition for picocli. */
+  /** Parses a condition for picocli. */
   static final class ConditionConverter implements ITypeConverter<Condition> {
     @Override
     public Condition convert(String text) {

@@ -7,9 +7,9 @@ import io.flotilla.search.EventSearch;
 import java.util.List;
 
 /**
- * Writes what a search finds, its progress where somebody watches, and in the end what it has read,
- * once, also when it is interrupted. Run by the command's thread, ended by it or by the hook that
- * ends the process.
+ * Prints the results of a search, and its progress on a terminal. At the end it prints once which
+ * offsets were read, also after an interrupt. Runs on the command's thread. Either that thread or
+ * the shutdown hook calls {@link #end}.
  */
 final class SearchOutput implements EventSearch.Receiver {
 
@@ -35,7 +35,7 @@ final class SearchOutput implements EventSearch.Receiver {
     if (ended) {
       return;
     }
-    var unused = terminal.taken(); // Ends the search when nobody reads any more.
+    var unused = terminal.taken(); // Throws if the pipe is closed.
     if (!events.isEmpty()) {
       terminal.progress("");
       events.forEach(writer::write);
@@ -47,7 +47,7 @@ final class SearchOutput implements EventSearch.Receiver {
     }
   }
 
-  /** Ends what is written and says what was read; the second time nothing. */
+  /** Finishes the output and reports what was read. A second call does nothing. */
   synchronized void end() {
     if (ended) {
       return;

@@ -9,15 +9,15 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Says what a search has read, and what not. Stateless. */
+/** Describes which offsets a search has read and which it has not. Stateless. */
 final class SearchText {
 
-  /** So many partitions are named one by one. */
+  /** The maximum number of partitions that are listed individually. */
   private static final int NAMED_MAX = 6;
 
   private SearchText() {}
 
-  /** One line, while it goes on. */
+  /** The progress line of a running search. */
   static String progress(SearchProgress now, boolean utc) {
     long total = now.total();
     Instant reached = now.reached();
@@ -32,7 +32,7 @@ final class SearchText {
         + (reached == null ? "" : ", reached " + Text.time(reached, utc));
   }
 
-  /** In the end: what was found, what was read, and what not. */
+  /** The final report: what was found, and which offsets were and were not read. */
   static List<String> report(SearchProgress end) {
     List<String> lines = new ArrayList<>();
     lines.add(

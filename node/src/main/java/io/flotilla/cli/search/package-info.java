@@ -1,4 +1,4 @@
-/** Finding events: one by its position or key, many by what they are. */
+/** Commands that find events: {@code get} by position or key, {@code search} by filter. */
 @NullMarked
 package io.flotilla.cli.search;
 

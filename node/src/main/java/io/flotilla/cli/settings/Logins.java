@@ -20,46 +20,46 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This user's saved credentials for secured clusters. For each server a folder {@code
- * flotilla/logins/HOST_PORT} beside the profiles ({@link SavedLogin}), whose files the user alone
- * can read: {@code ca.pem} and {@code token}. Files that others renew, of a CA, a token or a
- * certificate, are kept as links. {@code flotilla up} adds a copy of {@code cluster.pem}, so that
- * commands work when it was killed and its nodes run on. A token never goes to another server.
- * Stateless but for these files; {@link #renew} may run on a thread of its own.
+ * This user's saved credentials for secured clusters. Each server has a folder {@code
+ * flotilla/logins/HOST_PORT} next to the profiles ({@link SavedLogin}). It holds {@code ca.pem} and
+ * {@code token}, which only the user can read. CA, token and certificate files that other programs
+ * renew are stored as links. {@code flotilla up} adds a copy of {@code cluster.pem}, so that
+ * commands still work if it is killed and its nodes keep running. A token is never sent to another
+ * server. Stateless except for these files; {@link #renew} may run on its own thread.
  */
 public final class Logins {
 
-  /** As nodes are told of it: commands in a node's container are an administrator's. */
+  /** The same variable that nodes use, so commands in a node's container run as administrator. */
   public static final String CLUSTER_FILE = "FLOTILLA_SECURITY_CLUSTER_FILE";
 
-  /** The same, for nodes with a certificate of another CA: certificate, key and CA. */
+  /** The variables for nodes with a certificate from an external CA: certificate, key and CA. */
   public static final List<String> NODE_FILES =
       List.of("FLOTILLA_SECURITY_CERTIFICATE", "FLOTILLA_SECURITY_KEY", "FLOTILLA_SECURITY_CA");
 
   /**
-   * What belongs to a server.
+   * The credentials for one server.
    *
-   * @param trust recognises its cluster, and never another one
-   * @param token asked for at each call; null: the certificate says who calls
-   * @param certificate makes a client show one, if there is one
+   * @param trust accepts only the nodes of that server's cluster
+   * @param token supplies the token for each call; null: the certificate identifies the caller
+   * @param certificate sets the client certificate, if there is one
    */
   public record Login(
       NodeTrust trust,
       @Nullable Supplier<String> token,
       UnaryOperator<FlotillaClient.Builder> certificate) {
 
-    /** By a token alone. */
+    /** A login with only a token. */
     public Login(NodeTrust trust, Supplier<String> token) {
       this(trust, token, UnaryOperator.identity());
     }
 
-    /** A client builder that is logged in. */
+    /** A client builder with these credentials. */
     public FlotillaClient.Builder client(String servers) {
       FlotillaClient.Builder client = FlotillaClient.builder(servers).trust(trust);
       return certificate.apply(token == null ? client : client.token(token));
     }
 
-    /** By which others recognise the cluster. */
+    /** The fingerprint of the cluster's CA. */
     public String fingerprint() {
       return NodeTrust.fingerprint(trust.authorities().get(0));
     }
@@ -67,12 +67,12 @@ public final class Logins {
 
   private final Map<String, String> environment;
 
-  /** Those of the user to whom the environment belongs. */
+  /** The logins of the environment's user. */
   public Logins(Map<String, String> environment) {
     this.environment = environment;
   }
 
-  /** A client builder that is logged in, if this user can be. */
+  /** A client builder with this user's credentials, if there are any. */
   public FlotillaClient.Builder client(String servers) {
     Login login = find(servers);
     return login == null
@@ -81,8 +81,9 @@ public final class Logins {
   }
 
   /**
-   * The login of one of the servers, or the cluster file that the environment names, or the one in
-   * the working folder; null: none of them is there.
+   * Finds credentials, in this order: a saved login for one of the servers, the cluster file or
+   * node certificate in the environment, the cluster file in the working folder. Null if there are
+   * none, or the server runs without security.
    */
   public @Nullable Login find(String servers) {
     SavedLogin saved = SavedLogin.find(environment, List.of(servers.split(",", -1)));
@@ -135,7 +136,7 @@ public final class Logins {
     return System.getProperty("user.name", "unknown");
   }
 
-  /** That of who has a cluster file. */
+  /** The administrator login that a cluster file provides. */
   public static Login administrator(Path file) {
     try {
       ClusterFile cluster = ClusterFile.read(file);
@@ -153,7 +154,10 @@ public final class Logins {
     return kept.folder().resolve(ClusterFile.NAME);
   }
 
-  /** Beside the folder, so that renewing it never disturbs a process that changes the login. */
+  /**
+   * The token's file. It is next to the login's folder, so that renewing it never conflicts with a
+   * process that changes the login.
+   */
   private static Path adminToken(SavedLogin kept) {
     return Path.of(kept.folder() + ".admin-token");
   }
@@ -170,17 +174,17 @@ public final class Logins {
     }
   }
 
-  /** Keeps what a user needs for a server. */
+  /** Saves the CA and the token for a server. */
   public void keep(String server, String caPem, String token) throws IOException {
     write(emptied(server, caPem).token(), token + "\n");
   }
 
-  /** Keeps a link to a token's file, which others renew. */
+  /** Saves a link to a token file that another program renews. */
   public void keepTokenFile(String server, String caPem, Path token) throws IOException {
     Files.createSymbolicLink(emptied(server, caPem).token(), token.toAbsolutePath());
   }
 
-  /** Keeps links to the files of a certificate, which others renew. */
+  /** Saves links to certificate files that another program renews. */
   public void keepCertificate(String server, String caPem, Path certificate, Path key)
       throws IOException {
     SavedLogin kept = emptied(server, caPem);
@@ -188,7 +192,7 @@ public final class Logins {
     Files.createSymbolicLink(kept.key(), key.toAbsolutePath());
   }
 
-  /** Replaces the CA of a login by a link to a file, which may get a new one. */
+  /** Replaces a login's CA with a link to a file, whose CA may be rotated. */
   public void keepCaFile(String server, Path ca) throws IOException {
     Files.delete(of(server).ca());
     Files.createSymbolicLink(of(server).ca(), ca.toAbsolutePath());
@@ -214,14 +218,14 @@ public final class Logins {
     return Files.deleteIfExists(kept.ca());
   }
 
-  /** Nobody renews the administrator's token: {@code up} was killed. */
+  /** Whether the administrator token is no longer renewed, because {@code up} was killed. */
   private static boolean isAbandoned(SavedLogin kept) throws IOException {
     return Files.getLastModifiedTime(adminToken(kept))
         .toInstant()
         .isBefore(Instant.now().minusSeconds(30));
   }
 
-  /** Forgets a user's login; answers whether there was anything to forget. */
+  /** Deletes a user's login. Returns whether there was one. */
   public boolean forget(String server) throws IOException {
     SavedLogin kept = of(server);
     if (isAdministrator(kept) && isAbandoned(kept)) {
@@ -236,19 +240,19 @@ public final class Logins {
   }
 
   /**
-   * A server of this machine begins: until {@link #ended}, this user is its administrator, unless
-   * logged in as somebody else.
+   * Called when a local server starts. Until {@link #ended}, this user is its administrator, unless
+   * logged in as another user.
    *
-   * @param clusterFile null: nobody logs in there
+   * @param clusterFile null if the server runs without security
    */
   public void began(String server, @Nullable Path clusterFile) throws IOException {
-    ended(server); // One that was killed.
-    boolean saved = SavedLogin.find(environment, List.of(server)) != null; // It may be broken.
+    ended(server); // Cleans up after a killed server.
+    boolean saved = SavedLogin.find(environment, List.of(server)) != null; // Even if broken.
     if (clusterFile == null && !saved && find(server) == null) {
       return;
     }
     SavedLogin kept = of(server);
-    if (Files.exists(kept.folder())) { // For another server, which is reached by this address.
+    if (Files.exists(kept.folder())) { // Another server's login for this address.
       Files.move(kept.folder(), before(server));
     }
     Files.createDirectories(kept.folder());
@@ -261,7 +265,7 @@ public final class Logins {
     }
   }
 
-  /** Gives programs a new administrator's token, if the server has begun and not ended. */
+  /** Renews the administrator token for programs, while the server runs. */
   public synchronized void renew(String server) throws IOException { // guards the token's file
     SavedLogin kept = of(server);
     if (Files.exists(clusterFile(kept))) {
@@ -270,7 +274,7 @@ public final class Logins {
     }
   }
 
-  /** The server has ended: what was kept before it began holds again. */
+  /** Called when the server has stopped. Restores the login that was saved before it started. */
   public synchronized void ended(String server) throws IOException { // guards the token's file
     SavedLogin kept = of(server);
     if (!Files.exists(kept.openMark()) && !Files.exists(clusterFile(kept))) {
@@ -290,7 +294,7 @@ public final class Logins {
     return of(server + ".before").folder();
   }
 
-  /** Two processes may write one token: {@code up}, and {@code up --node} for a node of it. */
+  /** Safe for two processes that write the same token: {@code up}, and {@code up --node}. */
   private static void write(Path file, String text) throws IOException {
     Path next = Path.of(file + ".new-" + ProcessHandle.current().pid());
     Files.deleteIfExists(next);

@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The profiles of this user, in {@code flotilla/profiles.json} below {@code XDG_CONFIG_HOME}, or
  * below {@code ~/.config}. Read once, then changed in memory and written as a whole. Confined to
- * the command's thread; of two commands that change it at once the last one wins.
+ * the command's thread. If two commands change the file concurrently, the last write wins.
  */
 public final class Profiles {
 
-  /** Is always there, with nothing in it until it is set. */
+  /** The default profile. It always exists, and is empty until it is set. */
   public static final String DEFAULT = "default";
 
   private static final String PROFILES = "profiles";
@@ -35,7 +35,7 @@ public final class Profiles {
   private final Path file;
   private final Map<String, Map<Setting, String>> profiles = new TreeMap<>();
 
-  /** What a later version wrote and this one has no use for; it is written again. */
+  /** Unknown fields from a later version. They are written back unchanged. */
   private final Map<String, @Nullable Object> others = new LinkedHashMap<>();
 
   private final Map<String, Map<String, @Nullable Object>> otherSettings = new HashMap<>();
@@ -47,7 +47,7 @@ public final class Profiles {
     profiles.put(DEFAULT, new EnumMap<>(Setting.class));
   }
 
-  /** Those of the user to whom the environment belongs. */
+  /** Reads the profiles of the environment's user. */
   public static Profiles read(Map<String, String> environment) {
     Profiles profiles = new Profiles(SavedLogin.settings(environment).resolve("profiles.json"));
     if (Files.exists(profiles.file)) {
@@ -96,17 +96,17 @@ public final class Profiles {
     }
   }
 
-  /** Where they are kept. */
+  /** The file that stores the profiles. */
   public Path file() {
     return file;
   }
 
-  /** All by name, with what each sets. */
+  /** All profiles by name, with their settings. */
   public Map<String, Map<Setting, String>> all() {
     return profiles;
   }
 
-  /** What a profile sets; one that is not there is an error that names those there are. */
+  /** A profile's settings. For an unknown name, throws an error that lists the profiles. */
   public Map<Setting, String> profile(String name) {
     Map<Setting, String> settings = profiles.get(name);
     if (settings == null) {
@@ -118,23 +118,23 @@ public final class Profiles {
     return settings;
   }
 
-  /** The one in use. */
+  /** The name of the current profile. */
   public String current() {
     return profiles.containsKey(current) ? current : DEFAULT;
   }
 
-  /** The one that was in use before it. */
+  /** The name of the previous profile. */
   public String previous() {
     return profiles.containsKey(previous) ? previous : DEFAULT;
   }
 
-  /** Uses another one. */
+  /** Switches to another profile. */
   public void use(String name) {
     previous = current();
     current = name;
   }
 
-  /** Sets a profile, made if need be; an empty value takes a setting out. */
+  /** Changes a profile, and creates it if necessary. An empty value removes a setting. */
   public void set(String name, Map<Setting, String> changes) {
     Map<Setting, String> settings =
         profiles.computeIfAbsent(name, made -> new EnumMap<>(Setting.class));
@@ -142,14 +142,14 @@ public final class Profiles {
     settings.values().removeIf(String::isEmpty);
   }
 
-  /** Takes one away; the default one becomes empty. */
+  /** Removes a profile. The default profile is only emptied. */
   public void remove(String name) {
     profiles.remove(name);
     otherSettings.remove(name);
     profiles.putIfAbsent(DEFAULT, new EnumMap<>(Setting.class));
   }
 
-  /** Writes them, all at once or not at all. */
+  /** Writes the profiles atomically. */
   public void write() {
     Map<String, @Nullable Object> all = new LinkedHashMap<>();
     profiles.forEach(

@@ -3,13 +3,13 @@ package io.flotilla.cli.settings;
 import java.util.Locale;
 import java.util.Optional;
 
-/** What the environment and profiles can set. */
+/** The settings that the environment and profiles can set. */
 public enum Setting {
-  /** Nodes, {@code HOST:PORT} with commas between. */
+  /** A comma-separated list of nodes, each {@code HOST:PORT}. */
   SERVER("localhost:9095"),
   /** How long to try, such as {@code 10s}. */
   TIMEOUT("10s"),
-  /** As {@code --output}; empty: what each command has without it. */
+  /** The same as {@code --output}; empty: each command's default format. */
   OUTPUT("");
 
   private final String byDefault;
@@ -18,22 +18,22 @@ public enum Setting {
     this.byDefault = byDefault;
   }
 
-  /** What holds when nobody says anything. */
+  /** The default value. */
   public String byDefault() {
     return byDefault;
   }
 
-  /** Its variable, such as {@code FLOTILLA_SERVER}. */
+  /** Its environment variable, such as {@code FLOTILLA_SERVER}. */
   public String variable() {
     return "FLOTILLA_" + name();
   }
 
-  /** As a profile and a flag name it, such as {@code server}. */
+  /** Its name in a profile and as a flag, such as {@code server}. */
   public String key() {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /** The one of this key. */
+  /** The setting with this key. */
   public static Optional<Setting> of(String key) {
     for (Setting setting : values()) {
       if (setting.key().equals(key)) {

@@ -10,17 +10,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A command's effective settings: a flag overrides the environment, which overrides the profile,
- * which overrides the default. The file of profiles is read when something is first asked. Confined
- * to the command's thread.
+ * which overrides the default. The file of profiles is read on first use. Confined to the command's
+ * thread.
  */
 public final class Settings {
 
-  /** Names the profile, unless {@code --profile} does. */
+  /** The variable that selects the profile, unless {@code --profile} is given. */
   public static final String PROFILE = "FLOTILLA_PROFILE";
 
   private static final String PREFIX = "FLOTILLA_";
 
-  /** Of a value that nobody gave. */
+  /** The origin of a default value. */
   public static final String BY_DEFAULT = "default";
 
   /**
@@ -31,7 +31,7 @@ public final class Settings {
    */
   public record Value(String text, String origin) {
 
-    /** Somebody said so. */
+    /** Whether the value was set explicitly. */
     public boolean given() {
       return !origin.equals(BY_DEFAULT);
     }
@@ -49,7 +49,7 @@ public final class Settings {
     this.flag = flag;
   }
 
-  /** Variables that look like one of these settings and are none, each with the one meant. */
+  /** Maps each variable that looks like a misspelled setting to the likely correct name. */
   public Map<String, String> mistyped() {
     List<String> names =
         Stream.concat(Stream.of(PROFILE), Arrays.stream(Setting.values()).map(Setting::variable))
@@ -66,7 +66,7 @@ public final class Settings {
     return meant;
   }
 
-  /** The name of the profile, and who chose it. */
+  /** The name of the profile, and its source. */
   public Value profileName() {
     String variable = environment.getOrDefault(PROFILE, "");
     if (flag != null) {
@@ -80,7 +80,7 @@ public final class Settings {
     return new Value(current, byDefault ? BY_DEFAULT : profiles().file().toString());
   }
 
-  /** What holds without a flag. */
+  /** The value that applies without a flag. */
   public Value value(Setting setting) {
     String variable = environment.getOrDefault(setting.variable(), "");
     if (!variable.isEmpty()) {

@@ -1,6 +1,6 @@
 /**
- * What holds where no flag says otherwise: the environment, then the profile in use, then a
- * default; and the file that profiles are kept in.
+ * Settings and the profile file. The order of precedence is: flag, environment, current profile,
+ * default.
  */
 @NullMarked
 package io.flotilla.cli.settings;

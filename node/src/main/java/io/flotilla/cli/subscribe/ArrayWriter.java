@@ -3,7 +3,10 @@ package io.flotilla.cli.subscribe;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.client.ReceivedEvent;
 
-/** One JSON array, an event a line; complete when the command ends by itself. */
+/**
+ * Writes one JSON array, with one event per line. The array is complete if the command ends
+ * normally.
+ */
 final class ArrayWriter implements EventWriter {
 
   private final Terminal terminal;

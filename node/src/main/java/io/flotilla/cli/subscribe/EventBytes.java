@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** What the bytes of a key or value may be shown as. Stateless. */
+/** Decides how the bytes of a key or value can be displayed. Stateless. */
 final class EventBytes {
 
   private EventBytes() {}
@@ -26,8 +26,8 @@ final class EventBytes {
   }
 
   /**
-   * The bytes are a JSON object or array exactly as {@code publish --format ndjson} would store it,
-   * so that they can be shown as such and, published again, become the same bytes.
+   * Whether the bytes are a JSON object or array exactly as {@code publish --format ndjson} would
+   * store it. Such bytes can be shown as JSON and published again unchanged.
    */
   static boolean isCompactJson(byte[] bytes) {
     if (bytes.length < 2 || (bytes[0] != '{' && bytes[0] != '[')) {

@@ -19,12 +19,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes an event as one line of JSON that {@code publish --format ndjson} takes back unchanged.
+ * Writes an event as one line of JSON that {@code publish --format ndjson} accepts unchanged.
  * Stateless.
  */
 final class EventJson {
 
-  /** The shape of it, for the schema. */
+  /** The JSON fields, for the schema. */
   @Doc(
       "An event. Bytes that are not UTF-8 come as key_base64, value_base64 and headers_base64"
           + " instead.")
@@ -35,9 +35,11 @@ final class EventJson {
       @Doc("When it happened, by the producer's clock.") Instant timestamp,
       @Doc("When the leader appended it.") Instant appendTime,
       @Doc("The key; null: none.") @Nullable String key,
-      @Doc("A compact JSON object or array as such, anything else as a string; null: a tombstone.")
+      @Doc(
+              "The value: JSON if it is a compact JSON object or array, else a string; null: a"
+                  + " tombstone.")
           @Nullable Object value,
-      @Doc("By name, each a string, or a list of strings where a name is repeated.")
+      @Doc("The headers by name. Each is a string, or a list of strings if the name is repeated.")
           Map<String, String> headers) {}
 
   private EventJson() {}

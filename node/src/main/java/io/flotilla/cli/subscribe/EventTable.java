@@ -7,8 +7,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A table that is written while it grows: its columns have fixed widths, for the next event is not
- * known. Only the last column is cut to fit, and not when wide.
+ * Prints events as table rows as they arrive. Columns have fixed widths, because later events are
+ * not known yet. Only the last column is truncated, and not in wide output.
  */
 final class EventTable implements EventWriter {
 

@@ -5,23 +5,23 @@ import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
 import io.flotilla.client.ReceivedEvent;
 
-/** Writes events one by one in one of the forms. Confined to the command's thread. */
+/** Writes events one by one in one of the output formats. Confined to the command's thread. */
 public interface EventWriter {
 
-  /** Before the first event. */
+  /** Called before the first event. */
   default void begin() {}
 
   void write(ReceivedEvent event);
 
-  /** After the last event. */
+  /** Called after the last event. */
   default void end() {}
 
-  /** The JSON of a list of events. */
+  /** The JSON shape of a list of events. */
   static Shape shape() {
     return Shape.listOf(EventJson.Shape.class);
   }
 
-  /** For a single event: as JSON it is an object. */
+  /** The writer for a single event, whose JSON is an object instead of a list. */
   static EventWriter one(Printer printer) {
     return printer.format().kind() == Format.Kind.JSON
         ? event -> printer.terminal().line(EventJson.line(event))
@@ -29,9 +29,9 @@ public interface EventWriter {
   }
 
   /**
-   * The writer for the format that was asked for.
+   * The writer for the requested format.
    *
-   * @param topics events of several topics may come: tables tell which
+   * @param topics whether events may come from several topics; tables then show the topic
    */
   static EventWriter of(Printer printer, boolean utc, boolean topics) {
     return switch (printer.format().kind()) {

@@ -2,27 +2,31 @@ package io.flotilla.cli.subscribe;
 
 import picocli.CommandLine.Option;
 
-/** The options of reading as a member of a consumer group. Filled by the parser, then only read. */
+/**
+ * The options for reading as a member of a consumer group. Filled by the parser, then only read.
+ */
 final class GroupFlags {
 
   @Option(
       names = {"-g", "--group"},
       paramLabel = "NAME",
       description =
-          "Shares the events out with all others that read as this consumer group, and commits what"
-              + " was written; on a pipe, what its reader has taken and stayed for.")
+          "Reads as a member of this consumer group, and commits the offsets of printed events. If"
+              + " the output is piped, an offset is committed only after the receiving process has"
+              + " read the event, and only if that process is still running.")
   String group = "";
 
   @Option(
       names = "--instance-id",
       paramLabel = "ID",
       description =
-          "With --group: names this reader across restarts, so that its partitions wait for it.")
+          "With --group: a static member id, so that this reader keeps its partitions across"
+              + " restarts.")
   String instanceId = "";
 
   @Option(
       names = {"-q", "--quiet"},
-      description = "With --group: says nothing about partitions that come and go.")
+      description = "With --group: does not report changes of the partition assignment.")
   boolean quiet;
 
   boolean none() {

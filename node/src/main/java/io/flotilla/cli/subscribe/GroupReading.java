@@ -20,16 +20,19 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows events as a member of a consumer group, and commits those that were taken by whoever reads
- * them: what waits in a pipe when its reader ends is for the next one. Confined to the command's
- * thread.
+ * Prints events as a member of a consumer group. If output is a pipe, it commits only the events
+ * that the next process has read. Events left in the pipe when that process exits are delivered
+ * again. Confined to the command's thread.
  */
 final class GroupReading implements GroupListener {
 
-  /** Between two looks at the reader; one that went away within it, as head does, took nothing. */
+  /**
+   * The interval between checks of the pipe. If the reader exits within an interval, as head does,
+   * the events that it read in that interval are not committed.
+   */
   private static final Duration LOOK = Duration.ofMillis(200);
 
-  /** So long without a partition, and its user is told why nothing comes. */
+  /** After this time without a partition, a note explains why no events arrive. */
   private static final Duration IDLE = Duration.ofSeconds(3);
 
   private final EventWriter writer;
@@ -46,9 +49,9 @@ final class GroupReading implements GroupListener {
   private boolean idleTold;
 
   /**
-   * @param max ends after this many events
-   * @param quiet says nothing about partitions
-   * @param latest begins with new events where nothing is committed
+   * @param max stops after this many events
+   * @param quiet prints no notes about partitions
+   * @param latest starts at the end of partitions that have no committed offset
    */
   GroupReading(
       FlotillaClient client,
@@ -87,7 +90,7 @@ final class GroupReading implements GroupListener {
     }
   }
 
-  /** Commits what had been taken at the last look, if the reader is still there. */
+  /** Commits the events that were consumed from the pipe at the last check, if it is still open. */
   private void look() {
     long now = System.nanoTime();
     if (now - nextLook >= 0) {
@@ -99,7 +102,7 @@ final class GroupReading implements GroupListener {
     }
   }
 
-  /** A group has no work for more members than partitions. */
+  /** Notes that no partition is assigned, as when a group has more members than partitions. */
   private void tellIdle(long now) {
     if (!consumer.assignment().isEmpty() || consumer.memberId().isEmpty()) {
       idleSince = now;
@@ -110,7 +113,7 @@ final class GroupReading implements GroupListener {
     }
   }
 
-  /** What cannot be committed now, as after this machine slept, is tried again with the next. */
+  /** A failed commit, for example after this machine slept, is retried with the next commit. */
   private void commit(Map<TopicPartition, Long> offsets) {
     due.putAll(offsets);
     if (due.isEmpty()) {

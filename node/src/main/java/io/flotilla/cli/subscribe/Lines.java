@@ -2,7 +2,7 @@ package io.flotilla.cli.subscribe;
 
 import java.nio.charset.StandardCharsets;
 
-/** Text as the bytes that are written. Stateless. */
+/** Encodes text as bytes for output. Stateless. */
 final class Lines {
 
   static final byte[] LINE_FEED = {'\n'};

@@ -24,7 +24,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code flotilla subscribe TOPIC…}: alone, or with {@code --group} as a member of a group. */
+/**
+ * {@code flotilla subscribe TOPIC…}: reads as a standalone consumer, or with {@code --group} as a
+ * member of a consumer group.
+ */
 @Command
 @Examples(
     value = {
@@ -41,7 +44,7 @@ public final class SubscribeCommand extends ClusterAction {
       paramLabel = "TOPIC",
       arity = "1..*",
       description =
-          "The topic; with --group also several, and patterns in which * stands for anything.")
+          "The topic; with --group also several topics, and patterns with * as a wildcard.")
   List<String> topics = List.of();
 
   @ArgGroup(validate = false, heading = "%nConsumer group:%n", order = 80)
@@ -61,16 +64,17 @@ public final class SubscribeCommand extends ClusterAction {
       description =
           "Where to begin: "
               + PositionConverter.FORMS
-              + ". Default: latest. With --group: where the group has committed nothing yet.")
+              + ". Default: latest. With --group it applies only to partitions without a"
+              + " committed offset.")
   StartPosition from = StartPosition.latest();
 
   @Option(
       names = {"-n", "--max"},
       paramLabel = "N",
-      description = "Ends after this many events.")
+      description = "Stops after this many events.")
   long max = NO_MAX;
 
-  @Option(names = "--until-end", description = "Ends at the events that are stored now.")
+  @Option(names = "--until-end", description = "Stops at the current end of the topic.")
   boolean untilEnd;
 
   private static final long NO_MAX = -1;
@@ -119,7 +123,7 @@ public final class SubscribeCommand extends ClusterAction {
   private void asMember(FlotillaClient client, Printer printer) {
     EventWriter writer = EventWriter.of(printer, utc(), true);
     GroupOptions.Builder options = groupOptions();
-    var unused = client.admin().describeCluster(false); // Fails early when nobody is there.
+    var unused = client.admin().describeCluster(false); // Fails early if unreachable.
     long most = max == NO_MAX ? Long.MAX_VALUE : max;
     boolean latest = from.equals(StartPosition.latest());
     new GroupReading(client, options, writer, printer.terminal(), most, member.quiet, latest).run();
@@ -145,14 +149,14 @@ public final class SubscribeCommand extends ClusterAction {
           missed = subscriber.missed();
           printer.terminal().note("note: " + missed + " events were removed before they were read");
         }
-        var unused = printer.terminal().taken(); // Ends this when nobody reads any more.
+        var unused = printer.terminal().taken(); // Throws if the pipe is closed.
       }
       writer.end();
       printer.terminal().flush();
     }
   }
 
-  /** Fails early, and within --timeout, when it cannot work. */
+  /** Checks the topic first, so that the command fails early and within --timeout. */
   private static void demand(FlotillaClient client, String topic) {
     try {
       client.admin().describeTopic(topic);

@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A line of the user's own form, with fields in double braces. Read once, then only filled in.
- * Keys, values and headers are written as the bytes they are; between the fields {@code \t}, {@code
- * \n} and {@code \\} mean what they mean to printf.
+ * Writes each event with the user's template, which has fields in double braces. The template is
+ * parsed once. Keys, values and headers are written as raw bytes. Between the fields, {@code \t},
+ * {@code \n} and {@code \\} work as in printf.
  */
 final class TemplateWriter implements EventWriter {
 

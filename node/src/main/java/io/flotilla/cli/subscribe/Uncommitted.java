@@ -9,16 +9,17 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The events that were written and are not committed yet, in the order of writing. As many as are
- * written between two commits, or fit into a pipe. Confined to the command's thread.
+ * The events that were printed but whose offsets are not committed yet, in output order. Their
+ * number is bounded by the output between two commits, or by the pipe's capacity. Confined to the
+ * command's thread.
  */
 final class Uncommitted {
 
   /**
    * An event.
    *
-   * @param next the offset behind it
-   * @param end how many bytes had been written with it
+   * @param next the offset after it
+   * @param end total bytes written, up to and including this event
    */
   private record Written(TopicPartition partition, long next, long end) {}
 
@@ -29,7 +30,7 @@ final class Uncommitted {
     events.add(new Written(partition, event.offset() + 1, end));
   }
 
-  /** Takes out what lies within the first so many bytes; the offsets to commit for it. */
+  /** Removes the events within the first {@code bytes} of output. Returns the offsets to commit. */
   Map<TopicPartition, Long> within(long bytes) {
     Map<TopicPartition, Long> offsets = new HashMap<>();
     while (!events.isEmpty() && events.element().end() <= bytes) {
@@ -39,7 +40,9 @@ final class Uncommitted {
     return offsets;
   }
 
-  /** Takes out what belongs to these partitions, which others go on with; how many events. */
+  /**
+   * Removes the events of these partitions, which other members take over. Returns their number.
+   */
   int forget(Set<TopicPartition> partitions) {
     int before = events.size();
     events.removeIf(event -> partitions.contains(event.partition()));

@@ -3,7 +3,7 @@ package io.flotilla.cli.subscribe;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.client.ReceivedEvent;
 
-/** The bytes of the value and a line feed; a tombstone is an empty line. */
+/** Writes the bytes of each value and a line feed. A tombstone is an empty line. */
 final class ValueWriter implements EventWriter {
 
   private final Terminal terminal;

@@ -1,5 +1,6 @@
 /**
- * Events out: positions as people write them, events as values, lines of JSON, tables, templates.
+ * The {@code subscribe} command: reads from a position and prints events as values, JSON lines,
+ * tables or templates.
  */
 @NullMarked
 package io.flotilla.cli.subscribe;

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads single keys, after {@code stty} has turned off the terminal's line buffering. The terminal
- * is restored on close, and by a hook when the process is interrupted. Without a terminal, or
- * without stty, it hears nothing. Confined to the command's thread, but for the hook.
+ * is restored on close, and by a shutdown hook when the process is interrupted. Without a terminal,
+ * or without stty, it reads no keys. Confined to the command's thread, except for the hook.
  */
 final class Keyboard implements AutoCloseable {
 
@@ -39,12 +39,12 @@ final class Keyboard implements AutoCloseable {
     return keyboard;
   }
 
-  /** Keys are heard. */
+  /** Whether single keys can be read. */
   boolean hears() {
     return before != null;
   }
 
-  /** Waits for a while; true as soon as q is pressed. */
+  /** Waits up to this duration. Returns true as soon as q is pressed. */
   boolean quitWithin(Duration time) throws IOException {
     long deadline = System.nanoTime() + time.toNanos();
     while (System.nanoTime() - deadline < 0) {
@@ -65,7 +65,7 @@ final class Keyboard implements AutoCloseable {
     }
   }
 
-  /** What it says; null when it could not be asked. */
+  /** Runs {@code stty} and returns its output; null if it failed. */
   private static @Nullable String stty(String... words) {
     List<String> command = new ArrayList<>(List.of("stty"));
     command.addAll(List.of(words));

@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code flotilla top}: drawn over itself on a terminal, a line of JSON a sample elsewhere. */
+/**
+ * {@code flotilla top}: redraws its tables on a terminal. Otherwise it prints one line of JSON per
+ * sample.
+ */
 @Command
 @Examples(
     value = {
@@ -42,7 +45,7 @@ public final class TopCommand extends ClusterAction {
   @Option(
       names = {"-n", "--max"},
       paramLabel = "N",
-      description = "Ends after so many samples. Default: when q or Ctrl-C is pressed.")
+      description = "Stops after this many samples. Default: when q or Ctrl-C is pressed.")
   long max = Long.MAX_VALUE;
 
   private @Nullable ClusterSample before;

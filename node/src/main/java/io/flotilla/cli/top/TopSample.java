@@ -16,19 +16,19 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** What {@code top} shows at one moment. Rates are null until there were two moments. */
+/** One sample of {@code top}. Rates are null in the first sample. */
 @Doc("The cluster at one moment. Rates are null in the first sample.")
 record TopSample(
     @Doc("When it was taken.") Instant time,
     @Doc("The cluster's id.") String clusterId,
     @Doc("The nodes, by id.") List<NodeRow> nodes,
-    @Doc("The topics with the most events a second, at most ten.") List<TopicRow> topics,
+    @Doc("The topics with the most events per second, at most ten.") List<TopicRow> topics,
     @Doc("How many topics there are.") int topicCount,
-    @Doc("Not all replicas were told, so that figures of topics and nodes are too low.")
+    @Doc("The list of replicas was truncated, so the figures of topics and nodes are too low.")
         boolean truncated,
-    @Doc("The groups whose oldest event waits longest, at most ten.") List<GroupRow> groups,
+    @Doc("The groups with the longest lag in time, at most ten.") List<GroupRow> groups,
     @Doc("How many groups there are.") int groupCount,
-    @Doc("How many of them were asked for this sample; the others are as they were before.")
+    @Doc("How many groups were queried for this sample. The others keep their previous values.")
         int groupsAsked) {
 
   /** One node. */
@@ -39,19 +39,19 @@ record TopSample(
       @Doc("up, unreachable or unknown.") String state,
       @Doc("How many partitions it leads.") int leaders,
       @Doc("How many replicas it holds.") int replicas,
-      @Doc("Events a second published to the partitions that it leads.")
+      @Doc("Events per second published to the partitions that it leads.")
           @Nullable Double publishedPerSecond,
-      @Doc("How many events its replicas are behind their leaders, all together.") long lagEvents,
-      @Doc("Bytes that it can still write; null while it is silent.")
+      @Doc("How many events its replicas are behind their leaders, in total.") long lagEvents,
+      @Doc("Free disk space, in bytes; null if the node does not respond.")
           @Nullable Long diskFreeBytes) {}
 
   /** One topic. */
   @Doc("A topic.")
   record TopicRow(
       @Doc("Its name.") String topic,
-      @Doc("How many of its partitions were told.") int partitions,
-      @Doc("Offsets that are kept, all partitions together.") long events,
-      @Doc("Events a second published to it.") @Nullable Double publishedPerSecond) {}
+      @Doc("How many of its partitions were reported.") int partitions,
+      @Doc("Retained offsets, summed over all partitions.") long events,
+      @Doc("Events per second published to it.") @Nullable Double publishedPerSecond) {}
 
   /** One group. */
   @Doc("A consumer group.")
@@ -61,16 +61,17 @@ record TopSample(
       @Doc("How many members.") int members,
       @Doc("Events that it has not committed.") long lagEvents,
       @Doc("How long the oldest of them has been waiting.") long lagMs,
-      @Doc("Events a second that it commits, of late.") double consumedPerSecond,
-      @Doc("At these rates the lag will not go in some partition.") boolean fallingBehind) {}
+      @Doc("Its recent commit rate, in events per second.") double consumedPerSecond,
+      @Doc("At these rates it will not catch up in at least one partition.")
+          boolean fallingBehind) {}
 
   private static final int ROWS = 10;
 
-  /** A description of a cluster names no more replicas. */
+  /** The maximum number of replicas in a cluster description. */
   private static final int REPLICAS_TOLD_MAX = 10_000;
 
   /**
-   * What is shown of samples.
+   * Builds the output from the samples.
    *
    * @param asked how many groups were sampled this time
    */

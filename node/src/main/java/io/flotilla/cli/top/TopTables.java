@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The tables that {@code top} shows.
  *
- * @param utc times in UTC
- * @param wide all columns
- * @param hint how it ends, part of the first line
+ * @param utc whether to show times in UTC
+ * @param wide whether to show all columns
+ * @param hint how to quit; shown in the first line
  */
 record TopTables(boolean utc, boolean wide, String hint) {
 

@@ -1,4 +1,4 @@
-/** The cluster as it works: nodes, the busiest topics, the groups that are furthest behind. */
+/** A live view of the cluster: nodes, the busiest topics, the groups that are furthest behind. */
 @NullMarked
 package io.flotilla.cli.top;
 

@@ -5,7 +5,7 @@ import io.flotilla.client.StartPosition;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Reads where to cut: an offset, {@code latest}, or a time as elsewhere. */
+/** Parses the trim position: an offset, {@code latest}, or a time as in other commands. */
 final class BeforeConverter implements ITypeConverter<StartPosition> {
 
   static final String FORMS = "OFFSET, latest, time:2026-11-22T10:00:00Z, or -7d for a week ago";

@@ -19,14 +19,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import picocli.CommandLine.TypeConversionException;
 
-/** Settings of a topic as the command line reads and writes them. Stateless. */
+/** Parses and formats topic settings for the command line. Stateless. */
 final class SettingText {
 
   static final String FORMS =
-      "retention.time=7d (or unlimited): keep events so long; retention.bytes=1GiB (or unlimited):"
-          + " keep so much of each partition; cleanup=delete|compact|both: by age and size, or by"
-          + " key; compaction.lag.min=1m, compaction.lag.max=1d, compaction.dirty.percent=50,"
-          + " tombstone.retention=1d. Repeatable.";
+      "retention.time=7d (or unlimited): how long events are kept. retention.bytes=1GiB (or"
+          + " unlimited): how much is kept per partition. cleanup=delete|compact|both: delete by"
+          + " age and size, compact by key. Also: compaction.lag.min=1m, compaction.lag.max=1d,"
+          + " compaction.dirty.percent=50, tombstone.retention=1d. Repeatable.";
 
   private static final String UNLIMITED = "unlimited";
   private static final Pattern SIZE = Pattern.compile("(\\d{1,15})(B|KiB|MiB|GiB|TiB)?");
@@ -146,7 +146,7 @@ final class SettingText {
         "use for example --set retention.bytes=1GiB or --set retention.bytes=unlimited");
   }
 
-  /** A setting's value as it can be given back to {@code --set}. */
+  /** A setting's value in the form that {@code --set} accepts. */
   static String value(TopicSettings settings, Name name) {
     Object value = settings.get(name);
     if (value instanceof Duration time) {

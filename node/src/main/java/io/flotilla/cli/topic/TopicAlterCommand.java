@@ -24,7 +24,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code flotilla topic alter NAME}: shows what changes, and changes it. */
+/** {@code flotilla topic alter NAME}: shows the changes and applies them. */
 @Command
 @Examples(
     value = {
@@ -35,22 +35,22 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla topic describe", "flotilla topic trim"})
 final class TopicAlterCommand extends ClusterAction {
 
-  /** The answer. */
-  @Doc("What changed, or would.")
+  /** The command's output. */
+  @Doc("The changes that were made, or would be.")
   record Answer(
       @Doc("The topic's name.") String name,
       @Doc("Its id.") long topicId,
-      @Doc("What differs now; nothing when it was so already.") List<Change> changes,
+      @Doc("The changes; empty if the topic already had these values.") List<Change> changes,
       @Doc("False with --dry-run.") boolean altered) {}
 
   /** One setting that differs, or the number of partitions or replicas. */
-  @Doc("A setting that differs, or the number of partitions or replicas.")
+  @Doc("A change of a setting, or of the number of partitions or replicas.")
   record Change(
-      @Doc("Its name; partitions; replicas.") String name,
-      @Doc("The value that was in force.") String before,
-      @Doc("Who said so: topic or default.") String sourceBefore,
-      @Doc("The value that is in force.") String after,
-      @Doc("Who says so: topic or default.") String sourceAfter) {}
+      @Doc("The setting's name, or partitions, or replicas.") String name,
+      @Doc("The previous effective value.") String before,
+      @Doc("The source of the previous value: topic or default.") String sourceBefore,
+      @Doc("The new effective value.") String after,
+      @Doc("The source of the value: topic or default.") String sourceAfter) {}
 
   @Parameters(paramLabel = "NAME", description = "The topic.")
   String name = "";
@@ -61,7 +61,7 @@ final class TopicAlterCommand extends ClusterAction {
   @Option(
       names = "--reset",
       paramLabel = "K",
-      description = "Back to the cluster's default. Repeatable.")
+      description = "Resets a setting to the cluster's default. Repeatable.")
   List<String> reset = new ArrayList<>();
 
   @Option(
@@ -76,12 +76,12 @@ final class TopicAlterCommand extends ClusterAction {
       names = "--replicas",
       paramLabel = "N",
       description =
-          "Has N replicas of each partition. They are copied, or given up, after the answer.")
+          "Sets the replication factor. Replicas are added or removed after the command returns.")
   int replicas;
 
   @Option(
       names = {"-y", "--yes"},
-      description = "Does not ask before partitions are added.")
+      description = "Adds partitions without asking for confirmation.")
   boolean yes;
 
   @Option(names = "--dry-run", description = "Shows what would change; then exits with 3.")

@@ -26,15 +26,19 @@ public final class TopicCommand {
             () -> new TopicDescribeCommand())
         .with(
             "alter",
-            "Changes settings of a topic while it runs, or adds partitions.",
+            "Changes settings of a topic without downtime, or adds partitions.",
             () -> new TopicAlterCommand())
         .with(
-            "trim", "Deletes the oldest events of a topic, for good.", () -> new TopicTrimCommand())
+            "trim",
+            "Permanently deletes the oldest events of a topic.",
+            () -> new TopicTrimCommand())
         .with(
             "move-leader",
-            "Hands the leadership of a partition to another of its nodes.",
+            "Transfers the leadership of a partition to another replica.",
             () -> new TopicMoveLeaderCommand())
         .with(
-            "delete", "Deletes topics and their events, for good.", () -> new TopicDeleteCommand());
+            "delete",
+            "Permanently deletes topics and their events.",
+            () -> new TopicDeleteCommand());
   }
 }

@@ -31,23 +31,23 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla topic describe", "flotilla publish"})
 final class TopicCreateCommand extends ClusterAction {
 
-  /** The answer. */
+  /** The command's output. */
   @Doc("A topic, as created.")
   record Answer(
       @Doc("Its name.") String name,
-      @Doc("Its id; null when it was only validated, or refused.") @Nullable Long topicId,
+      @Doc("Its id; null when it was only validated, or rejected.") @Nullable Long topicId,
       @Doc("How many partitions.") int partitions,
       @Doc("How many replicas each has.") int replicas,
-      @Doc("False when it was only validated, or refused.") boolean created,
+      @Doc("False when it was only validated, or rejected.") boolean created,
       @Doc("Every partition has a leader.") boolean ready,
-      @Doc("Why it was refused, as `flotilla explain error` knows it; null: it was not.")
+      @Doc("The error reason, for `flotilla explain error`; null unless it was rejected.")
           @Nullable String refused) {}
 
   @Parameters(
       paramLabel = "NAME",
       arity = "1..*",
       description =
-          "Letters, digits, '.', '_', '-'; at most 200 characters. Several are created at once.")
+          "Letters, digits, '.', '_', '-'; at most 200 characters. Several topics can be given.")
   List<String> names = List.of();
 
   @Option(names = "--partitions", paramLabel = "N", description = "1 to 5,000. Default: 1.")
@@ -62,13 +62,16 @@ final class TopicCreateCommand extends ClusterAction {
   @Option(
       names = "--own-groups",
       description =
-          "No other topic shares its Raft groups: busy neighbours do not slow it. Costs memory.")
+          "Gives the topic dedicated Raft groups, so that other busy topics do not slow it."
+              + " Costs memory.")
   boolean ownGroups;
 
   @Option(names = "--set", paramLabel = "K=V", description = SettingText.FORMS)
   Map<String, String> set = new LinkedHashMap<>();
 
-  @Option(names = "--validate-only", description = "Checks everything, creates nothing.")
+  @Option(
+      names = "--validate-only",
+      description = "Validates the request without creating the topic.")
   boolean validateOnly;
 
   @Override

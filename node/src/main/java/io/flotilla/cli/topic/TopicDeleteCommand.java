@@ -26,8 +26,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code flotilla topic delete NAME...}: asks for the name to be typed, or how many there are, or
- * demands {@code --yes}.
+ * {@code flotilla topic delete NAME...}: asks for the name or the number of topics to be typed, or
+ * requires {@code --yes}.
  */
 @Command
 @Examples(
@@ -39,25 +39,25 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla topic list"})
 final class TopicDeleteCommand extends ClusterAction {
 
-  /** The answer. */
-  @Doc("A topic that is gone, or would be.")
+  /** The command's output. */
+  @Doc("A topic that was deleted, or would be.")
   record Answer(
       @Doc("The name it had.") String name,
       @Doc("The id it had; 0 when there is none.") long topicId,
       @Doc("How many partitions it had.") int partitions,
-      @Doc("False with --dry-run, or when it was refused.") boolean deleted,
-      @Doc("Why it was refused, as `flotilla explain error` knows it; null: it was not.")
+      @Doc("False with --dry-run, or when the deletion was rejected.") boolean deleted,
+      @Doc("The error reason, for `flotilla explain error`; null unless it was rejected.")
           @Nullable String refused) {}
 
   @Parameters(
       paramLabel = "NAME",
       arity = "1..*",
-      description = "The topic. Several are deleted at once.")
+      description = "The topic. Several topics can be given.")
   List<String> names = List.of();
 
   @Option(
       names = {"-y", "--yes"},
-      description = "Does not ask; needed when nobody is there to be asked.")
+      description = "Does not ask for confirmation. Required without a terminal.")
   boolean yes;
 
   @Option(names = "--dry-run", description = "Shows what would be deleted, and exits with 3.")
@@ -100,7 +100,7 @@ final class TopicDeleteCommand extends ClusterAction {
     return refused ? ExitCode.NO : dryRun ? ExitCode.WOULD_CHANGE : ExitCode.DONE;
   }
 
-  /** Those of the names that there are; a single one must be there. */
+  /** Describes the named topics that exist. If only one is named, throws if it does not exist. */
   private Map<String, TopicDescription> known(Admin admin) {
     Set<String> wanted = Set.copyOf(names);
     List<TopicDescription> found =
@@ -122,7 +122,7 @@ final class TopicDeleteCommand extends ClusterAction {
 
   private static TopicResult unknown(String name, Admin admin) {
     try {
-      return new TopicResult(name, 0, admin.describeTopic(name), null); // It has come meanwhile.
+      return new TopicResult(name, 0, admin.describeTopic(name), null); // Just created.
     } catch (FlotillaClientException refusal) {
       return new TopicResult(name, 0, null, refusal);
     }

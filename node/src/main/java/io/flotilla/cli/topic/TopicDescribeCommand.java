@@ -68,7 +68,7 @@ final class TopicDescribeCommand extends WatchableAction {
     printer.one(detail, d -> text(d, printer.wide()));
   }
 
-  /** Offsets by partition; none, and a note, while a partition has no leader who could tell. */
+  /** Offsets by partition. If a partition has no leader, returns none and prints a note. */
   private Map<Integer, Long> offsets(Admin admin, StartPosition position, Printer printer) {
     Map<Integer, Long> offsets = new HashMap<>();
     try {

@@ -5,11 +5,11 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A topic with its partitions, as {@code topic describe} answers. */
+/** The output of {@code topic describe}: a topic with its partitions. */
 @Doc("A topic with its partitions.")
 record TopicDetail(
     @Doc("Its name.") String name,
-    @Doc("Its id, never used again.") long topicId,
+    @Doc("Its id, which is never reused.") long topicId,
     @Doc("How many partitions.") int partitionCount,
     @Doc("How many replicas each has.") int replicationFactor,
     @Doc("When it was created.") Instant created,
@@ -20,19 +20,19 @@ record TopicDetail(
   @Doc("A setting.")
   record SettingRow(
       @Doc("Its name.") String name,
-      @Doc("Its value in force, as --set takes it.") String value,
-      @Doc("Who says so: topic or default.") String source) {}
+      @Doc("Its effective value, in the format of --set.") String value,
+      @Doc("The source of the value: topic or default.") String source) {}
 
   /** One partition. */
   @Doc("A partition.")
   record PartitionRow(
       @Doc("Its number.") int partition,
-      @Doc("The Raft group that carries it.") long group,
+      @Doc("The Raft group that replicates it.") long group,
       @Doc("The nodes that hold a replica; the first is the preferred leader.")
           List<Integer> replicas,
       @Doc("The node that leads; null when none is known.") @Nullable Integer leader,
       @Doc("The term in which it leads.") @Nullable Long term,
-      @Doc("The first offset that is kept; null when nobody could say.") @Nullable Long logStart,
-      @Doc("The offset that the next event gets; null when nobody could say.")
+      @Doc("The first retained offset; null if no node reported it.") @Nullable Long logStart,
+      @Doc("The offset that the next event gets; null if no node reported it.")
           @Nullable Long end) {}
 }

@@ -24,7 +24,7 @@ final class TopicListCommand extends WatchableAction {
   @Doc("A topic.")
   record Row(
       @Doc("Its name.") String name,
-      @Doc("Its id, never used again.") long topicId,
+      @Doc("Its id, which is never reused.") long topicId,
       @Doc("How many partitions.") int partitions,
       @Doc("How many replicas each has.") int replicas,
       @Doc("When it was created.") Instant created) {}

@@ -25,17 +25,17 @@ import picocli.CommandLine.Parameters;
     seeAlso = {"flotilla topic describe", "flotilla cluster describe"})
 final class TopicMoveLeaderCommand extends ClusterAction {
 
-  /** The answer. */
-  @Doc("Who leads, or would.")
+  /** The command's output. */
+  @Doc("The leader after the move, or after the planned move.")
   record Answer(
       @Doc("The topic's name.") String name,
       @Doc("The partition that was named.") int partition,
       @Doc("The node that is the preferred leader.") int node,
-      @Doc("It leads now; false: it will as soon as it answers and has nearly everything.")
+      @Doc("Whether it leads now. If not, it will once it responds and has nearly caught up.")
           boolean leads,
-      @Doc("Partitions of the topic that move together, those of one Raft group.")
+      @Doc("The topic's partitions that move together, because they share a Raft group.")
           List<Integer> partitions,
-      @Doc("How many partitions of other topics share that group, and move along.")
+      @Doc("How many partitions of other topics share that group, and also move.")
           int otherPartitions,
       @Doc("False with --dry-run.") boolean moved) {}
 
@@ -46,17 +46,21 @@ final class TopicMoveLeaderCommand extends ClusterAction {
       names = "--partition",
       paramLabel = "P",
       required = true,
-      description = "The partition. Those that share a Raft group with it move along.")
+      description = "The partition. Other partitions in the same Raft group get the same leader.")
   int partition;
 
   @Option(
       names = "--to",
       paramLabel = "NODE",
       required = true,
-      description = "The id of a node with a replica of it. It stays the preferred leader.")
+      description =
+          "Node id of the new leader. The node must hold a replica, and becomes the preferred"
+              + " leader.")
   int node;
 
-  @Option(names = "--dry-run", description = "Checks everything; then exits with 3.")
+  @Option(
+      names = "--dry-run",
+      description = "Validates the move without making it; then exits with 3.")
   boolean dryRun;
 
   @Override

@@ -10,18 +10,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Of several topics, those that could not be created or deleted.
+ * The topics of a multi-topic request that could not be created or deleted.
  *
- * @param results of all of them
+ * @param results the results for all topics
  */
 record TopicRefusals(List<TopicResult> results) {
 
-  /** The topics, to go behind a verb. */
+  /** Names the topics, as the object of a verb in a message. */
   static String named(List<String> names) {
     return names.size() == 1 ? "topic \"" + names.get(0) + "\"" : Text.count(names.size(), "topic");
   }
 
-  /** The refusal of a single topic is that of the command. */
+  /** If the request had a single topic, throws its error as the command's error. */
   void throwOnly() {
     FlotillaClientException refusal = results.size() == 1 ? results.get(0).refusal() : null;
     if (refusal != null) {
@@ -29,7 +29,7 @@ record TopicRefusals(List<TopicResult> results) {
     }
   }
 
-  /** Names each, and why; whether there are any. */
+  /** Prints each rejected topic and the cause. Returns whether there are any. */
   boolean tell(Terminal terminal, String verb) {
     boolean any = false;
     for (TopicResult result : results) {
@@ -43,7 +43,7 @@ record TopicRefusals(List<TopicResult> results) {
     return any;
   }
 
-  /** Its name in the catalogue of errors; null when it was not refused. */
+  /** The error's name in the error catalogue; null if the topic was not rejected. */
   static @Nullable String reason(TopicResult result) {
     FlotillaClientException refusal = result.refusal();
     if (refusal == null) {

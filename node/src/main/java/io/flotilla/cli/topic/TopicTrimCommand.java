@@ -24,7 +24,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code flotilla topic trim NAME}: asks for the name to be typed, or demands {@code --yes}. */
+/** {@code flotilla topic trim NAME}: asks for the name to be typed, or requires {@code --yes}. */
 @Command
 @Examples(
     value = {
@@ -39,9 +39,9 @@ final class TopicTrimCommand extends ClusterAction {
   @Doc("A partition that was trimmed, or would be.")
   record Row(
       @Doc("Its number.") int partition,
-      @Doc("The first offset that was kept before.") long logStartBefore,
-      @Doc("The first offset that is kept.") long logStart,
-      @Doc("How many events go.") long events,
+      @Doc("The log start before trimming.") long logStartBefore,
+      @Doc("The log start: the first retained offset.") long logStart,
+      @Doc("How many events are deleted.") long events,
       @Doc("False with --dry-run.") boolean trimmed) {}
 
   @Parameters(paramLabel = "NAME", description = "The topic.")
@@ -50,7 +50,7 @@ final class TopicTrimCommand extends ClusterAction {
   @Option(
       names = "--partition",
       paramLabel = "P",
-      description = "Only this one. Repeatable. Default: all.")
+      description = "Only this partition. Repeatable. Default: all.")
   List<Integer> partitions = new ArrayList<>();
 
   @Option(
@@ -58,15 +58,15 @@ final class TopicTrimCommand extends ClusterAction {
       paramLabel = "WHERE",
       required = true,
       converter = BeforeConverter.class,
-      description = "Events before it go: " + BeforeConverter.FORMS + ".")
+      description = "Deletes the events before this position: " + BeforeConverter.FORMS + ".")
   StartPosition before = StartPosition.earliest();
 
   @Option(
       names = {"-y", "--yes"},
-      description = "Does not ask; needed when nobody is there to be asked.")
+      description = "Does not ask for confirmation. Required without a terminal.")
   boolean yes;
 
-  @Option(names = "--dry-run", description = "Shows what would go; then exits with 3.")
+  @Option(names = "--dry-run", description = "Shows what would be deleted; then exits with 3.")
   boolean dryRun;
 
   @Override
@@ -130,7 +130,7 @@ final class TopicTrimCommand extends ClusterAction {
             "the topic has the partitions 0 to " + (starts.size() - 1),
             "see them: flotilla topic describe " + name);
       }
-      // A time behind the last event: all events are before it.
+      // For a time after the last event, all events are trimmed.
       long cut =
           before instanceof StartPosition.AtOffset at
               ? at.offset()

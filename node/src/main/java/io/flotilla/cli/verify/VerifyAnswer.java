@@ -11,11 +11,12 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** What {@code verify} answers. */
+/** The output of {@code verify}. */
 @Doc("The replicas of a topic, compared byte by byte from log start to end.")
 record VerifyAnswer(
     @Doc("The topic.") String topic,
-    @Doc("Every replica answered, and all of a partition hold the same.") boolean equal,
+    @Doc("Every replica responded, and all replicas of each partition are identical.")
+        boolean equal,
     @Doc("The replicas, by partition and node.") List<ReplicaRow> replicas) {
 
   private static final int CHAIN_SHOWN = 12;
@@ -26,12 +27,13 @@ record VerifyAnswer(
       @Doc("The partition.") int partition,
       @Doc("The node that holds it.") int node,
       @Doc("equal, different, corrupt, behind or unreachable.") String verdict,
-      @Doc("The first offset it keeps.") @Nullable Long logStart,
-      @Doc("The first offset it cannot read yet.") @Nullable Long end,
+      @Doc("The log start: the first retained offset.") @Nullable Long logStart,
+      @Doc("The high watermark: the first offset it cannot read yet.") @Nullable Long end,
       @Doc("Events compared.") long events,
       @Doc("Batches compared.") long batches,
       @Doc("Stored bytes compared.") long bytes,
-      @Doc("Hash chain of all that was ever appended, at its end, in hexadecimal.") String chain,
+      @Doc("The last value of the hash chain over everything ever appended, in hexadecimal.")
+          String chain,
       @Doc("The first offset that differs or cannot be read.") @Nullable Long firstBad,
       @Doc("The verdict in words; empty when it is equal.") String detail) {
 

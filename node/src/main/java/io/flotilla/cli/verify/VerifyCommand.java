@@ -38,7 +38,7 @@ public final class VerifyCommand extends ClusterAction {
       paramLabel = "DURATION",
       defaultValue = "1h",
       converter = DurationConverter.class,
-      description = "Give a partition up after this time. Default: ${DEFAULT-VALUE}.")
+      description = "Timeout for each partition. Default: ${DEFAULT-VALUE}.")
   Duration within = Duration.ofHours(1);
 
   @Override

@@ -5,7 +5,7 @@ import io.flotilla.client.ReceivedEvent;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** All of an event; bytes become base64. */
+/** All fields of an event. Bytes are encoded as base64. */
 @SuppressWarnings("ArrayRecordComponent") // written as JSON, never compared
 record EventDetail(
     String topic,
@@ -18,7 +18,9 @@ record EventDetail(
     List<HeaderRow> headers,
     @Nullable Source producer) {
 
-  /** The producer that sent it; its id as text, for browsers' numbers are too short. */
+  /**
+   * The producer that sent it. Its id is a string, because JavaScript numbers lack the precision.
+   */
   record Source(String id, int epoch) {
     static @Nullable Source of(ReceivedEvent.@Nullable Origin origin) {
       return origin == null

@@ -16,15 +16,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * A browser's request for events, parsed from the URL.
  *
- * @param query which events
- * @param resume where an earlier search or live view has come to; empty = none
+ * @param query the events to return
+ * @param resume the position that an earlier search or live view reached; empty = none
  */
 record EventRequest(EventQuery query, Map<Integer, Long> resume) {
 
   private static final int LIMIT = 100;
   private static final int LIMIT_MAX = 1_000;
 
-  /** Throws IllegalArgumentException for what is no condition. */
+  /** Throws IllegalArgumentException for an invalid condition. */
   static EventRequest of(Params params) {
     String key = params.text("key", "");
     String where = params.text("where", "");
@@ -57,7 +57,7 @@ record EventRequest(EventQuery query, Map<Integer, Long> resume) {
     };
   }
 
-  /** As {@code partition:offset,…}. */
+  /** Parses {@code partition:offset,…}. */
   private static Map<Integer, Long> resume(String text) {
     Map<Integer, Long> resume = new TreeMap<>();
     if (!text.isEmpty()) {
@@ -73,7 +73,7 @@ record EventRequest(EventQuery query, Map<Integer, Long> resume) {
     return resume;
   }
 
-  /** Where to go on, as the address has it. */
+  /** Formats the positions to resume from, for the URL. */
   static String resumeText(Map<Integer, Long> positions) {
     return positions.entrySet().stream()
         .map(each -> each.getKey() + ":" + each.getValue())

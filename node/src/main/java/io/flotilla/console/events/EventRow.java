@@ -4,12 +4,12 @@ import io.flotilla.client.ReceivedEvent;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event in a list; the value is cut to a line.
+ * An event in a list; the value is truncated to one line.
  *
  * @param p its partition
- * @param o its offset, as text: it may be beyond what a browser counts exactly
+ * @param o its offset, as text: it may exceed the precision of a JavaScript number
  * @param t its timestamp, in milliseconds since 1970
- * @param a when it was appended, likewise
+ * @param a when it was appended, in the same unit
  * @param k its key; null = none
  * @param h how many headers it has
  * @param s bytes of its value; -1 = a tombstone

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
-/** Bytes of an event in a line: as text where they are text, else in hex. Stateless. */
+/** Formats an event's bytes as one line: as text if they are text, otherwise as hex. Stateless. */
 final class EventText {
 
   private static final int CHARS_MAX = 200;
@@ -18,7 +18,7 @@ final class EventText {
   private EventText() {}
 
   static String line(byte[] bytes) {
-    // A cut in the middle of a character is no fault of the text.
+    // Truncating in the middle of a character must not make the text count as binary.
     byte[] head = bytes.length <= 4 * CHARS_MAX ? bytes : Arrays.copyOf(bytes, 4 * CHARS_MAX);
     String text = decode(head, head.length < bytes.length);
     if (text == null) {

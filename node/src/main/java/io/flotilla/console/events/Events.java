@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** Events for browsers: a search, a live view, or one alone. Thread-safe. */
+/** Serves events to browsers: a search, a live view, or a single event. Thread-safe. */
 public final class Events {
 
   private static final Duration ONE_WITHIN = Duration.ofSeconds(5);
@@ -27,13 +27,13 @@ public final class Events {
     this.client = client;
   }
 
-  /** What a stream of events with these parameters sends. */
+  /** Creates the writer of an event stream with these parameters. */
   public Streams.Writer stream(Params params) {
     EventRequest request;
     try {
       request = EventRequest.of(params);
     } catch (IllegalArgumentException e) {
-      // Told on the stream: browsers do not show what else refuses one.
+      // Send the error on the stream, because browsers hide the body of an HTTP error there.
       return stream -> problem(stream, e);
     }
     boolean live = params.flag("live");
@@ -63,7 +63,7 @@ public final class Events {
     stream.send("problem", Answers.problem(null, String.valueOf(e.getMessage())));
   }
 
-  /** The event at an offset, or the next one that is kept. */
+  /** The event at an offset, or the next one that still exists. */
   public Object one(Params params) {
     int partition = params.integer("partition", 0, 0, Integer.MAX_VALUE);
     long offset = params.number("offset", 0, 0, Long.MAX_VALUE);

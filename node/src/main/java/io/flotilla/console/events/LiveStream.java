@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Follows a topic from its end, or from where an earlier view was: at most 200 events a second go
- * to the browser, the newest ones; the others are counted. One thread.
+ * Follows a topic from its end, or from the position of an earlier view. Sends the browser at most
+ * 200 events per second, the newest ones. Skipped events are only counted. Confined to one thread.
  */
 final class LiveStream {
 
@@ -26,16 +26,16 @@ final class LiveStream {
   private static final int QUIET_POLLS = 10;
   private static final long PLACE_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** With more partitions, where to go on does not fit into an address. */
+  /** With more partitions, the resume positions do not fit into a URL. */
   private static final int PLACE_PARTITIONS_MAX = 1_000;
 
   /**
-   * What came since the last one.
+   * The events since the previous update.
    *
    * @param rows oldest first
-   * @param seen events that fit the query since the beginning
-   * @param skipped of those, how many were not sent
-   * @param resume where to go on behind them, as the address has it; empty = not told each time
+   * @param seen events that matched the query since the start
+   * @param skipped how many of them were not sent
+   * @param resume the position after them, in its URL form; empty in some updates
    */
   record Flow(List<EventRow> rows, long seen, long skipped, String resume) {}
 

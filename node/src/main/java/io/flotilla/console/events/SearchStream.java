@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Sends what a search finds to a browser, and how far it is; in the end where to go on. Confined to
- * the stream's thread.
+ * Sends a search's results and progress to a browser, and finally the position to resume from.
+ * Confined to the stream's thread.
  */
 final class SearchStream {
 
@@ -21,14 +21,14 @@ final class SearchStream {
   private static final long TELL_NANOS = Duration.ofMillis(250).toNanos();
 
   /**
-   * How far a search is.
+   * The progress of a search.
    *
    * @param scanned offsets read
-   * @param total offsets that there are to read
+   * @param total offsets to read in total
    * @param found events found
    * @param reachedMs append time of the event read last; 0 = none yet
-   * @param ended why it ended: "done" (all is read), "limit", "time"; empty = it goes on
-   * @param resume where to go on, as the address has it; only when it ended before all was read
+   * @param ended why it ended: "done" (all is read), "limit", "time"; empty = still running
+   * @param resume the position to resume from, in its URL form; set only if the search ended early
    */
   record Status(
       long scanned, long total, long found, long reachedMs, String ended, String resume) {}

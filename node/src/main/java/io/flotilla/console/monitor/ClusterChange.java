@@ -1,10 +1,10 @@
 package io.flotilla.console.monitor;
 
 /**
- * A change in the cluster, such as a node that does not answer any more.
+ * A change in the cluster, such as a node that stopped responding.
  *
  * @param atMs when it was seen, in milliseconds since 1970
- * @param text in words
- * @param link the page that shows more, as the address behind the hash; empty = none
+ * @param text a description
+ * @param link the page that shows more, as a URL fragment; empty = none
  */
 public record ClusterChange(long atMs, String text, String link) {}

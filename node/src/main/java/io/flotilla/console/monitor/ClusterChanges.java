@@ -20,7 +20,7 @@ final class ClusterChanges {
 
   private final Deque<ClusterChange> kept = new ArrayDeque<>();
 
-  /** Newest first. */
+  /** The latest changes, newest first. */
   synchronized List<ClusterChange> last(int count) {
     return kept.stream().limit(count).toList();
   }
@@ -112,7 +112,7 @@ final class ClusterChanges {
 
   private static void groups(ClusterSample before, ClusterSample now, List<ClusterChange> found) {
     if (before.groups().isEmpty()) {
-      return; // They may just not have been listed yet.
+      return; // The groups may not have been listed yet.
     }
     Map<String, GroupDescription> earlier = new HashMap<>();
     before.groups().forEach(group -> earlier.put(group.name(), group));

@@ -24,21 +24,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Monitors the cluster for the console: samples it every two seconds while somebody looks and for a
- * minute after, else every twenty, so that the last hour is there for whoever comes; rarer where
- * the cluster is large. All pages of all browsers are made of the last sample. A thread {@code
- * flotilla-console-look}, and {@code flotilla-console-groups}, for coordinators may be silent for
- * seconds. Thread-safe.
+ * Monitors the cluster for the console. Samples it every two seconds while a browser is polling,
+ * and for a minute afterwards. Otherwise it samples every twenty seconds, so that the last hour is
+ * always available. Large clusters are sampled less often. All pages are built from the latest
+ * sample. Runs on the thread {@code flotilla-console-look}. Consumer groups are sampled on {@code
+ * flotilla-console-groups}, because coordinators may not respond for seconds. Thread-safe.
  */
 public final class ClusterMonitor implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterMonitor.class);
   private static final Duration INTERVAL = Duration.ofSeconds(2);
 
-  /** So much rarer are looks while nobody looks, and so much cheaper. */
+  /** While no browser is watching, the sampling interval is this many times longer. */
   private static final int IDLE_TIMES = 10;
 
-  /** Beyond this many replicas for each second, looks become rarer. */
+  /** The maximum replicas sampled per second. Larger clusters are sampled less often. */
   private static final long REPLICAS_PER_SECOND = 1_500;
 
   private static final Duration LINGER = Duration.ofMinutes(1);
@@ -47,7 +47,7 @@ public final class ClusterMonitor implements AutoCloseable {
   private static final Duration FAULT_OLD = Duration.ofSeconds(8);
   private static final int GROUPS_AT_ONCE = 8;
 
-  /** The console shows the lag of so many. */
+  /** The maximum number of groups whose lag the console shows. */
   private static final int GROUPS_MAX = 1_000;
 
   private static final Duration GROUP_OLD = Duration.ofMillis(1_500);
@@ -84,18 +84,18 @@ public final class ClusterMonitor implements AutoCloseable {
     this.admin = admin;
     this.interval = interval.toNanos();
     pace = this.interval;
-    // Due for whoever looks, and not yet while nobody does: a node that starts has more to do.
+    // Sample on the first request, but not immediately at startup, when the node is busy.
     sampledAt = System.nanoTime() - pace;
     thread = TaskThread.daemons("flotilla-console-look").newThread(this::run);
     lookedAt = System.nanoTime() - LINGER.toNanos();
     thread.start();
   }
 
-  /** The cluster as of a moment ago, or why the last look at it failed just now. */
+  /** Returns a recent sample, or throws the failure of a recent attempt. */
   public ClusterSample now() throws InterruptedException {
     lock.lock();
     try {
-      // Pages ask again and again: none waits for what has just been tried.
+      // Pages poll: report a recent failure instead of waiting for another attempt.
       boolean tried = problem != null && System.nanoTime() - failedAt < FAULT_OLD.toNanos();
       return await(0, OLD, tried ? problems - 1 : problems);
     } finally {
@@ -103,7 +103,7 @@ public final class ClusterMonitor implements AutoCloseable {
     }
   }
 
-  /** Fails as the last look did, if it failed. */
+  /** Throws the failure of the last attempt to sample, if it failed. */
   public void check() {
     lock.lock();
     try {
@@ -116,12 +116,12 @@ public final class ClusterMonitor implements AutoCloseable {
     }
   }
 
-  /** The first sample that begins from now on: what was changed just now is in it. */
+  /** Waits for a sample that starts after this call, so it includes all earlier changes. */
   public ClusterSample anew() throws InterruptedException {
     lock.lock();
     try {
       long last = latest == null ? 0 : latest.number();
-      // The one that is being taken has begun before.
+      // A sample in progress started too early.
       long after = taking ? last + 1 : last;
       hurryTo = Math.max(hurryTo, after + 1);
       wanted.signalAll();
@@ -131,7 +131,10 @@ public final class ClusterMonitor implements AutoCloseable {
     }
   }
 
-  /** A sample behind that number, or the fault of a look that failed behind so many. */
+  /**
+   * Waits for a recent sample with a higher number. Throws the last failure once there have been
+   * more than {@code failed} failures.
+   */
   private ClusterSample await(long number, Duration notOlder, long failed)
       throws InterruptedException {
     lock.lock();
@@ -220,7 +223,7 @@ public final class ClusterMonitor implements AutoCloseable {
       } else {
         problems++;
         failedAt = System.nanoTime();
-        hurryTo = 0; // Whoever waited is told.
+        hurryTo = 0; // Waiting callers get the failure.
       }
       long replicas = sample == null ? 0 : sample.cluster().replicas().size();
       pace = Math.max(interval, TimeUnit.SECONDS.toNanos(replicas) / REPLICAS_PER_SECOND);
@@ -251,7 +254,7 @@ public final class ClusterMonitor implements AutoCloseable {
       groups.list(admin.get());
       groupsProblem = null;
     } catch (FlotillaClientException e) {
-      // A coordinator is between two leaders: known groups are sampled all the same.
+      // A coordinator has no leader. Known groups are still sampled.
       LOG.debug("could not list consumer groups", e);
       groupsProblem = e.getMessage();
     }
@@ -286,22 +289,22 @@ public final class ClusterMonitor implements AutoCloseable {
     return changes.last(count);
   }
 
-  /** Samples of groups, as many as there are yet. */
+  /** The group samples that have been taken so far. */
   public GroupSampler groups() {
     return groups;
   }
 
-  /** Why the groups could not be listed the last time; null: they were. */
+  /** Why the last listing of groups failed; null if it succeeded. */
   public @Nullable String groupsProblem() {
     return groupsProblem;
   }
 
-  /** Lists the groups now: what was changed just now is in it. */
+  /** Lists the groups now, to include recent changes. */
   public void groupsAnew() {
     groups.list(admin.get());
   }
 
-  /** How far a group is now. */
+  /** A current sample of the group. */
   public GroupSample group(String name) {
     return groups.sample(admin.get(), name, GROUP_OLD);
   }

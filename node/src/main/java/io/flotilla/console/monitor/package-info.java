@@ -1,6 +1,6 @@
 /**
- * What the console knows of the cluster: sampled often while somebody looks, now and then
- * otherwise, kept for an hour.
+ * The console's view of the cluster. It is sampled more often while the console is in use, and kept
+ * for an hour.
  */
 @NullMarked
 package io.flotilla.console.monitor;

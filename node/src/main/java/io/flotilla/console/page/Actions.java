@@ -32,8 +32,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes that the console can make, by the same calls as any client. Each answers with a
- * sentence about the new state. Thread-safe.
+ * The changes that the console can make, using the same calls as any client. Each action returns a
+ * message that describes the result. Thread-safe.
  */
 public final class Actions {
 
@@ -49,10 +49,10 @@ public final class Actions {
     this.monitor = monitor;
   }
 
-  /** Where a partition of a group was, is, and how far that is. */
+  /** A group's old and new offset in a partition. */
   record Moved(int partition, @Nullable Long from, long to) {}
 
-  /** Does what an action of this name means. */
+  /** Runs the action with this name. */
   public Object run(String name, JsonNode wish) throws InterruptedException {
     return switch (name) {
       case "create-topic" -> createTopic(wish);
@@ -172,7 +172,7 @@ public final class Actions {
     }
   }
 
-  /** Names are typed once more for what cannot be undone. */
+  /** Checks that the user has retyped the name, as irreversible actions require. */
   private static void confirmed(JsonNode wish, String name) {
     if (!text(wish, "confirm").equals(name)) {
       throw Refusal.badRequest("type the name to confirm");

@@ -14,12 +14,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What is wrong, and what to do: the checks of {@code flotilla doctor}, of what the last sample
- * saw. Nobody is asked anew; whether other machines reach the nodes, only the command says, there.
+ * The console page that lists problems and their fixes. It shows the checks of {@code flotilla
+ * doctor}, applied to the latest sample. It makes no new calls. To check whether another machine
+ * reaches the nodes, run the command on that machine.
  *
  * @param result ok, warn or fail
- * @param atMs when the cluster was looked at, in milliseconds since 1970
- * @param checks the worst first
+ * @param atMs when the cluster was sampled, in milliseconds since 1970
+ * @param checks the results of the checks, the most severe first
  */
 record DoctorPage(String result, long atMs, List<Row> checks) {
 
@@ -27,9 +28,9 @@ record DoctorPage(String result, long atMs, List<Row> checks) {
    * A check.
    *
    * @param result ok, unknown, warn or fail
-   * @param what what was found, or seen of a check that is well
+   * @param what the problem, or what a passing check observed
    * @param remedy what to do; empty when nothing is wrong
-   * @param command what shows more, word by word; empty when nothing is wrong
+   * @param command a command that shows more, as a list of words; empty when nothing is wrong
    * @param runbook its section in the repository; empty when there is none
    */
   record Row(
@@ -54,7 +55,7 @@ record DoctorPage(String result, long atMs, List<Row> checks) {
     }
   }
 
-  /** How many checks came out how; for the front page. */
+  /** The number of checks with each result, for the front page. */
   record Sum(long fail, long warn) {}
 
   static DoctorPage of(ClusterSample sample, ClusterMonitor monitor) {
@@ -71,7 +72,7 @@ record DoctorPage(String result, long atMs, List<Row> checks) {
     return findings.stream().filter(finding -> finding.verdict() == verdict).count();
   }
 
-  /** The worst first. */
+  /** The findings, worst first. */
   static List<Finding> findings(ClusterSample sample, ClusterMonitor monitor) {
     Collection<GroupSample> looks = monitor.groups().all();
     return Checks.all(

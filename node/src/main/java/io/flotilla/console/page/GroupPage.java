@@ -44,7 +44,7 @@ record GroupPage(
   private static final int UUID_CHARS = 36;
   private static final int UNIQUE_CHARS = 8;
 
-  /** How far it is in a partition. */
+  /** The group's progress in one partition. */
   record PartitionRow(
       String topic,
       int partition,
@@ -69,10 +69,10 @@ record GroupPage(
       int revoking,
       long lagEvents) {}
 
-  /** Something that happened to it. */
+  /** A change in the group's history. */
   record Change(String generation, long atMs, String what) {}
 
-  /** How far behind it was. */
+  /** A past value of the group's lag. */
   record Lag(long atMs, long lagMs) {}
 
   static GroupPage of(GroupSample look, Params params) {
@@ -122,7 +122,7 @@ record GroupPage(
         look.history().points().stream().map(at -> new Lag(at.atMs(), at.lagMs())).toList());
   }
 
-  /** As it calls itself, and what tells it from others that do the same, as short as can be. */
+  /** A short display name: the client id or host, then the instance id or part of the member id. */
   private static String name(GroupMemberDescription member) {
     String name = member.clientId().isEmpty() ? member.host() : member.clientId();
     if (!member.instanceId().isEmpty()) {

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** A group in a list; what is null is not known yet. */
+/** A consumer group in a list. Null fields are not known yet. */
 record GroupRow(
     String name,
     String state,
@@ -19,7 +19,7 @@ record GroupRow(
     @Nullable Boolean fallingBehind,
     @Nullable Long lookedMs) {
 
-  /** The worst ones first; those that are not known yet last. */
+  /** Highest lag first; groups with unknown lag last. */
   static final Comparator<GroupRow> WORST =
       Comparator.<GroupRow>comparingLong(row -> row.lagMs == null ? -1 : row.lagMs)
           .thenComparingLong(row -> row.lagEvents == null ? -1 : row.lagEvents)

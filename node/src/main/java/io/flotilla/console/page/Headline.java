@@ -11,17 +11,17 @@ import java.util.Locale;
 /**
  * The cluster's health in one sentence: the worst finding of the doctor's checks.
  *
- * @param level how bad it is
- * @param sentence what is the matter first, or that nothing is
- * @param more what else is the matter
+ * @param level the severity
+ * @param sentence the worst problem, or a statement that the cluster is healthy
+ * @param more the other problems
  */
 record Headline(Level level, String sentence, List<String> more) {
 
-  /** How bad it is. */
+  /** The severity. */
   enum Level {
-    /** Everything is as it should be. */
+    /** No problems. */
     OK,
-    /** It works; something has to be done. */
+    /** The cluster works, but needs attention. */
     WARN,
     /** Something does not work. */
     BAD
@@ -30,7 +30,7 @@ record Headline(Level level, String sentence, List<String> more) {
   private static final int MORE_MAX = 4;
 
   /**
-   * @param findings the worst first
+   * @param findings sorted worst first
    */
   static Headline of(ClusterSample sample, List<Finding> findings) {
     List<String> wrong =

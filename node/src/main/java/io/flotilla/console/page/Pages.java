@@ -17,8 +17,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * What each page shows, as records that become JSON: made of one sample, cut to a page, so that
- * none grows with the cluster. Thread-safe.
+ * The data of each page, as records that become JSON. Each is built from one sample and paginated,
+ * so its size does not grow with the cluster. Thread-safe.
  */
 public final class Pages {
 
@@ -31,7 +31,7 @@ public final class Pages {
     this.monitor = monitor;
   }
 
-  /** All that the front page shows. */
+  /** The data of the front page. */
   record Overview(
       Headline health,
       DoctorPage.Sum doctor,
@@ -52,7 +52,7 @@ public final class Pages {
   /** A page of groups. */
   record Groups(Paging<GroupRow> list, int all) {}
 
-  /** The nodes, and what happened to them. */
+  /** The nodes, and their recent changes. */
   record Nodes(
       List<NodeRow> nodes,
       int metadataLeader,
@@ -85,7 +85,7 @@ public final class Pages {
       Map<String, Object> settings,
       Map<String, Object> own) {}
 
-  /** Tells a page of a name, or refuses. */
+  /** Returns the data of the page with this name; throws if there is no such page. */
   public Object page(String name, Params params) throws InterruptedException {
     ClusterSample sample = monitor.now();
     return switch (name) {

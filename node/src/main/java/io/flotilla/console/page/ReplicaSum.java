@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A summary of a node's replicas.
  *
- * @param elections that they stood in since the node's process began; null: it did not tell
- * @param leaderships how often one of them became the leader since then; null: it did not tell
+ * @param elections elections in which they were candidates since the node's process started; null:
+ *     not reported
+ * @param leaderships how often one of them became the leader since then; null: not reported
  */
 record ReplicaSum(
     int node,

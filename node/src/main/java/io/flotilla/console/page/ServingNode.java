@@ -8,13 +8,13 @@ import io.flotilla.sampler.ClusterSample;
 import java.util.List;
 
 /**
- * The node that serves a page, and the other nodes with their consoles. Sent with each answer.
+ * The node that serves a page, and the other nodes with their consoles. Sent with each response.
  *
  * @param node the node
- * @param version of its software
- * @param actions whether anything may be changed here
+ * @param version its software version
+ * @param actions whether this node's console may change the cluster
  * @param others the other nodes, as many as fit into a line
- * @param more how many others there are beside
+ * @param more the number of nodes that did not fit
  */
 public record ServingNode(int node, String version, boolean actions, List<Other> others, int more) {
 
@@ -23,12 +23,12 @@ public record ServingNode(int node, String version, boolean actions, List<Other>
   /**
    * Another node.
    *
-   * @param at where its console is, as host:port; empty: see why
-   * @param why why there is no way to it, in a few words; empty: there is
+   * @param at its console's address, as host:port; empty if it is unreachable
+   * @param why why its console is unreachable, in a few words; empty if it is reachable
    */
   public record Other(int node, String at, String why) {}
 
-  /** Seen by the node that serves. */
+  /** Returns this node with the other nodes of the cluster description. */
   public ServingNode seenIn(ClusterDescription cluster) {
     String here =
         cluster.nodes().stream()
@@ -58,7 +58,7 @@ public record ServingNode(int node, String version, boolean actions, List<Other>
     if (at.isEmpty()) {
       return new Other(node.nodeId(), "", "has no console");
     }
-    // From another machine's loopback there is nothing to be had.
+    // A console on another machine's loopback address is unreachable.
     return loopback(at) && !node.host().equals(here)
         ? new Other(node.nodeId(), "", "has its console for its own machine alone")
         : new Other(node.nodeId(), at, "");

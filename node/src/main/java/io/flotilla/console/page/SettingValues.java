@@ -20,7 +20,7 @@ final class SettingValues {
     return time == null ? -1 : time.toMillis();
   }
 
-  /** By the names that the command line has for them; those that are not said are left out. */
+  /** The settings by their command-line names. Settings that are not set are omitted. */
   static Map<String, Object> of(TopicSettings settings) {
     Map<String, Object> values = new LinkedHashMap<>();
     for (TopicSettings.Name name : TopicSettings.Name.values()) {

@@ -1,4 +1,4 @@
-/** What each page shows, made of what is known, and what may be changed. */
+/** The data of each console page, and the actions that change the cluster. */
 @NullMarked
 package io.flotilla.console.page;
 

@@ -25,7 +25,7 @@ public final class Answers {
 
   private Answers() {}
 
-  /** On every answer of the console. */
+  /** Sets the security headers, which every response of the console has. */
   static void guardHeaders(Headers headers) {
     headers.set("Content-Security-Policy", POLICY);
     headers.set("X-Content-Type-Options", "nosniff");
@@ -34,7 +34,7 @@ public final class Answers {
     headers.set("Cross-Origin-Resource-Policy", "same-origin");
   }
 
-  /** A value as JSON; its record components are the names. */
+  /** Encodes a value as JSON. Record components become field names. */
   public static byte[] json(Object value) {
     try {
       return JSON.writeValueAsBytes(value);
@@ -47,13 +47,13 @@ public final class Answers {
     send(exchange, 200, value);
   }
 
-  /** What the browser has is still so. */
+  /** Responds that the browser's copy is still current. */
   public static void unchanged(HttpExchange exchange) throws IOException {
     write(exchange, 204, new byte[0]);
   }
 
   public static void refuse(HttpExchange exchange, Refusal refusal) throws IOException {
-    if (refusal.status() == Refusal.UNAUTHORIZED) { // Has browsers ask for name and token.
+    if (refusal.status() == Refusal.UNAUTHORIZED) { // Makes the browser prompt for a login.
       exchange
           .getResponseHeaders()
           .set("WWW-Authenticate", "Basic realm=\"Flotilla\", charset=\"UTF-8\"");
@@ -61,7 +61,7 @@ public final class Answers {
     problem(exchange, refusal.status(), null, refusal.text());
   }
 
-  /** What went wrong: a reason of the catalogue, if there is one, and a sentence. */
+  /** Sends an error: a reason from the error catalogue, if there is one, and a message. */
   public static void problem(
       HttpExchange exchange, int status, @Nullable String reason, String message)
       throws IOException {
@@ -87,7 +87,7 @@ public final class Answers {
     write(exchange, status, body);
   }
 
-  /** Plain text. */
+  /** Sends plain text. */
   public static void text(HttpExchange exchange, int status, String text) throws IOException {
     exchange.getResponseHeaders().set("Content-Type", "text/plain; charset=utf-8");
     write(exchange, status, text.getBytes(StandardCharsets.UTF_8));
@@ -107,8 +107,8 @@ public final class Answers {
   }
 
   /**
-   * Reads and drops what is left of a request. Closing a connection over unread bytes resets it,
-   * and the reset can overtake the answer, which the browser then never sees (RFC 9112, 9.6).
+   * Reads and discards the rest of a request. Closing a connection with unread bytes resets it, and
+   * the browser may then never receive the response (RFC 9112, 9.6).
    */
   private static void takeUnread(InputStream request) throws IOException {
     byte[] dropped = new byte[8 << 10];

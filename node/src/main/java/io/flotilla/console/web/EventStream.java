@@ -26,15 +26,15 @@ public final class EventStream implements AutoCloseable {
     Answers.guardHeaders(headers);
     headers.set("Content-Type", "text/event-stream");
     headers.set("Cache-Control", "no-store");
-    // Proxies would else gather what should be seen at once.
+    // Otherwise proxies would buffer the events.
     headers.set("X-Accel-Buffering", "no");
     exchange.sendResponseHeaders(200, 0);
     out = exchange.getResponseBody();
-    // Else nothing goes out before the first event, and the browser does not know that it is heard.
+    // Flush the headers now. Otherwise the browser gets no response until the first event.
     write(NOTHING);
   }
 
-  /** Sends an event; fails when the browser is gone. */
+  /** Sends an event; fails if the browser has disconnected. */
   public void send(String event, Object value) throws IOException {
     byte[] json = Answers.json(value);
     byte[] head = ("event: " + event + "\ndata: ").getBytes(StandardCharsets.UTF_8);
@@ -57,7 +57,7 @@ public final class EventStream implements AutoCloseable {
     return closed;
   }
 
-  /** A write has been waiting for the browser for longer than this. */
+  /** Whether a write has been blocked for longer than this. */
   boolean stalled(long nanos) {
     long since = writingSince.get();
     return since != 0 && System.nanoTime() - since > nanos;

@@ -25,16 +25,15 @@ public final class OriginCheck {
   private final boolean actions;
 
   /**
-   * @param hosts names by which this node may be called, in lower case, beside localhost and
-   *     numeric addresses
-   * @param actions whether anything may be changed
+   * @param hosts this node's allowed host names, in lower case, besides localhost and IP addresses
+   * @param actions whether changes are allowed
    */
   public OriginCheck(Set<String> hosts, boolean actions) {
     this.hosts = Set.copyOf(hosts);
     this.actions = actions;
   }
 
-  /** Refuses what no page of this console would ask. */
+  /** Rejects requests that cannot come from a page of this console. */
   public void check(HttpExchange exchange) {
     Headers headers = exchange.getRequestHeaders();
     String host = headers.getFirst("Host");
@@ -57,11 +56,11 @@ public final class OriginCheck {
       return false;
     }
     String name = host.toLowerCase(Locale.ROOT).replaceFirst(":\\d+$", "");
-    // A numeric address cannot be pointed elsewhere.
+    // DNS rebinding cannot affect an IP address.
     return name.equals("localhost") || NUMERIC.matcher(name).matches() || hosts.contains(name);
   }
 
-  /** What a page of this console wants to be changed. */
+  /** Validates a request for a change, and returns its JSON body. */
   public JsonNode action(HttpExchange exchange) throws IOException {
     if (!actions) {
       throw new Refusal(

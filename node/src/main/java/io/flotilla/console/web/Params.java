@@ -22,7 +22,7 @@ public final class Params {
     return parse(exchange.getRequestURI().getRawQuery());
   }
 
-  /** What stands behind the question mark; null = nothing. */
+  /** Parses a URL's query string, which may be null. */
   public static Params parse(@Nullable String query) {
     Map<String, String> values = new HashMap<>();
     if (query != null) {

@@ -34,7 +34,7 @@ public final class Refusal extends RuntimeException {
     return status;
   }
 
-  /** In words; never null. */
+  /** The message; never null. */
   public String text() {
     return String.valueOf(getMessage());
   }

@@ -12,12 +12,12 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The console's static files from the jar, compressed once at first use. Those with a hash in their
- * name never change; the others are asked for again each time, by ETag. Thread-safe.
+ * The console's static files from the jar, compressed once at first use. Files with a hash in their
+ * name never change. Browsers revalidate the others each time, by ETag. Thread-safe.
  */
 public final class StaticFiles {
 
-  /** What {@code index.html} stands for when the build left the console out. */
+  /** The response instead of {@code index.html} when the build has no console. */
   public static final String LEFT_OUT =
       "this node was built without its console (-Dconsole.skip, or without Node.js 18 and npm);"
           + " there are /live, /ready and /metrics\n";
@@ -35,7 +35,7 @@ public final class StaticFiles {
 
   private final Map<String, Packed> files = new ConcurrentHashMap<>();
 
-  /** Answers for a path, without the slash that it begins with. */
+  /** Serves the file at a path, which has no leading slash. */
   public void answer(HttpExchange exchange, String path) throws IOException {
     String name = path.isEmpty() ? "index.html" : path;
     Packed file = NAME.matcher(name).matches() ? file(name) : null;

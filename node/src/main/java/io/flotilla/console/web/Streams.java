@@ -45,7 +45,7 @@ public final class Streams implements AutoCloseable {
     }
   }
 
-  /** Takes over the exchange, or refuses when too many are open. */
+  /** Takes over the exchange, or rejects it if too many streams are open. */
   public void open(HttpExchange exchange, Writer writer) {
     if (!permits.tryAcquire()) {
       throw new Refusal(

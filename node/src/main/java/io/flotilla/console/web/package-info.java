@@ -1,4 +1,4 @@
-/** What is the same for all answers: who may ask, parameters, JSON, files, streams of events. */
+/** Shared HTTP code: access checks, parameters, JSON, static files and event streams. */
 @NullMarked
 package io.flotilla.console.web;
 

@@ -7,7 +7,8 @@ import java.net.URISyntaxException;
  * A node as the configuration names it: {@code id@host:grpcPort:raftPort}.
  *
  * @param id 1 or more, unique
- * @param host where the others and the clients reach it; where it listens is another setting
+ * @param host the advertised host for other nodes and clients; the listen address is another
+ *     setting
  * @param grpcPort where clients reach it, 1 to 65535
  * @param raftPort where the other nodes reach it, 1 to 65535
  */
@@ -15,7 +16,9 @@ public record ClusterNode(int id, String host, int grpcPort, int raftPort) {
 
   static final String ANY_HOST = "0.0.0.0";
 
-  /** Parses the written form; throws IllegalArgumentException that says what is wrong with it. */
+  /**
+   * Parses the configuration syntax. Throws an IllegalArgumentException that describes any error.
+   */
   public static ClusterNode parse(String text) {
     int at = text.indexOf('@');
     int raft = text.lastIndexOf(':');
@@ -35,7 +38,7 @@ public record ClusterNode(int id, String host, int grpcPort, int raftPort) {
         throw new IllegalArgumentException(
             "cluster.nodes: \"" + text + "\": ids begin at 1, ports are 1 to 65535");
       }
-      new URI(null, null, node.host, node.grpcPort, null, null, null); // As gRPC looks at it.
+      new URI(null, null, node.host, node.grpcPort, null, null, null); // Same check as in gRPC.
       return node;
     } catch (URISyntaxException e) {
       throw new IllegalArgumentException(
@@ -49,19 +52,19 @@ public record ClusterNode(int id, String host, int grpcPort, int raftPort) {
     }
   }
 
-  /** Where it listens unless told: everywhere; at the loopback if that is all that others know. */
+  /** The default listen address: all interfaces, or loopback if the advertised host is loopback. */
   String listens() {
     return isLoopback(host) ? host : ANY_HOST;
   }
 
-  /** A host, or an address that begins with it, that is this machine for whoever uses it. */
+  /** Whether a host, or an address that starts with a host, is a loopback address. */
   static boolean isLoopback(String address) {
     return address.startsWith("localhost")
         || address.startsWith("127.")
         || address.startsWith("[::1]");
   }
 
-  /** The written form. */
+  /** The node in configuration syntax. */
   @Override
   public String toString() {
     return id + "@" + host + ":" + grpcPort + ":" + raftPort;

@@ -2,7 +2,7 @@ package io.flotilla.node.config;
 
 import java.util.List;
 
-/** The configuration cannot be used; says everything that is wrong with it. */
+/** The configuration is invalid. The message lists all errors. */
 public final class ConfigException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
@@ -14,7 +14,7 @@ public final class ConfigException extends RuntimeException {
     this.faults = List.copyOf(faults);
   }
 
-  /** Each begins with the key that it is about, where there is one. */
+  /** The errors. Each starts with the key that it concerns, if there is one. */
   public List<String> faults() {
     return faults;
   }

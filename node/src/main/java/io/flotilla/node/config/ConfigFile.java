@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A YAML file as flat keys, each with its value and the line where it stands: {@code node: {dir:
- * d}} is {@code node.dir}. Lists are joined by commas, absent values left out. Confined.
+ * A YAML file as flat keys, each with its value and its line number: {@code node: {dir: d}} is
+ * {@code node.dir}. Lists are joined by commas, and absent values are left out. Not thread-safe.
  */
 final class ConfigFile {
 
@@ -41,7 +41,7 @@ final class ConfigFile {
     }
   }
 
-  /** Throws ConfigException when it is not one document of keys with values. */
+  /** Reads the file. Throws ConfigException unless it is a single YAML mapping. */
   static ConfigFile read(Path path) {
     try (YAMLParser parser = new YAMLFactory().createParser(Files.readAllBytes(path))) {
       ConfigFile file = new ConfigFile(parser);
@@ -59,7 +59,7 @@ final class ConfigFile {
     }
   }
 
-  /** Without the excerpt of the file, which the parser prints on several lines. */
+  /** The parser's error message, without its multi-line excerpt of the file. */
   private static String said(JsonProcessingException e) {
     return e.getOriginalMessage()
         .lines()
@@ -134,18 +134,18 @@ final class ConfigFile {
     return entry == null ? null : entry.value;
   }
 
-  /** For a key that is there. */
+  /** The location of a key, which must be in the file. */
   String origin(String key) {
     Entry entry = entries.get(key);
     return entry == null ? "" : "line " + entry.line;
   }
 
-  /** In the file's order. */
+  /** The keys, in file order. */
   Set<String> keys() {
     return entries.keySet();
   }
 
-  /** Keys that are given twice, and values that are none. */
+  /** Errors for duplicate keys and invalid values. */
   List<String> faults() {
     return faults;
   }

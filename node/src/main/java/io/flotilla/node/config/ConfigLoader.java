@@ -9,22 +9,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a node's settings from a YAML file; the environment overrides each key: {@code node.dir} by
- * {@code FLOTILLA_NODE_DIR}, lists separated by commas. Unknown keys are refused. Used by Main,
- * ConfigCheck and ArchiveRun.
+ * Reads a node's settings from a YAML file. An environment variable overrides each key, for example
+ * {@code FLOTILLA_NODE_DIR} for {@code node.dir}. Lists are separated by commas. Unknown keys are
+ * refused. Used by Main, ConfigCheck and ArchiveRun.
  */
 public final class ConfigLoader {
 
   private ConfigLoader() {}
 
   /**
-   * What was read.
+   * The loaded configuration.
    *
    * @param given the settings that are not left at their defaults, in the order of the settings
    */
   public record Loaded(NodeConfig config, List<Given> given) {}
 
-  /** A setting that somebody gave, and where: {@code line 3}, or the name of the variable. */
+  /** An explicitly set value and its source: {@code line 3}, or the name of the variable. */
   public record Given(String key, String value, String origin) {
 
     @Override
@@ -33,15 +33,15 @@ public final class ConfigLoader {
     }
   }
 
-  /** Throws ConfigException with every fault, and where each stands. */
+  /** Loads the configuration. Throws ConfigException with every error and its location. */
   public static NodeConfig load(Path file, Map<String, String> environment) {
     return read(file, environment).config();
   }
 
   /**
-   * As {@link #load}, and says what was given where.
+   * Like {@link #load}, but also returns the source of each setting.
    *
-   * @param file null: the environment says everything
+   * @param file the configuration file; null to use only the environment
    */
   public static Loaded read(@Nullable Path file, Map<String, String> environment) {
     SettingsReader settings =
@@ -74,7 +74,7 @@ public final class ConfigLoader {
     int id = s.integer("node.id", 0);
     List<String> join = s.list("cluster.join");
     if (nodes.stream().anyMatch(node -> node.id() == id)) {
-      join = List.of(); // It is one of those that form the cluster.
+      join = List.of(); // This node is a founder, so it does not join.
     } else if (!join.isEmpty()) {
       nodes = List.of(joining(s, id, join));
     }
@@ -101,7 +101,7 @@ public final class ConfigLoader {
         new TracingConfig(s.text("tracing.otlp-url", TracingConfig.defaults().otlpUrl())));
   }
 
-  /** Its id and its host may be unknown until the cluster has answered. */
+  /** A joining node's own entry. Its id and host may be unknown until the cluster responds. */
   private static ClusterNode joining(SettingsReader s, int id, List<String> join) {
     boolean local = join.stream().allMatch(ClusterNode::isLoopback);
     return new ClusterNode(

@@ -7,16 +7,16 @@ import java.util.List;
  *
  * @param enabled Serves the web console. Default true. Set it to false for a port with health
  *     checks and metrics only.
- * @param actions Lets the console change things (create a topic, reset a group, publish) for
- *     browsers on other machines, too. Browsers on the node's own machine always may. Default
- *     false. Set it only on a trusted network. Where callers log in, rules decide instead.
- * @param port Port for the console if {@code security.mode} is {@code enforce}; 0 = no console
- *     then. It speaks HTTPS, and browsers ask for the name and the token of a user. Default 0. Set
- *     it, for example to 9098, to have one.
- * @param hosts Host names, separated by commas, under which browsers may open the console, beside
- *     localhost, numeric addresses and the node's name in {@code cluster.nodes}. Others are
- *     refused, which prevents DNS rebinding. Default: none. Set it to the name of an ingress or
- *     proxy.
+ * @param actions Allows browsers on other machines to make changes in the console (create a topic,
+ *     reset a group, publish). Browsers on the node's own machine always may. Default false. Set it
+ *     only on a trusted network. If users log in, ACL rules decide instead.
+ * @param port Port for the console if {@code security.mode} is {@code enforce}; 0 = no console in
+ *     that mode. It uses HTTPS, and browsers ask for the name and the token of a user. Default 0.
+ *     Set it, for example to 9098, to enable the console.
+ * @param hosts Host names, separated by commas, under which browsers may open the console.
+ *     Localhost, numeric addresses and the node's name in {@code cluster.nodes} are always allowed.
+ *     Others are refused, which prevents DNS rebinding. Default: none. Set it to the name of an
+ *     ingress or proxy.
  */
 public record ConsoleConfig(boolean enabled, boolean actions, int port, List<String> hosts) {
 

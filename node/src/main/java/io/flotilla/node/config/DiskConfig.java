@@ -5,24 +5,24 @@ import java.util.List;
 
 /**
  * When a disk counts as full. Keys {@code disk.*}. Each limit is a share of the disk with a cap,
- * since 5 % of a large disk is more than anybody needs to be safe.
+ * since 5 % of a large disk is a larger margin than needed.
  *
  * @param warnFreePercent Share of free space in percent below which the node warns, in its log and
  *     in {@code flotilla cluster describe}. Default 15. Raise it for more time to act.
  * @param warnFreeBytesMax Upper limit of that share in bytes, for large disks. Default 20 GiB.
  *     Raise it if a large disk fills faster than you can react.
  * @param refuseFreePercent Share of free space in percent below which publishing is refused with
- *     DISK_FULL, for every partition with a replica on the disk. It is accepted again when one and
- *     a half times as much is free. Default 5. Raise it to leave more room for flushes, compaction
+ *     DISK_FULL, for every partition with a replica on the disk. Publishing resumes when one and a
+ *     half times as much is free. Default 5. Raise it to leave more space for flushes, compaction
  *     and followers that catch up; lower it to store more events.
  * @param refuseFreeBytesMax Upper limit of that share in bytes, for large disks. Default 5 GiB.
  *     Raise it together with {@code disk.refuse-free-percent} on large disks.
- * @param refuseFreeBytesMin Lower limit of that share in bytes, but at most an eighth of the disk:
- *     what a node may still hold in memory and in flight. Default 256 MiB. Raise it on small disks
- *     with a high write rate.
- * @param reserveBytes Size of a file that is deleted when less than this is free, so that the node
- *     can still flush, purge and delete. At most a sixteenth of the disk. 0 = no such file. Default
- *     64 MiB. Lower it on very small disks only.
+ * @param refuseFreeBytesMin Lower limit of that share in bytes, but at most an eighth of the disk.
+ *     It leaves space for data that a node still holds in memory or in flight. Default 256 MiB.
+ *     Raise it on small disks with a high write rate.
+ * @param reserveBytes Size of a reserve file. The file is deleted when less than this is free, so
+ *     that the node can still flush, purge and delete. At most a sixteenth of the disk. 0 = no such
+ *     file. Default 64 MiB. Lower it on very small disks only.
  */
 public record DiskConfig(
     int warnFreePercent,
@@ -38,24 +38,24 @@ public record DiskConfig(
     return new DiskConfig(15, 20L << 30, 5, 5L << 30, 256L << 20, 64L << 20);
   }
 
-  /** Free bytes of a disk of this size below which writes are refused. */
+  /** For a disk of this size, the free bytes below which writes are rejected. */
   public long refuseBelow(long totalBytes) {
     long share = Math.min(percent(totalBytes, refuseFreePercent), refuseFreeBytesMax);
     return Math.max(share, Math.min(refuseFreeBytesMin, totalBytes / 8));
   }
 
-  /** Free bytes below which the node warns; never less than where it accepts writes again. */
+  /** Free bytes below which the node warns. Never less than {@link #acceptFrom}. */
   public long warnBelow(long totalBytes) {
     long share = Math.min(percent(totalBytes, warnFreePercent), warnFreeBytesMax);
     return Math.max(share, acceptFrom(totalBytes));
   }
 
-  /** Free bytes from which on writes are accepted again. */
+  /** Free bytes at which writes are accepted again. */
   public long acceptFrom(long totalBytes) {
     return refuseBelow(totalBytes) / 2 * 3;
   }
 
-  /** Bytes of the reserve on a disk of this size; the same number of free bytes releases it. */
+  /** The reserve file's size for a disk of this size. It is deleted when less than that is free. */
   public long reserve(long totalBytes) {
     return Math.min(reserveBytes, totalBytes / 16);
   }
@@ -64,7 +64,7 @@ public record DiskConfig(
     return bytes / 100 * percent;
   }
 
-  /** All faults at once; empty when there are none. */
+  /** Returns all validation errors; empty if there are none. */
   public List<String> validate() {
     List<String> faults = new ArrayList<>();
     if (warnFreePercent < 0 || warnFreePercent > PERCENT_MAX) {

@@ -10,10 +10,10 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loopback ports for nodes of tests and of the build. A port that the kernel chooses will not do:
- * it may give the same one to any connection, before the node listens or while it is restarted. So
- * these lie below the kernel's range. Each process has a block of its own, which it reserves by
- * holding the UDP port of the block's first number. Thread-safe.
+ * Allocates loopback ports for nodes in tests and in the build. Ephemeral ports are not safe: the
+ * kernel may give one to another connection before the node listens, or while it restarts. So these
+ * ports are below the ephemeral range. Each process reserves its own block by binding the block's
+ * first number as a UDP port. Thread-safe.
  */
 public final class FreePorts {
 
@@ -31,7 +31,7 @@ public final class FreePorts {
     return IntStream.range(0, count).mapToObj(each -> take()).toList();
   }
 
-  /** A port that nobody listens on. It is given out again after all others of the block. */
+  /** Returns an unused port. It is reused only after all other ports of the block. */
   public static synchronized int take() {
     if (reservation == null) {
       reservation = reserve();

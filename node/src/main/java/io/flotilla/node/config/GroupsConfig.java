@@ -5,12 +5,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How long consumer groups are remembered, the same on each node. Keys {@code groups.*}.
+ * How long inactive consumer groups are kept. Use the same value on each node. Keys {@code
+ * groups.*}.
  *
  * @param offsetRetention A consumer group without members is deleted with its committed offsets
  *     after this time without a commit. Its offsets in one topic are deleted after this time
  *     without a reader of the topic. Offsets of topics that members read are never deleted. Default
- *     7 d. Raise it for groups that are stopped for longer: they would begin anew.
+ *     7 d. Raise it for groups that are stopped for longer: they would lose their offsets.
  */
 public record GroupsConfig(Duration offsetRetention) {
 
@@ -20,7 +21,7 @@ public record GroupsConfig(Duration offsetRetention) {
     return new GroupsConfig(Duration.ofDays(7));
   }
 
-  /** All faults at once; empty when there are none. */
+  /** Returns all validation errors; empty if there are none. */
   public List<String> validate() {
     List<String> faults = new ArrayList<>();
     if (offsetRetention.compareTo(Duration.ofSeconds(1)) < 0

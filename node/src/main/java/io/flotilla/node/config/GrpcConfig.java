@@ -14,26 +14,27 @@ import java.util.List;
  *     Set it if the port that clients connect to is mapped to another one, as with containers.
  * @param messageBytesMax Largest message that is received, after decompression. Default 16 MiB.
  *     Raise it for larger unary publishes; one caller may then take more memory.
- * @param headerBytesMax Largest metadata of a call. A call far beyond it ends its whole connection.
- *     Default 64 KiB. Raise it if a proxy or service mesh adds long tokens or certificates.
+ * @param headerBytesMax Maximum size of a call's metadata (headers). A call that far exceeds it
+ *     closes its connection. Default 64 KiB. Raise it if a proxy or service mesh adds long tokens
+ *     or certificates.
  * @param callThreads Threads that run calls; they block on disk reads only. Default: two for each
  *     processor, at least 4. Raise it if reads from disk delay other calls.
- * @param connectionsMax Open connections of clients and nodes. Further ones are refused with
- *     UNAVAILABLE, so that the store and the Raft logs never lack file descriptors. Default: 0,
- *     which means: as many as {@code ulimit -n} allows beside those, at most one for each 32 KiB of
- *     heap. Lower it to reserve memory for other work.
- * @param connectionAgeMax Age at which clients are asked to connect again, so that they spread over
- *     new nodes. Default 60 min. Lower it to spread load sooner behind a load balancer.
- * @param firstMessageMax a stream whose client has sent nothing for so long after opening it is
+ * @param connectionsMax Maximum number of open connections from clients and nodes. Further ones are
+ *     refused with UNAVAILABLE, so that the store and the Raft logs never lack file descriptors.
+ *     Default: 0, which means: as many as {@code ulimit -n} allows after the store and the logs, at
+ *     most one for each 32 KiB of heap. Lower it to reserve memory for other work.
+ * @param connectionAgeMax Age at which clients are asked to reconnect, so that they spread over new
+ *     nodes. Default 60 min. Lower it to spread load sooner behind a load balancer.
+ * @param firstMessageMax a stream whose client has sent nothing for this long after opening it is
  *     closed; not a key of its own
  * @param publishWindowBatches batches in flight on one PublishStream; not a key of its own
- * @param publishBytesMax Bytes of the batches in flight on all PublishStreams of this node,
- *     forwarded ones included. When streams are too many for full windows, each window is halved as
- *     often as needed, down to 64 KiB. Default: 0, which means: a quarter of the heap, at most 256
- *     MiB, at least 8 MiB. Raise it for many producers on a node with a large heap.
- * @param streamSilenceMax A stream on which the client has heard nothing for so long is sent an
- *     empty message, so that proxies do not close it. Default 8 s. Raise it to send fewer; it must
- *     stay below the idle timeout of every proxy (nginx: 60 s).
+ * @param publishBytesMax Maximum bytes of the batches in flight on all PublishStreams of this node,
+ *     forwarded ones included. If there are too many streams for full windows, each window is
+ *     halved as often as needed, down to 64 KiB. Default: 0, which means: a quarter of the heap, at
+ *     most 256 MiB, at least 8 MiB. Raise it for many producers on a node with a large heap.
+ * @param streamSilenceMax Idle time after which the node sends an empty keepalive message on a
+ *     stream, so that proxies do not close it. Default 8 s. Raise it to send fewer; it must stay
+ *     below the idle timeout of every proxy (nginx: 60 s).
  */
 public record GrpcConfig(
     String host,
@@ -48,7 +49,9 @@ public record GrpcConfig(
     long publishBytesMax,
     Duration streamSilenceMax) {
 
-  /** How long the streams of an old connection may go on, until their events are acknowledged. */
+  /**
+   * How long the streams of an expired connection may continue, to get their events acknowledged.
+   */
   public static final Duration CONNECTION_GRACE = Duration.ofMinutes(10);
 
   /** Bytes of the batches in flight on one PublishStream. A single batch may be larger. */
@@ -69,12 +72,12 @@ public record GrpcConfig(
         Duration.ofSeconds(8));
   }
 
-  /** The same, listening elsewhere. */
+  /** Returns a copy with another listen address. */
   public GrpcConfig at(String otherHost, int otherPort) {
     return with(otherHost, otherPort, publishBytesMax, connectionsMax);
   }
 
-  /** The same, with the limits that were to be derived. */
+  /** Returns a copy with the derived limits filled in. */
   public GrpcConfig within(long publishBytes, int connections) {
     return with(host, port, publishBytes, connections);
   }
@@ -95,7 +98,7 @@ public record GrpcConfig(
         streamSilenceMax);
   }
 
-  /** All faults at once; empty when there are none. */
+  /** Returns all validation errors; empty if there are none. */
   public List<String> validate() {
     List<String> faults = new ArrayList<>();
     check(faults, !host.isBlank(), "host must not be empty");

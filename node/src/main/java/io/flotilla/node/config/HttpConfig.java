@@ -4,13 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Where this node answers HTTP: {@code /live}, {@code /ready}, {@code /metrics} and the console.
+ * Where this node serves HTTP: {@code /live}, {@code /ready}, {@code /metrics} and the console.
  * Keys {@code http.*}. Not encrypted: other machines reach it only if {@code http.host} allows it.
  *
  * @param host Address to listen on. Default 127.0.0.1. Set it to {@code 0.0.0.0} for health checks,
  *     Prometheus and browsers on other machines.
- * @param port Port to listen on; 0 = no HTTP. Default 0. Set it to have health checks, metrics and
- *     the console.
+ * @param port Port to listen on; 0 = no HTTP. Default 0. Set it to enable health checks, metrics
+ *     and the console.
  * @param console the web console on that port
  */
 public record HttpConfig(String host, int port, ConsoleConfig console) {
@@ -21,7 +21,7 @@ public record HttpConfig(String host, int port, ConsoleConfig console) {
     return new HttpConfig("127.0.0.1", 0, ConsoleConfig.defaults());
   }
 
-  /** All faults at once; empty when there are none. */
+  /** Returns all validation errors; empty if there are none. */
   public List<String> validate() {
     List<String> faults = new ArrayList<>();
     if (port < 0 || port > PORT_MAX) {

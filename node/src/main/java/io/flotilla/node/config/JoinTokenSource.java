@@ -7,7 +7,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** Where a new node finds its join token. It is no setting, for settings are logged. Stateless. */
+/**
+ * Where a new node finds its join token. The token is not a setting, because settings are logged.
+ * Stateless.
+ */
 public final class JoinTokenSource {
 
   private static final String TOKEN = "FLOTILLA_JOIN_TOKEN";
@@ -23,13 +26,13 @@ public final class JoinTokenSource {
               ? environment.getOrDefault(TOKEN, "")
               : Files.readString(Path.of(file)))
           .strip();
-    } catch (IOException e) { // Its name is not told: somebody may have put the token there.
+    } catch (IOException e) { // Omit the path: it may be the token, set by mistake.
       throw new ConfigException(
           "the environment", List.of(FILE + " names no file that this user can read"));
     }
   }
 
-  /** Where a node that joins by a token has, or will have, its cluster file; else the default. */
+  /** The path of the cluster file for a node that joins with a token; otherwise the default. */
   static String clusterFile(SettingsReader s, String byDefault) {
     Path kept = Path.of(s.text("node.dir", ""), ClusterFile.NAME);
     boolean token = s.hasVariable(TOKEN) || s.hasVariable(FILE);

@@ -10,10 +10,11 @@ import java.util.List;
  * @param store block cache and write buffers, bytes outside the heap
  * @param writeBuffers the part of it for unflushed writes
  * @param raftCache heap for entries of all Raft logs together
- * @param groupsMax Raft groups that the node may hold: as configured, or fewer when direct memory,
- *     open files or threads do not suffice, of which each group takes some
+ * @param groupsMax Raft groups that the node may hold: as configured, or fewer if there is not
+ *     enough direct memory, open files or threads for them
  * @param openFilesMax files that the store keeps open
- * @param connectionsMax connections of clients and nodes that have room beside all that
+ * @param connectionsMax the number of client and node connections that the remaining resources
+ *     allow
  */
 public record MemoryPlan(
     Machine machine,
@@ -27,60 +28,63 @@ public record MemoryPlan(
   private static final long MIB = 1 << 20;
   private static final int OPEN_FILES_DEFAULT = 512;
 
-  /** Of the files that the process may open, where they are few: the store's, and Raft's. */
+  /** With a low open-file limit, the store and Raft each get the limit divided by this. */
   private static final int FILES_SHARE = 4;
 
-  /** Libraries, connections to peers and to the HTTP port; an idle node has 160. */
+  /** File descriptors for libraries, peers and the HTTP port. An idle node uses 160. */
   private static final int FILES_BESIDE = 300;
 
   private static final int FILES_PER_GROUP = 2;
 
-  /** Java's own, and those that serve calls; an idle node has 95. */
+  /** Threads for the JVM and for serving calls. An idle node has 95. */
   private static final int THREADS_BESIDE = 150;
 
   private static final int THREADS_PER_GROUP = 6;
 
   private static final long HEAP_PER_CONNECTION = 32 << 10;
 
-  /** So many at least, however few files are left: nodes must reach each other. */
+  /** The minimum, however few file descriptors remain, because nodes must reach each other. */
   private static final int CONNECTIONS_MIN = 50;
 
-  /** Fewer connections than this are worth a warning. */
+  /** A lower connection limit causes a warning. */
   private static final int CONNECTIONS_FEW = 1_000;
 
-  /** Direct memory for everything but Raft's write buffers: transport, mostly. */
+  /** Direct memory for everything except Raft's write buffers, mostly for the transport. */
   private static final long DIRECT_BESIDE = 64 * MIB;
 
-  /** Threads, classes, compiled code, and the allocator's loss. */
+  /** Memory for threads, classes, compiled code, and allocator overhead. */
   private static final long PROCESS_BESIDE = 256 * MIB;
 
   private static final long STORE_MIN = 96 * MIB;
 
-  /** Of a machine that is shared with others, as far as one can see: heap of a default size. */
+  /**
+   * Divisor of machine memory for the store. Suits a default heap size, which suggests a shared
+   * machine.
+   */
   private static final int STORE_MACHINE_SHARE = 64;
 
   private static final long STORE_OF_MACHINE_MAX = 512 * MIB;
 
-  /** Of a heap that somebody chose, or that follows a container's limit. */
+  /** Divisor of the heap for the store. Suits a heap set explicitly or by a container's limit. */
   private static final int STORE_HEAP_SHARE = 4;
 
-  /** What publishers have in flight fits beside what Raft keeps for followers. */
+  /** Divisor of the heap for publishes in flight. Leaves space for entries kept for followers. */
   private static final int PUBLISH_HEAP_SHARE = 4;
 
   private static final long PUBLISH_MAX = 256 * MIB;
 
-  /** Holds the keys of ninety million batches; more only takes from the page cache. */
+  /** Enough for the keys of ninety million batches. More would only shrink the page cache. */
   private static final long STORE_OF_HEAP_MAX = 2048 * MIB;
 
   /**
-   * What there is.
+   * The resources of the machine.
    *
    * @param totalBytes memory of the machine or container
-   * @param heapBytes largest heap
-   * @param directBytes most direct memory
+   * @param heapBytes maximum heap
+   * @param directBytes maximum direct memory
    * @param processors at least 1
    * @param filesMax files and sockets that may be open; {@link #UNKNOWN} when that is not known
-   * @param threadsMax threads that the process may have; {@link #UNKNOWN} likewise
+   * @param threadsMax threads that the process may have; {@link #UNKNOWN} when that is not known
    */
   public record Machine(
       long totalBytes,
@@ -122,8 +126,8 @@ public record MemoryPlan(
   }
 
   /**
-   * It grows with the heap, which says how much of the machine is this node's, and never beyond
-   * what heap, direct memory and the process leave.
+   * The store's default memory. It grows with the heap, which indicates this node's share of the
+   * machine. It is capped at what remains after heap, direct memory and process overhead.
    */
   private static long derivedStore(Machine machine) {
     long wanted =
@@ -134,12 +138,12 @@ public record MemoryPlan(
     return Math.max(STORE_MIN, Math.min(wanted, left));
   }
 
-  /** How partitions are served here. */
+  /** The partition settings, with derived values filled in. */
   public PartitionConfig partitions(NodeConfig config) {
     return config.partitions().on(machine, groupsMax);
   }
 
-  /** How calls are served here. */
+  /** The gRPC settings, with derived values filled in. */
   public GrpcConfig grpc(NodeConfig config) {
     GrpcConfig grpc = config.grpc();
     long share = Math.min(machine.heapBytes / PUBLISH_HEAP_SHARE, PUBLISH_MAX);
@@ -163,15 +167,15 @@ public record MemoryPlan(
     return configured == 0 ? derived : configured;
   }
 
-  /** What does not fit, in the operator's words; empty when everything does. */
+  /** Warnings for the operator about limits that exceed the machine; empty if there are none. */
   public List<String> warnings(NodeConfig config) {
     List<String> warnings = new ArrayList<>();
     long sum = machine.heapBytes + machine.directBytes + store + PROCESS_BESIDE;
     if (sum > machine.totalBytes) {
       warnings.add(
-          "heap, direct memory, store and 256 MiB for the process may grow to "
+          "heap, direct memory, store and 256 MiB of process overhead may grow to "
               + mib(sum)
-              + ", but there are "
+              + ", but total memory is "
               + mib(machine.totalBytes)
               + ": lower -Xmx, -XX:MaxDirectMemorySize or memory.store");
     }
@@ -179,7 +183,8 @@ public record MemoryPlan(
         raftCache + config.partitions().nodeInFlightBytesMax() + grpc(config).publishBytesMax();
     if (heap > machine.heapBytes / 10 * 9) {
       warnings.add(
-          "memory.raft-cache, partitions.node-in-flight-bytes-max and grpc.publish-bytes-max are "
+          "memory.raft-cache, partitions.node-in-flight-bytes-max and grpc.publish-bytes-max add up"
+              + " to "
               + mib(heap)
               + " of a heap of "
               + mib(machine.heapBytes)
@@ -189,14 +194,14 @@ public record MemoryPlan(
       warnings.add(
           "no more than "
               + connectionsMax
-              + " connections have room: of the "
+              + " connections are possible: the open file limit is "
               + machine.filesMax
-              + " files that may be open the rest is for store and Raft; raise ulimit -n");
+              + ", and the rest is reserved for the store and Raft; raise ulimit -n");
     }
     return warnings;
   }
 
-  /** One line. */
+  /** A one-line summary. */
   @Override
   public String toString() {
     return "total=%s heap=%s direct=%s store=%s write-buffers=%s raft-cache=%s groups-max=%d"

@@ -6,21 +6,22 @@ import java.util.List;
 
 /**
  * Which metrics this node offers, and where it pushes them. Keys {@code metrics.*}. {@code
- * /metrics} itself is there wherever {@code http.port} is set.
+ * /metrics} itself is served whenever {@code http.port} is set.
  *
- * @param topicsMax Topics with series of their own, four for each: those with the most traffic. All
- *     others are summed under {@code topic="_other"}. Default 200. Raise it to see more topics;
- *     lower it to store fewer series.
- * @param groupsMax Consumer groups with series of their own, four for each: those that are furthest
- *     behind. All others are summed under {@code group="_other"}. Default 100. Raise it to see more
- *     groups; lower it to store fewer series.
+ * @param topicsMax Number of topics that get their own time series, four each. The topics with the
+ *     most traffic are chosen. All others are summed under {@code topic="_other"}. Default 200.
+ *     Raise it to see more topics; lower it to store fewer series.
+ * @param groupsMax Number of consumer groups that get their own time series, four each. The groups
+ *     with the most lag are chosen. All others are summed under {@code group="_other"}. Default
+ *     100. Raise it to see more groups; lower it to store fewer series.
  * @param partitions Serves {@code /metrics/partitions}: six series for each replica on this node.
  *     Default false. Set it to examine single partitions.
  * @param otlpUrl Where metrics are pushed as OTLP over HTTP, such as {@code
  *     http://collector:4318/v1/metrics}; empty = nowhere. Headers and attributes come from {@code
  *     OTEL_EXPORTER_OTLP_HEADERS} and {@code OTEL_RESOURCE_ATTRIBUTES}. Default: empty. Set it if
  *     you use an OpenTelemetry collector instead of Prometheus.
- * @param otlpInterval How often metrics are pushed. Default 1 min. Lower it for finer curves.
+ * @param otlpInterval How often metrics are pushed. Default 1 min. Lower it for a higher
+ *     resolution.
  */
 public record MetricsConfig(
     int topicsMax, int groupsMax, boolean partitions, String otlpUrl, Duration otlpInterval) {
@@ -31,12 +32,12 @@ public record MetricsConfig(
     return new MetricsConfig(200, 100, false, "", Duration.ofSeconds(60));
   }
 
-  /** Whether numbers are pushed at all. */
+  /** Whether metrics are pushed. */
   public boolean pushes() {
     return !otlpUrl.isEmpty();
   }
 
-  /** All faults at once; empty when there are none. */
+  /** Returns all validation errors; empty if there are none. */
   public List<String> validate() {
     List<String> faults = new ArrayList<>();
     if (topicsMax < 0 || topicsMax > SERIES_MAX) {

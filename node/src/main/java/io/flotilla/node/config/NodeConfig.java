@@ -10,11 +10,12 @@ import java.util.Set;
  * All settings of a node. See {@link ConfigLoader} for file and environment.
  *
  * @param id This node's id: a number that {@code cluster.nodes} names. Key {@code node.id}.
- *     Default: none; a node that joins is given one, others must set it. In a container it may come
- *     from the host name. Set it once; a node keeps its id for as long as it keeps its data.
+ *     Default: none. A node that joins is assigned an id, and other nodes must set it. In a
+ *     container it may come from the host name. Set it once; a node keeps its id for as long as it
+ *     keeps its data.
  * @param dir Folder for all data of the node. Key {@code node.dir}. Default: none, it must be set.
  *     Change it only while the node is stopped, and move the folder.
- * @param rack Rack or zone of the node. Replicas of a partition are placed in different ones where
+ * @param rack Rack or zone of the node. Replicas of a partition are placed in different racks where
  *     possible. Key {@code node.rack}. Default: empty. Set it if nodes share power, a switch or a
  *     zone.
  * @param nodes The nodes that form the cluster as {@code id@host:grpcPort:raftPort}, separated by
@@ -22,15 +23,15 @@ import java.util.Set;
  *     Key {@code cluster.nodes}. Default: none, it must be set. Change it when nodes move to other
  *     addresses; nodes that join later are not named here.
  * @param join Nodes of a running cluster that this node is to join, as {@code host:port}, separated
- *     by commas; any will do, and it is told of the others. Nodes that {@code cluster.nodes} names
- *     pass over it, so that all may have the same configuration. Key {@code cluster.join}. Default:
- *     empty. Set it to add a node to a cluster.
- * @param host Name or address under which others reach a node that joins. Key {@code node.host}.
- *     Default: the address from which it reaches {@code cluster.join}. Set it if that is another
- *     one for them, as behind a proxy, or if it changes and a name does not.
- * @param batchBytesMax Largest payload of a batch, and largest event before compression, the same
- *     on each node. Key {@code batch.max-bytes}. Default 1 MiB. Raise it together with {@code
- *     raft.entry-bytes-max} for larger events.
+ *     by commas. One is enough to discover the others. Nodes listed in {@code cluster.nodes} ignore
+ *     this setting, so all nodes can share the same configuration. Key {@code cluster.join}.
+ *     Default: empty. Set it to add a node to a cluster.
+ * @param host Advertised host name or address of a node that joins. Key {@code node.host}. Default:
+ *     the address from which it reaches {@code cluster.join}. Set it if others must use a different
+ *     address, as behind a proxy, or if the address changes but a host name is stable.
+ * @param batchBytesMax Largest payload of a batch, and largest event before compression. Use the
+ *     same value on each node. Key {@code batch.max-bytes}. Default 1 MiB. Raise it together with
+ *     {@code raft.entry-bytes-max} for larger events.
  */
 public record NodeConfig(
     int id,
@@ -55,7 +56,7 @@ public record NodeConfig(
   public static final int BATCH_BYTES_MAX_DEFAULT = 1 << 20;
   private static final int ENTRY_OVERHEAD = 64 << 10;
 
-  /** The same node, with what the cluster told it when it joined. */
+  /** Returns a copy with the id and node list that the cluster returned on joining. */
   public NodeConfig joined(int givenId, List<ClusterNode> all) {
     return new NodeConfig(
         givenId,
@@ -78,7 +79,7 @@ public record NodeConfig(
         tracing);
   }
 
-  /** This node as the list names it. */
+  /** This node's entry in the node list. */
   public ClusterNode self() {
     return nodes.stream()
         .filter(node -> node.id() == id)
@@ -86,7 +87,7 @@ public record NodeConfig(
         .orElseThrow(() -> new IllegalStateException("node " + id + " is not in cluster.nodes"));
   }
 
-  /** All faults at once; empty when there are none. */
+  /** Returns all validation errors; empty if there are none. */
   public List<String> validate() {
     List<String> faults = new ArrayList<>();
     if (join.isEmpty() && nodes.size() != 1 && nodes.size() != 3 && nodes.size() != 5) {
@@ -133,7 +134,7 @@ public record NodeConfig(
     return faults;
   }
 
-  /** Two addresses on which one process cannot listen at once. */
+  /** Whether two listen addresses conflict. */
   private static boolean meet(String host, int port, String otherHost, int otherPort) {
     return port == otherPort
         && (host.equals(otherHost) || isEveryAddress(host) || isEveryAddress(otherHost));

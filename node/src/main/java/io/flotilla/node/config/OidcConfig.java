@@ -6,20 +6,21 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * An identity provider of OpenID Connect, whose tokens (JWT) let callers in. Keys {@code
+ * An OpenID Connect identity provider whose tokens (JWT) authenticate callers. Keys {@code
  * security.oidc.*}.
  *
- * @param issuer The provider's URL, exactly as its tokens have it in {@code iss}. Its keys are
- *     found from there. Default: none. Set it to let in who has its tokens.
- * @param audience What tokens must have in {@code aud}. Default flotilla. Set it to the name that
- *     this cluster has at the provider.
- * @param nameClaim The claim that names the user, who is called {@code oidc:} and its value.
- *     Default sub. Set it to a more readable claim only if users cannot change that themselves.
- * @param rolesClaim The claim that lists the user's roles, with dots for one inside another. Each
- *     role is called {@code oidc:} and its value. Default: none. Set it to give rights to the
- *     provider's groups.
- * @param ca PEM file with the CA of the provider's HTTPS. Default: the CAs that Java knows. Set it
- *     for a provider with a private CA.
+ * @param issuer The provider's URL, exactly as in the {@code iss} claim of its tokens. Its signing
+ *     keys are discovered from this URL. Default: none. Set it to accept the provider's tokens.
+ * @param audience The value that tokens must have in the {@code aud} claim. Default flotilla. Set
+ *     it to the name that this cluster has at the provider.
+ * @param nameClaim The claim that names the user. The user name is {@code oidc:} followed by the
+ *     claim's value. Default sub. Set it to a more readable claim only if users cannot change that
+ *     themselves.
+ * @param rolesClaim The claim that lists the user's roles. Use dots for a nested claim. Each role
+ *     name is {@code oidc:} followed by the value. Default: none. Set it to grant permissions to
+ *     the provider's groups.
+ * @param ca PEM file with the CA of the provider's HTTPS certificate. Default: the CAs that Java
+ *     trusts. Set it for a provider with a private CA.
  */
 public record OidcConfig(
     String issuer, String audience, String nameClaim, String rolesClaim, String ca) {
@@ -28,7 +29,7 @@ public record OidcConfig(
     return new OidcConfig("", "flotilla", "sub", "", "");
   }
 
-  /** Nobody on the network can change what is read from there. */
+  /** Whether responses from this URL are safe from tampering on the network. */
   public static boolean isSafeUrl(String url) {
     try {
       URI parsed = new URI(url);

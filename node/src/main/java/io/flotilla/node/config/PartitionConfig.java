@@ -7,41 +7,43 @@ import java.util.List;
 /**
  * How this node serves partitions. Keys {@code partitions.*}.
  *
- * @param inFlightBytesMax Bytes of batches that are proposed and not yet applied, for each
+ * @param inFlightBytesMax Maximum bytes of batches that are proposed and not yet applied, for each
  *     partition. Beyond it a unary publish is refused with THROTTLED and a stream is paused.
  *     Default 16 MiB. Raise it if a single partition is throttled while the node has memory to
  *     spare.
- * @param nodeInFlightBytesMax The same for all partitions of the node together. Default 64 MiB.
- *     Raise it if many partitions are throttled while the node has memory to spare.
- * @param maxPerNode Replicas of partitions that a node may hold. A topic that would exceed it is
+ * @param nodeInFlightBytesMax Maximum bytes of proposed, not yet applied batches for all partitions
+ *     of the node together. Default 64 MiB. Raise it if many partitions are throttled while the
+ *     node has memory to spare.
+ * @param maxPerNode Maximum number of partition replicas on a node. A topic that would exceed it is
  *     refused with PARTITION_LIMIT. Default 5000. Raise it on nodes with more memory.
- * @param groupsPerTopic Raft groups of each topic that a node leads. The topic's partitions share
- *     them: then one entry of a Raft log carries batches of several partitions. Counts when a topic
- *     is created. Default 1. Raise it on nodes with many processors, if a single topic is limited
- *     by the threads that write and apply its log.
- * @param groupsPerNode Raft groups that a node opens for partitions before topics share them. Each
- *     costs memory, six threads and a little processor time at rest. Counts when a topic is
- *     created. Default 32. Raise it on nodes with many processors, if busy topics slow each other.
- * @param groupsMax Raft groups that a node may hold in any case; not a key of its own. A topic that
- *     asks for groups of its own beyond that is refused with PARTITION_LIMIT. {@link MemoryPlan}
- *     lowers it to what direct memory, open files and threads allow.
+ * @param groupsPerTopic Number of Raft groups that each node leads for one topic. The topic's
+ *     partitions share them, so one Raft entry can carry batches of several partitions. Applies
+ *     when a topic is created. Default 1. Raise it on nodes with many processors, if a single topic
+ *     is limited by the threads that write and apply its log.
+ * @param groupsPerNode Average number of Raft groups for partitions per node. Above it, new topics
+ *     share existing groups. Each costs memory, six threads and a little processor time when idle.
+ *     Applies when a topic is created. Default 32. Raise it on nodes with many processors, if busy
+ *     topics slow each other.
+ * @param groupsMax Hard limit on the Raft groups of a node; not a key of its own. A topic that asks
+ *     for dedicated groups beyond that is refused with PARTITION_LIMIT. {@link MemoryPlan} lowers
+ *     it to what direct memory, open files and threads allow.
  * @param tailCacheBytes Heap for the newest batches of partitions whose end is being read, shared
  *     by all readers and partitions. Key {@code partitions.tail-cache}. Default: 0, which means: a
  *     sixteenth of the heap. Raise it if readers at the end of busy topics cause disk reads.
  * @param scrubInterval How often the replicas of each partition are read completely and compared,
- *     so that data that a disk has corrupted is found and rebuilt. 0 s = never. Default 7 d. Lower
- *     it to find corruption sooner; it costs disk reads.
- * @param scrubBytesPerSecond Bytes a second that each replica reads for that, for all partitions
- *     that this node leads together. Default 8 MiB. Raise it if a node holds more than can be read
- *     within {@code partitions.scrub-interval}.
- * @param replaceAfter How long a node must not have answered before its replicas are rebuilt on
- *     other nodes, as far as there are enough. Not while more than a third of the nodes are silent:
- *     then it is the network. An observer also takes its vote on the metadata then. 0 s = never.
- *     Default 15 min. Lower it to have all replicas sooner; raise it if nodes are often away for
- *     longer.
- * @param balanceAfter How long nodes must have answered before replicas move between them so that
- *     they are equally loaded: by partitions, bytes stored and bytes written. 0 s = only for {@code
- *     flotilla cluster balance}. Default 1 min. Raise it if nodes often come and go.
+ *     to find and repair disk corruption. 0 s = never. Default 7 d. Lower it to find corruption
+ *     sooner; it costs disk reads.
+ * @param scrubBytesPerSecond Bytes per second that each replica reads for scrubbing. All partitions
+ *     that this node leads share the limit. Default 8 MiB. Raise it if a node holds more than can
+ *     be read within {@code partitions.scrub-interval}.
+ * @param replaceAfter How long a node must be unreachable before its replicas are rebuilt on other
+ *     nodes, if there are enough nodes. An observer then also replaces it as a metadata voter.
+ *     Nothing is replaced while more than a third of the nodes are unreachable, since that suggests
+ *     a network failure. 0 s = never. Default 15 min. Lower it to restore full replication sooner;
+ *     raise it if nodes are often down for longer.
+ * @param balanceAfter How long nodes must have been reachable before replicas move between them to
+ *     balance the load. Load is measured by partitions, bytes stored and bytes written. 0 s = only
+ *     for {@code flotilla cluster balance}. Default 1 min. Raise it if nodes often stop and start.
  */
 public record PartitionConfig(
     long inFlightBytesMax,
@@ -77,9 +79,9 @@ public record PartitionConfig(
   }
 
   /**
-   * The same for a machine.
+   * Returns a copy with the values derived for a machine.
    *
-   * @param most groups that its memory allows
+   * @param most the most Raft groups that the machine's memory allows
    */
   PartitionConfig on(MemoryPlan.Machine machine, int most) {
     return new PartitionConfig(
@@ -96,7 +98,7 @@ public record PartitionConfig(
         balanceAfter);
   }
 
-  /** The same, but replicas move between nodes that have answered for so long. */
+  /** Returns a copy with another minimum time that nodes must be responsive before balancing. */
   public PartitionConfig balancingAfter(Duration answering) {
     return new PartitionConfig(
         inFlightBytesMax,
@@ -112,7 +114,7 @@ public record PartitionConfig(
         answering);
   }
 
-  /** All faults at once; empty when there are none. */
+  /** Returns all validation errors; empty if there are none. */
   public List<String> validate() {
     List<String> faults = new ArrayList<>();
     if (inFlightBytesMax < 2L << 20) {

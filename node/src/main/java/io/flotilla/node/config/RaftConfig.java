@@ -13,40 +13,40 @@ import java.util.List;
  * @param port Port to listen on for other nodes. Default: the Raft port in {@code cluster.nodes}.
  *     Set it if the port that others connect to is mapped to another one, as with containers.
  * @param electionTimeoutMin Shortest time without a heartbeat after which a follower starts an
- *     election. The leader sends heartbeats every half of it. Default 800 ms. Lower it for faster
- *     fail-over when a leader hangs; raise it if garbage collection or a busy machine deposes
- *     healthy leaders.
- * @param electionTimeoutMax Longest such time; each follower picks one at random, so that two
- *     rarely start at once. Default 1400 ms. Change it together with {@code
- *     raft.election-timeout-min}.
+ *     election. The leader sends heartbeats at half this interval. Default 800 ms. Lower it for
+ *     faster fail-over when a leader hangs; raise it if garbage collection or a busy machine
+ *     deposes healthy leaders.
+ * @param electionTimeoutMax Longest election timeout. Each follower picks a random timeout, so that
+ *     two rarely start an election at the same time. Default 1400 ms. Change it together with
+ *     {@code raft.election-timeout-min}.
  * @param entryBytesMax Largest Raft entry; it must hold the largest batch. Default 2 MiB. Raise it
  *     together with {@code batch.max-bytes}; each Raft group then takes more direct memory.
  * @param segmentBytes Largest file of a Raft log. Whole files are purged. Files are smaller where
  *     many groups share {@code memory.raft-cache}. Default 16 MiB. Lower it to purge in smaller
  *     steps.
- * @param checkpointBytes The store is flushed after so many bytes were written, so that the Raft
- *     log can be purged. A restart replays at most about as much. Default 64 MiB. Lower it for
+ * @param checkpointBytes The store is flushed after this many bytes were written, so that the Raft
+ *     log can be purged. A restart replays at most about this much. Default 64 MiB. Lower it for
  *     faster restarts; raise it for fewer, larger files.
  * @param checkpointInterval The store is flushed at least this often while anything is written.
  *     Default 30 s. Lower it to replay less after a crash of a quiet node.
  * @param balanceHold Delay before preferred-leader election: the preferred node must have been
- *     healthy and caught up for so long. Default 10 s. Raise it if leaderships move too often;
+ *     healthy and caught up for this long. Default 10 s. Raise it if leaderships move too often;
  *     lower it to balance load sooner after a restart.
  * @param logKeepBytes Bytes of each group's Raft log that are kept for a replica that is down or
  *     behind. A replica that missed more is rebuilt from a peer. 0 = only what is not yet durable
  *     in the store. Default 128 MiB. Raise it to catch up from the log after longer outages; it
  *     costs disk space for each group while a replica is down.
- * @param rebuildsMax Replicas of this node that are rebuilt at the same time; the others wait.
- *     Default 2. Raise it on nodes with many small partitions.
- * @param rebuildBytesPerSecond Bytes a second that all rebuilds of this node together read from
+ * @param rebuildsMax Maximum number of this node's replicas that are rebuilt at the same time; the
+ *     others wait. Default 2. Raise it on nodes with many small partitions.
+ * @param rebuildBytesPerSecond Bytes per second that all rebuilds of this node together read from
  *     their peers. 0 = no limit. Default 64 MiB. Raise it to restore lost replicas sooner; lower it
- *     to leave more of disk and network to clients.
- * @param stopWaitMax A node that is asked to stop first waits at most this long for other nodes
- *     whose replicas are being rebuilt or catch up. Without both, partitions have no majority.
- *     Default 30 s. Raise it if rebuilds take long. Whatever kills a node that does not stop
- *     ({@code stop_grace_period}, {@code terminationGracePeriodSeconds}) must allow 15 s more.
+ *     to leave more disk and network bandwidth for clients.
+ * @param stopWaitMax Longest time that a stopping node waits for replicas on other nodes to be
+ *     rebuilt or to catch up. Stopping earlier would leave their partitions without a majority.
+ *     Default 30 s. Raise it if rebuilds take long. The shutdown grace period ({@code
+ *     stop_grace_period}, {@code terminationGracePeriodSeconds}) must allow 15 s more.
  * @param cacheBytes heap that the entries of all groups' logs may take together, from {@link
- *     MemoryPlan}; not a key of its own. 0 = not divided
+ *     MemoryPlan}; not a key of its own. 0 = no shared limit
  */
 public record RaftConfig(
     String host,
@@ -64,14 +64,14 @@ public record RaftConfig(
     Duration stopWaitMax,
     long cacheBytes) {
 
-  /** Bytes that Raft adds around an entry's data, at most. */
+  /** The maximum bytes that Raft adds to an entry's data. */
   private static final int ENTRY_OVERHEAD = 64 << 10;
 
   private static final int PORT_DEFAULT = 9097;
 
   private static final Duration HEARD_WITHIN_MIN = Duration.ofSeconds(2);
 
-  /** Nodes that were not heard of for 5 s are not given replicas; heartbeats must be more often. */
+  /** Keeps the heartbeat interval below 5 s. A node that is silent for 5 s gets no new replicas. */
   private static final Duration ELECTION_TIMEOUT_MIN_MAX = Duration.ofSeconds(8);
 
   private static final Duration STOP_WAIT_MAX_MAX = Duration.ofMinutes(10);
@@ -94,12 +94,12 @@ public record RaftConfig(
         0);
   }
 
-  /** The same at another address. */
+  /** Returns a copy with another listen address. */
   public RaftConfig at(String otherHost, int otherPort) {
     return with(otherHost, otherPort, cacheBytes);
   }
 
-  /** The same with another share of the heap. */
+  /** Returns a copy with another cache size. */
   public RaftConfig withCacheBytes(long bytes) {
     return with(host, port, bytes);
   }
@@ -122,30 +122,28 @@ public record RaftConfig(
         otherCacheBytes);
   }
 
-  /** How often a leader that has nothing to tell says so. */
+  /** The heartbeat interval of an idle leader. */
   public Duration heartbeat() {
     return electionTimeoutMin.dividedBy(2);
   }
 
-  /** A follower that is well has answered within this time, four heartbeats and 2 s at least. */
+  /** A healthy follower responds within this time: four heartbeats, and at least 2 s. */
   public Duration heardWithin() {
     Duration heartbeats = heartbeat().multipliedBy(4);
     return heartbeats.compareTo(HEARD_WITHIN_MIN) < 0 ? HEARD_WITHIN_MIN : heartbeats;
   }
 
-  /** Largest entry with what is around it. */
+  /** The size of the largest entry, including Raft's overhead. */
   public int requestBytesMax() {
     return entryBytesMax + ENTRY_OVERHEAD;
   }
 
-  /**
-   * Direct memory that each group takes: the write buffer of its log, which must hold a request.
-   */
+  /** Direct memory per group: the write buffer of its log, which must hold one request. */
   public int directBytesPerGroup() {
     return requestBytesMax() + ENTRY_OVERHEAD;
   }
 
-  /** All faults at once; empty when there are none. */
+  /** Returns all validation errors; empty if there are none. */
   public List<String> validate() {
     List<String> faults = new ArrayList<>();
     if (host.isBlank()) {

@@ -7,39 +7,39 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Who may connect, and do what. Keys {@code security.*}.
+ * Encryption, authentication and authorization. Keys {@code security.*}.
  *
- * @param mode {@code enforce}: all connections are encrypted, callers need a token, and do what
- *     rules allow. {@code observe}: nobody is refused, and {@code flotilla security status} shows
- *     who would be. {@code none}: everybody who reaches the node may do everything. Default: {@code
- *     enforce} if {@code security.cluster-file} or {@code security.certificate} is set; {@code
- *     none} if only this machine reaches the node; else it must be set. Set it to {@code none} on a
- *     network that you trust.
+ * @param mode {@code enforce}: all connections are encrypted, callers need a token, and ACL rules
+ *     apply. {@code observe}: no caller is refused, and {@code flotilla security status} shows
+ *     which would be. {@code none}: any client that reaches the node may do everything. Default:
+ *     {@code enforce} if {@code security.cluster-file} or {@code security.certificate} is set;
+ *     {@code none} if only this machine reaches the node; else it must be set. Set it to {@code
+ *     none} on a network that you trust.
  * @param clusterFile The file that {@code flotilla certs init} writes, the same on each node. Key
  *     {@code security.cluster-file}. Default: none. Set it to secure the cluster.
- * @param names Names and addresses, separated by commas, under which clients call this node, beside
- *     the name and the addresses of its machine and its host in {@code cluster.nodes}. Default:
- *     none. Set it if clients come through a load balancer, a proxy or published ports; the Java
- *     client and the command line do not need it.
- * @param certificate PEM file with the node's certificate, then those of intermediate CAs. It must
- *     be for servers and clients, and have the DNS name {@code node.flotilla} or {@code
- *     node.NAME.flotilla}. Default: none. Set it instead of {@code security.cluster-file} to use a
- *     CA of your own.
+ * @param names Names and addresses, separated by commas, under which clients call this node. The
+ *     machine's name and addresses and the node's host in {@code cluster.nodes} are always
+ *     included. Default: none. Set it if clients come through a load balancer, a proxy or published
+ *     ports; the Java client and the command line do not need it.
+ * @param certificate PEM file with the node's certificate, followed by any intermediate CA
+ *     certificates. It must be valid for server and client authentication, and have the DNS name
+ *     {@code node.flotilla} or {@code node.NAME.flotilla}. Default: none. Set it instead of {@code
+ *     security.cluster-file} to use a CA of your own.
  * @param key PEM file with that certificate's key: RSA or ECDSA, PKCS#8, no password. Default:
  *     none. Set it with {@code security.certificate}.
  * @param ca PEM file with the CAs that sign the nodes' certificates. Default: none. Set it with
  *     {@code security.certificate}.
- * @param userCa PEM file with CAs that sign certificates of users. Such a user is called {@code
- *     cert:} and the certificate's URI name, or else its common name. Default: none. Set it to let
- *     programs log in by certificates.
+ * @param userCa PEM file with CAs that sign certificates of users. The user name is {@code cert:}
+ *     followed by the certificate's URI name, or else its common name. Default: none. Set it to let
+ *     programs log in with client certificates.
  * @param metricsTokenFile File with the token for {@code /metrics}, 16 characters at least.
  *     Default: the token that {@code flotilla certs metrics-token} derives from the cluster file.
- *     Set it with {@code security.certificate}, or nobody can read metrics.
+ *     Set it with {@code security.certificate}, or metrics cannot be read.
  * @param kubernetesAccounts Folder with {@code token} and {@code ca.crt} of the node's own service
- *     account, by which it reads the API server's keys. Default: none. Set it to let pods log in by
- *     tokens for the audience {@code flotilla}, as {@code k8s:NAMESPACE/ACCOUNT}.
- * @param kubernetesUrl Where that API server answers. Default https://kubernetes.default.svc. Set
- *     it if the node runs outside of Kubernetes.
+ *     account. The node uses it to read the API server's keys. Default: none. Set it to let pods
+ *     log in with tokens for the audience {@code flotilla}, as {@code k8s:NAMESPACE/ACCOUNT}.
+ * @param kubernetesUrl URL of the Kubernetes API server. Default https://kubernetes.default.svc.
+ *     Set it if the node runs outside of Kubernetes.
  * @param oidc an identity provider
  */
 public record SecurityConfig(
@@ -55,15 +55,15 @@ public record SecurityConfig(
     String kubernetesUrl,
     OidcConfig oidc) {
 
-  /** What holds for all callers. */
+  /** The security mode, which applies to all callers. */
   public enum Mode {
-    /** Nobody has chosen, and somebody must: no node starts so. */
+    /** No mode is configured. A node refuses to start in this state. */
     UNSET,
     NONE,
     OBSERVE,
     ENFORCE;
 
-    /** As the setting has it. */
+    /** The mode as it is written in the configuration. */
     public String word() {
       return name().toLowerCase(Locale.ROOT);
     }
@@ -77,7 +77,7 @@ public record SecurityConfig(
     return of(Mode.NONE, "");
   }
 
-  /** With defaults for all else. */
+  /** Creates a configuration with defaults for all other settings. */
   public static SecurityConfig of(Mode mode, String clusterFile) {
     return new SecurityConfig(
         mode,
@@ -93,12 +93,12 @@ public record SecurityConfig(
         OidcConfig.defaults());
   }
 
-  /** The node has a certificate, and there are users. */
+  /** Whether the node uses a certificate and has users. */
   public boolean secured() {
     return mode == Mode.ENFORCE || mode == Mode.OBSERVE;
   }
 
-  /** All faults at once; empty when there are none. */
+  /** Returns all validation errors; empty if there are none. */
   public List<String> validate() {
     List<String> faults = new ArrayList<>();
     if (mode == Mode.UNSET) {

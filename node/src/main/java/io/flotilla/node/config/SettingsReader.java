@@ -16,28 +16,27 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keys and values from file and environment, typed on the way out; collects every fault instead of
- * stopping at the first. The environment name of a key: {@code node.dir} is {@code
- * FLOTILLA_NODE_DIR}; one that is empty counts as not given, since Compose and pods make such ones.
- * Confined.
+ * Reads settings from the file and the environment, and converts them to their types. Collects all
+ * errors instead of stopping at the first. The variable for {@code node.dir} is {@code
+ * FLOTILLA_NODE_DIR}. An empty variable counts as not set, since Compose and pods create empty
+ * ones. Not thread-safe.
  */
 final class SettingsReader {
 
   private static final Pattern DURATION = Pattern.compile("(\\d{1,9})\\s*(ms|s|m|h|d)");
   private static final Pattern SIZE = Pattern.compile("(\\d{1,18})\\s*(B|([KMGT])iB?)?");
 
-  /** As Helm writes whole numbers from a million on: 10737418240 is 1.073741824e+10. */
+  /** Helm writes integers of a million or more this way: 10737418240 is 1.073741824e+10. */
   private static final Pattern OF_HELM = Pattern.compile("\\d(\\.\\d+)?e\\+\\d{2}");
 
-  /**
-   * What an address has before its host, and behind its path: whoever reads logs need not know it.
-   */
+  /** Matches a URL's user info and query, which may hold secrets and must not be logged. */
   private static final Pattern SECRET =
       Pattern.compile("(?<=://)[^/@]*(?=@)|(?<=://.{0,2000}\\?).+");
 
   /**
-   * What Kubernetes sets in every container for a Service whose name begins with flotilla, such as
-   * {@code FLOTILLA_SERVICE_HOST} and {@code FLOTILLA_HTTP_PORT=tcp://10.0.0.1:9096}.
+   * Variables that Kubernetes sets in every container for a Service whose name starts with
+   * flotilla. Examples are {@code FLOTILLA_SERVICE_HOST} and {@code
+   * FLOTILLA_HTTP_PORT=tcp://10.0.0.1:9096}.
    */
   private static final Pattern OF_A_SERVICE =
       Pattern.compile(
@@ -69,7 +68,7 @@ final class SettingsReader {
     return fromEnvironment != null ? fromEnvironment : file.value(key);
   }
 
-  /** Where the value of a key comes from; empty: nobody gave one. */
+  /** The source of a key's value; empty if the key is not set. */
   private String origin(String key) {
     String name = environmentName(key);
     return environment.containsKey(name) ? name : file.origin(key);
@@ -85,7 +84,7 @@ final class SettingsReader {
         .orElse(fault);
   }
 
-  /** Every key that was given, in the order of the settings, without passwords. */
+  /** Every key that is set, in the order of the settings, without passwords. */
   List<ConfigLoader.Given> given() {
     List<ConfigLoader.Given> all = new ArrayList<>();
     for (String key : known) {
@@ -165,12 +164,12 @@ final class SettingsReader {
     };
   }
 
-  /** A duration, or -1 ms, written {@code -1}: unlimited. */
+  /** Reads a duration. {@code -1} means unlimited, and is returned as -1 ms. */
   Duration durationOrUnlimited(String key, Duration byDefault) {
     return text(key, "").equals("-1") ? Duration.ofMillis(-1) : duration(key, byDefault);
   }
 
-  /** A size, or -1: unlimited. */
+  /** Reads a size. -1 means unlimited. */
   long sizeOrUnlimited(String key, long byDefault) {
     return text(key, "").equals("-1") ? -1 : size(key, byDefault);
   }
@@ -213,7 +212,7 @@ final class SettingsReader {
     faults.add(fault);
   }
 
-  /** Every fault so far, keys that nobody asked for included, with the nearest key that exists. */
+  /** All errors so far. Includes unknown keys, each with the most similar valid key. */
   List<String> faults() {
     List<String> all = new ArrayList<>(file.faults());
     all.addAll(located(faults));
@@ -228,7 +227,7 @@ final class SettingsReader {
     return all;
   }
 
-  /** A variable that is none of a setting, but begins like one, or is nearly one. */
+  /** An error for an unknown variable that has a setting's prefix or looks like a typo of one. */
   private Optional<String> mistaken(String variable) {
     List<String> names = known.stream().map(SettingsReader::environmentName).toList();
     boolean section =
@@ -243,7 +242,7 @@ final class SettingsReader {
                 .formatted(variable, Similar.nearest(variable, names)));
   }
 
-  /** Faults, each with where it stands, if it begins with a key that was given. */
+  /** Adds the source location to each error that starts with a key that is set. */
   List<String> located(List<String> faults) {
     return faults.stream().map(this::located).toList();
   }

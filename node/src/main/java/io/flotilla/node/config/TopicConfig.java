@@ -5,16 +5,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Defaults for topics that do not set them, the same on each node. Keys {@code topics.*}.
+ * Defaults for topics that do not set them. Use the same values on each node. Keys {@code
+ * topics.*}.
  *
- * @param retentionTime How long events are kept after they arrived; -1 = for ever. Set it alike on
- *     all nodes: the leader's value counts. Default 7 d. Change it to the age that most topics
- *     need; a single topic overrides it by {@code retention.time}.
- * @param retentionBytes The oldest events of a partition are deleted while at least so many bytes
- *     remain; -1 = no limit. Set it alike on all nodes: the leader's value counts. Default -1. Set
- *     it to bound disk use; a single topic overrides it by {@code retention.bytes}.
- * @param cleanupInterval How often a leader looks for events to delete or compact. Default 30 s.
- *     Lower it to free space sooner; each look costs CPU for every partition led here.
+ * @param retentionTime How long events are kept after they arrived; -1 = forever. Use the same
+ *     value on all nodes: the leader's value applies. Default 7 d. Change it to the age that most
+ *     topics need; a single topic overrides it with {@code retention.time}.
+ * @param retentionBytes The oldest events of a partition are deleted while at least this many bytes
+ *     remain; -1 = no limit. Use the same value on all nodes: the leader's value applies. Default
+ *     -1. Set it to bound disk use; a single topic overrides it with {@code retention.bytes}.
+ * @param cleanupInterval How often a leader checks for events to delete or compact. Default 30 s.
+ *     Lower it to free space sooner; each check costs CPU for every partition that this node leads.
  * @param autoCreate Publishing to a topic that does not exist creates it. A topic that was deleted
  *     is not created again this way. Default false. Set it for development only: a misspelt name
  *     creates a topic.
@@ -22,7 +23,7 @@ import java.util.List;
 public record TopicConfig(
     Duration retentionTime, long retentionBytes, Duration cleanupInterval, boolean autoCreate) {
 
-  /** Of either retention: none. */
+  /** The value of retention time or size that means no limit. */
   public static final long UNLIMITED = -1;
 
   private static final Duration HUNDRED_YEARS = Duration.ofDays(36_525);
@@ -31,7 +32,7 @@ public record TopicConfig(
     return new TopicConfig(Duration.ofDays(7), UNLIMITED, Duration.ofSeconds(30), false);
   }
 
-  /** All faults at once; empty when there are none. */
+  /** Returns all validation errors; empty if there are none. */
   public List<String> validate() {
     List<String> faults = new ArrayList<>();
     if (retentionTime.toMillis() != UNLIMITED

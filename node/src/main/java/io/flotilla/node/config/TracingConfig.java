@@ -18,26 +18,26 @@ public record TracingConfig(String otlpUrl) {
     return new TracingConfig("");
   }
 
-  /** Whether spans are pushed at all. */
+  /** Whether spans are pushed. */
   public boolean pushes() {
     return !otlpUrl.isEmpty();
   }
 
-  /** All faults at once; empty when there are none. */
+  /** Returns all validation errors; empty if there are none. */
   public List<String> validate() {
     return pushes() && !isHttp(otlpUrl)
         ? List.of("tracing.otlp-url must be an http or https address, or empty")
         : List.of();
   }
 
-  /** An address with a host, to which HTTP can be spoken. */
+  /** Whether the text is an HTTP or HTTPS URL with a host. */
   static boolean isHttp(String text) {
     try {
       URI uri = URI.create(text);
       return ("http".equals(uri.getScheme()) || "https".equals(uri.getScheme()))
           && uri.getHost() != null;
     } catch (IllegalArgumentException e) {
-      return false; // The fault that is told says what it must be.
+      return false; // The caller's error message states the required format.
     }
   }
 }

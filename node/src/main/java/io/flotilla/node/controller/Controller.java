@@ -40,9 +40,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Decides where replicas go. It runs on the metadata's leader, and the metadata's state machine
- * applies its decisions. Checks what can be checked before Raft is asked; the machine checks again.
- * Proposes, never mutates. Thread-safe; futures complete on Raft's threads.
+ * Decides where replicas are placed. Runs on the metadata leader. It only validates and proposes
+ * commands; the metadata's state machine validates them again and applies them. Thread-safe;
+ * futures complete on Raft's threads.
  */
 public final class Controller {
 
@@ -82,7 +82,7 @@ public final class Controller {
   /**
    * Moves replicas among the nodes.
    *
-   * @param sizes asks all nodes what their groups have stored; may block for seconds
+   * @param sizes queries all nodes for their groups' sizes; may block for seconds
    */
   public ReplicaBalancer balancer(Supplier<Map<Long, RaftGroupBytes>> sizes) {
     RaftGroupTraffic traffic = new RaftGroupTraffic(sizes, Time.SYSTEM);
@@ -90,7 +90,7 @@ public final class Controller {
   }
 
   /**
-   * Creates topics, each for itself. Answers the id of each; fails as it is refused.
+   * Creates topics independently. Each future has the topic's id or its error.
    *
    * @param topics 0 partitions = 1, 0 replicas = the smaller of 3 and the number of nodes; without
    *     groups, which are chosen here
@@ -104,7 +104,7 @@ public final class Controller {
     return changes.stream().map(change -> change.topicId).toList();
   }
 
-  /** Refuses a topic as {@link #createTopics} would; creates nothing. */
+  /** Rejects a topic as {@link #createTopics} would; creates nothing. */
   public void validate(CreateTopic topic) {
     mustLead();
     MetadataImage now = image.get();
@@ -116,7 +116,7 @@ public final class Controller {
     }
   }
 
-  /** On the leader, by the metadata of this moment. */
+  /** Runs on the leader, with the current metadata. */
   private CompletableFuture<MetadataOutcome> propose(List<TopicCommandQueue.Change> changes) {
     mustLead();
     MetadataImage now = image.get();
@@ -149,9 +149,7 @@ public final class Controller {
     return MetadataCommand.newBuilder().setCreateTopics(command).build();
   }
 
-  /**
-   * Groups that carry nothing any more are closed on nodes that have more than they are to have.
-   */
+  /** Also closes Raft groups that become empty, while nodes have more groups than their target. */
   private MetadataCommand deletions(MetadataImage now, List<TopicCommandQueue.Change> changes) {
     DeleteTopics.Builder command = DeleteTopics.newBuilder();
     Set<Integer> gone = new HashSet<>();
@@ -167,7 +165,7 @@ public final class Controller {
     return MetadataCommand.newBuilder().setDeleteTopics(command).build();
   }
 
-  /** The command that makes a coordinator group where the metadata's leader has room for it. */
+  /** The command that creates a coordinator's Raft group. The metadata leader places it. */
   public static MetadataCommand coordinatorCommand(long group) {
     return MetadataCommand.newBuilder()
         .setCreateCoordinators(
@@ -176,7 +174,7 @@ public final class Controller {
         .build();
   }
 
-  /** On the leader, which alone knows who answers: places coordinators that have no place yet. */
+  /** Places new coordinators. Only the leader knows which nodes respond. */
   private MetadataCommand placed(MetadataCommand command) {
     if (command.hasRegisterNode()) {
       demandFree(command.getRegisterNode());
@@ -195,7 +193,7 @@ public final class Controller {
     return command.toBuilder().setCreateCoordinators(placed).build();
   }
 
-  /** A node that joins may take the place of one that is gone, of no other. */
+  /** A joining node may reuse a node id only if that node does not respond. */
   private void demandFree(RegisterNode joining) {
     NodeInfo known = image.get().node(joining.getNodeId());
     if (joining.getJoinsAbove() > 0
@@ -213,7 +211,7 @@ public final class Controller {
     }
   }
 
-  /** The topic with all that it left open, and with its groups. */
+  /** The topic with defaults filled in, and its Raft groups. */
   private CreateTopic placed(MetadataImage now, CreateTopic topic, Placement placement) {
     TopicName.check(topic.getName());
     SettingRules.check(topic.getSettings());
@@ -225,14 +223,14 @@ public final class Controller {
     int replicas = replicas(now, topic.getReplicationFactor());
     CreateTopic complete =
         topic.toBuilder().setPartitions(partitions).setReplicationFactor(replicas).build();
-    // One that there is has its groups, and the answer to its request is the machine's to give.
+    // An existing topic already has groups. The state machine answers its request.
     return now.topics().containsKey(topic.getName()) ? complete : placement.place(complete);
   }
 
   /**
-   * How many replicas there can be.
+   * Validates the replication factor.
    *
-   * @param wanted 0 = as many as usual
+   * @param wanted 0 = the default
    */
   private int replicas(MetadataImage now, int wanted) {
     int roomy = roomy(now, wanted).size();
@@ -259,14 +257,14 @@ public final class Controller {
     return new Placement(now, alive, silent, config);
   }
 
-  /** The nodes that may get replicas: their disks have room, and they are not drained. */
+  /** The nodes that may get replicas: not drained, and with free disk space. */
   private List<NodeInfo> roomy(MetadataImage now) {
     return now.nodes().values().stream()
         .filter(node -> !node.draining() && !disks.isFull(node.nodeId()))
         .toList();
   }
 
-  /** The same; refused when full disks alone leave too few. */
+  /** The same nodes. Fails if full disks leave too few. */
   private List<NodeInfo> roomy(MetadataImage now, int replicationFactor) {
     List<NodeInfo> roomy = roomy(now);
     int needed =
@@ -280,12 +278,12 @@ public final class Controller {
     return roomy;
   }
 
-  /** Deletes topics, each for itself. Answers the id of each; fails as it is refused. */
+  /** Deletes topics independently. Each future has the topic's id or its error. */
   public List<CompletableFuture<Integer>> deleteTopics(List<DeleteTopic> topics) {
     return queued(topics.stream().map(TopicCommandQueue.Change::of).toList());
   }
 
-  /** Refuses a topic as {@link #deleteTopics} would; deletes nothing. */
+  /** Rejects a topic as {@link #deleteTopics} would; deletes nothing. */
   public void validate(DeleteTopic topic) {
     mustLead();
     var unused = mustExist(image.get(), topic.getName(), topic.getTopicId());
@@ -301,7 +299,7 @@ public final class Controller {
       TopicInfo topic = mustExist(now, change.getName(), change.getTopicId());
       int replicas = change.getReplicationFactor();
       if (replicas < 0 || replicas > topic.replicationFactor()) {
-        var unused = replicas(now, replicas); // Or it is refused.
+        var unused = replicas(now, replicas); // Throws if invalid
       }
       AlterTopic complete = placed(now, topic, change);
       FeatureLevel.demand(complete, now.featureLevel());
@@ -313,12 +311,12 @@ public final class Controller {
     }
   }
 
-  /** With the groups that carry added partitions. */
+  /** Adds the Raft groups for new partitions. */
   private AlterTopic placed(MetadataImage now, TopicInfo topic, AlterTopic change) {
     if (SettingRules.added(topic, change) == 0) {
       return change;
     }
-    var unused = roomy(now, topic.replicationFactor()); // Or a new group would lack a replica.
+    var unused = roomy(now, topic.replicationFactor()); // Throws if too few nodes have space.
     boolean own = requireNonNull(now.group(topic, 0)).exclusive();
     Placement placement = placement(now);
     return change.toBuilder()
@@ -327,7 +325,7 @@ public final class Controller {
         .build();
   }
 
-  /** Makes a replica of a partition, which is there, the preferred leader of its group. */
+  /** Makes an existing replica of a partition the preferred leader of its Raft group. */
   public CompletableFuture<MetadataOutcome> preferLeader(
       PreferLeader change, boolean validateOnly) {
     try {
@@ -343,9 +341,7 @@ public final class Controller {
     }
   }
 
-  /**
-   * Raises the feature level to the highest that a node knows; refused when another one does not.
-   */
+  /** Raises the feature level to the highest that a node supports. Fails if another lacks it. */
   public CompletableFuture<MetadataOutcome> upgrade(boolean validateOnly) {
     MetadataImage now = image.get();
     int level = now.nodes().values().stream().mapToInt(NodeInfo::featureLevel).max().orElse(1);

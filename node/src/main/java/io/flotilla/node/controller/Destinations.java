@@ -12,10 +12,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which nodes may get one more replica of a Raft group, and why the others may not. Confined.
+ * Decides which nodes may get one more replica of a Raft group, and gives the reason for each node
+ * that may not. Not thread-safe.
  *
- * @param states of all nodes
- * @param loads of all nodes; may change meanwhile
+ * @param states the states of all nodes
+ * @param loads the loads of all nodes; may change while this object is in use
  */
 record Destinations(
     MetadataImage image,
@@ -32,11 +33,11 @@ record Destinations(
   }
 
   /**
-   * The best one: on a rack of its own, then one that has the group already, then the lightest.
-   * Null: there is none.
+   * The best destination; null if there is none. Prefers a node on a separate rack, then one that
+   * already has the group, then the least loaded.
    *
-   * @param others that have, or get, the other replicas
-   * @param leaves the node that is to lose one; 0 = none
+   * @param others the nodes that have or will get the other replicas
+   * @param leaves the node that loses its replica; 0 if none
    */
   @Nullable NodeLoad best(RaftGroupInfo group, List<Integer> others, int leaves) {
     return loads.values().stream()
@@ -53,7 +54,7 @@ record Destinations(
     return refusal(load, group).isEmpty();
   }
 
-  /** Why a node cannot get a replica; empty: it can. */
+  /** Why a node cannot get a replica; empty if it can. */
   private String refusal(NodeLoad load, RaftGroupInfo group) {
     NodeState state = state(load.id());
     int replicas = load.replicas + NodeLoad.partitions(group);
@@ -77,7 +78,7 @@ record Destinations(
         : "would hold " + replicas + " replicas, and may hold " + limits.maxPerNode();
   }
 
-  /** Why none of the nodes can get one more; see {@link #best}. */
+  /** Why no node can get another replica; see {@link #best}. */
   String refusals(RaftGroupInfo group, List<Integer> others, int leaves) {
     String refusals =
         loads.values().stream()
@@ -96,12 +97,12 @@ record Destinations(
             .anyMatch(other -> other != null && other.rack().equals(info.rack()));
   }
 
-  /** It has answered for long enough; a node that is new or empty need not wait. */
+  /** Whether the node has been responsive for long enough. New or empty nodes wait only briefly. */
   boolean isSettled(NodeLoad load) {
     return isSettled(load, load.groups == 0 || state(load.id()).isNew());
   }
 
-  /** The same; in a hurry a few seconds are enough. */
+  /** Like the other overload. If {@code hurry} is set, a few seconds are enough. */
   boolean isSettled(NodeLoad load, boolean hurry) {
     Duration answering = state(load.id()).answering();
     return !limits.balanceAfter().isZero()
@@ -109,7 +110,7 @@ record Destinations(
             || (hurry && answering.compareTo(MovePlan.NEW_AFTER) >= 0));
   }
 
-  /** A replica that could stay may go there, sooner or later. */
+  /** Whether balancing may move a replica to this node, now or later. */
   boolean mayMove(RaftGroupInfo group, int from, NodeLoad to) {
     List<Integer> others = group.nodeIds().stream().filter(node -> node != from).toList();
     return !group.nodeIds().contains(to.id())
@@ -118,7 +119,9 @@ record Destinations(
         && (!sharesRack(to.id(), others) || sharesRack(from, others));
   }
 
-  /** Both have answered for long enough. A node that is new does not wait for the other. */
+  /**
+   * Whether both nodes have been responsive for long enough. A new destination shortens the wait.
+   */
   boolean areSettled(NodeLoad from, NodeLoad to) {
     return isSettled(to) && (isSettled(from) || isSettled(from, state(to.id()).isNew()));
   }

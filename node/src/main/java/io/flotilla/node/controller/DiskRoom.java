@@ -8,19 +8,22 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The share of its disk space that each node uses. The room is what its replicas have stored and
- * what the disk still takes. So a large disk that others have mostly filled counts as a small,
- * empty one. Confined.
+ * Tracks the disk utilization of each node. A node's capacity (room) is the size of its replicas
+ * plus the space that it can still use. So a large disk that other programs have mostly filled
+ * counts as a small, empty one. Not thread-safe.
  */
 final class DiskRoom {
 
-  /** Percent. No move fills a node further. */
+  /** In percent. No move fills a node beyond this. */
   static final int FILLED_MAX = 85;
 
-  /** Percent. Replicas leave a node that is fuller. */
+  /** In percent. Replicas are moved off a node that is fuller than this. */
   static final int RELIEVED_ABOVE = 80;
 
-  /** Percent, for balance and relief: clearly less, or what comes would soon leave again. */
+  /**
+   * In percent. The limit for moves that balance load or free a disk. It is clearly lower, so that
+   * a moved replica does not soon have to move again.
+   */
   static final int BALANCED_MAX = 75;
 
   private static final class Bytes {
@@ -53,7 +56,7 @@ final class DiskRoom {
     return uses.getOrDefault(group.group(), RaftGroupTraffic.Use.NONE).stored();
   }
 
-  /** A group is to go to these nodes; with the sign -1 it no longer is. */
+  /** Records a planned move of a group to these nodes. The sign -1 undoes that. */
   void move(RaftGroupInfo group, List<Integer> target, int sign) {
     List<Integer> has = group.nodeIds();
     long size = sign * size(group);
@@ -61,20 +64,28 @@ final class DiskRoom {
     has.stream().filter(node -> !target.contains(node)).forEach(node -> of(node).going += size);
   }
 
-  /** What is on its way to the node counts already, and what is to leave it still does. */
+  /**
+   * Whether the group fits on the node. Both incoming and outgoing replicas count as used space.
+   */
   boolean fits(RaftGroupInfo group, int node, int percent) {
     Bytes bytes = of(node);
     return bytes.held + bytes.coming + size(group) <= bytes.room * percent / 100
         || group.nodeIds().contains(node);
   }
 
-  /** Bytes that have yet to leave. None while a copy arrives: it makes the room look smaller. */
+  /**
+   * The bytes that must still leave the node. 0 while a replica is arriving, since the copy makes
+   * the capacity look smaller.
+   */
   double excess(int node) {
     Bytes bytes = of(node);
     return bytes.coming > 0 ? 0 : bytes.held - bytes.going - bytes.room * RELIEVED_ABOVE / 100;
   }
 
-  /** Which of its groups would relieve a node; first those whose size is nearest to the excess. */
+  /**
+   * The groups whose move would free the node's disk. Those closest in size to the excess are
+   * first.
+   */
   List<RaftGroupInfo> relieving(int node, List<RaftGroupInfo> held) {
     double excess = excess(node);
     return held.stream()

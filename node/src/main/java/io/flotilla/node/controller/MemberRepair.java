@@ -27,19 +27,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes the members of each Raft group that is led here, the metadata's included, until they
- * match the metadata. A node that came back with a new disk, and so registered under another
- * incarnation, takes the place that it had; after a recovery from a single copy the others are
- * added again; a group that is to move gets one member after the other on its new nodes. Compares
- * again and again, so it does not matter who leads when, nor which attempt fails. One change of a
- * group at a time. Works on a thread of its own.
+ * Reconfigures each Raft group that this node leads, including the metadata group, until its
+ * members match the assignment in the metadata. A node that returned with a new disk, and so with
+ * another incarnation, replaces its old peer in the group. After a recovery from a single copy, the
+ * other members are added again. When replicas move to other nodes, the new members are added one
+ * at a time. The check runs periodically, so leader changes and failed attempts do no harm. Makes
+ * one change per group at a time. Runs on its own thread.
  */
 public final class MemberRepair implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(MemberRepair.class);
   private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
 
-  /** The metadata are asked again after so long. */
+  /** A report to the metadata leader is retried after this timeout. */
   private static final Duration ANSWER_MAX = Duration.ofSeconds(60);
 
   private final RaftHost raft;
@@ -48,14 +48,14 @@ public final class MemberRepair implements AutoCloseable {
   private final Map<Long, CompletableFuture<?>> underWay = new ConcurrentHashMap<>();
   private final long started = System.nanoTime();
 
-  /** When letting in a member failed last, in nanoseconds since the start. */
+  /** When adding each member last failed, in nanoseconds since the start. */
   private final Map<String, Long> failedAt = new ConcurrentHashMap<>();
 
   private final TaskThread thread =
       new TaskThread("flotilla-members", "could not check the members of Raft groups; retrying");
 
   /**
-   * @param metadata proposes a command wherever the metadata's leader is
+   * @param metadata proposes a command on the metadata leader
    */
   public MemberRepair(
       RaftHost raft,
@@ -73,7 +73,7 @@ public final class MemberRepair implements AutoCloseable {
   private void look(long group) {
     Replica replica = raft.replica(group);
     if (replica == null || !replica.isLeaderReady()) {
-      underWay.remove(group); // Raft gives up what this node began as the leader.
+      underWay.remove(group); // Raft aborts the changes that this node began as leader.
       return;
     }
     MetadataImage now = image.get();
@@ -86,19 +86,23 @@ public final class MemberRepair implements AutoCloseable {
     for (String member : members) {
       NodeInfo node = now.node(NodeIdentity.nodeIdOf(member));
       if (node != null && !node.peerId().equals(member) && wanted.contains(node.peerId())) {
-        LOG.info("member is replaced group={} gone={} by={}", group, member, node.peerId());
+        LOG.info(
+            "replacing a Raft member with its node's new peer id group={} old={} new={}",
+            group,
+            member,
+            node.peerId());
         change(group, node.peerId(), raft.members().replace(group, member, node.peerId()));
         return;
       }
     }
     long index = raft.members().index(group);
     if (index < 0 || !members.equals(raft.members().of(group))) {
-      return; // A change is not complete yet.
+      return; // A membership change is still in progress.
     }
     if (info != null && info.moves() && isNews(now, info, members)) {
       report(group, members, index);
     } else if (!Set.copyOf(members).equals(Set.copyOf(wanted))) {
-      // A founder of the cluster that has yet to register has its vote all the same.
+      // A founder of the cluster keeps its vote even if it has not registered yet.
       step(
           replica,
           members,
@@ -109,7 +113,7 @@ public final class MemberRepair implements AutoCloseable {
     }
   }
 
-  /** Who is to be a member, under the name by which it goes now; null = of the metadata. */
+  /** The current peer ids of the desired members. A null group means the metadata group. */
   private static List<String> wanted(MetadataImage now, @Nullable RaftGroupInfo group) {
     return now.nodes().values().stream()
         .filter(node -> group == null ? !node.observer() : group.wanted().contains(node.peerId()))
@@ -121,7 +125,10 @@ public final class MemberRepair implements AutoCloseable {
     return now.removed().contains(peer) || now.isObserver(NodeIdentity.nodeIdOf(peer));
   }
 
-  /** The metadata have other members, or do not know that these are all that were wanted. */
+  /**
+   * Whether the members must be reported: the metadata lists other members, or does not yet show
+   * that the move is complete.
+   */
   private static boolean isNews(MetadataImage now, RaftGroupInfo group, List<String> members) {
     Set<String> these = Set.copyOf(members);
     boolean named =
@@ -133,10 +140,10 @@ public final class MemberRepair implements AutoCloseable {
   }
 
   /**
-   * Changes one member. One leaves only while those that stay are whole, so that there never are
-   * fewer whole replicas than before.
+   * Changes one member. A member is removed only while the remaining ones are in sync, so the
+   * number of in-sync replicas never drops.
    *
-   * @param leaving members that are to go
+   * @param leaving the members to remove
    */
   private void step(
       Replica replica, List<String> members, List<String> wanted, List<String> leaving) {
@@ -150,21 +157,22 @@ public final class MemberRepair implements AutoCloseable {
     String gone =
         leaving.stream()
             .filter(peer -> !peer.equals(self))
-            .min(Comparator.comparing(replica::isCaughtUp)) // Those that are down go first.
+            .min(Comparator.comparing(replica::isCaughtUp)) // Remove lagging members first.
             .orElse("");
     long caughtUp = 1 + members.stream().filter(replica::isCaughtUp).count();
     boolean whole =
         members.stream()
             .filter(peer -> wanted.contains(peer) && !peer.equals(self))
             .allMatch(replica::isCaughtUp);
-    // Raft takes no more new members at a time than stay. A vote on the metadata goes at once.
+    // Raft adds at most as many members in one change as it keeps. A metadata voter is removed
+    // immediately, without waiting for its replacement.
     boolean replaces = !missing.isEmpty() && members.size() > 2 && group != RaftGroupIds.METADATA;
     boolean adds = !missing.isEmpty() && (gone.isEmpty() || members.size() <= 2);
     if (group == RaftGroupIds.METADATA
         && leaving.contains(self)
         && gone.isEmpty()
         && caughtUp > 1) {
-      var unused = replica.handOver(); // Whoever is yet to be let in may be down.
+      var unused = replica.handOver(); // The member to be added may be down.
     } else if (!gone.isEmpty() && !adds) {
       if (!whole && replica.isCaughtUp(gone)) {
         LOG.debug("removal of a member waits until the others have caught up group={}", group);
@@ -177,16 +185,16 @@ public final class MemberRepair implements AutoCloseable {
         && members.size() > 1
         && 2 * caughtUp <= members.size() + 1
         && isSomebodyAwaited(replica, members)) {
-      // Should the new one die before it serves, there would be no majority.
+      // If the new member failed before it serves, there would be no majority.
       LOG.debug("not adding a member: too many members are down group={}", group);
     } else if (adds) {
       change(group, missing, raft.members().add(group, missing));
     } else if (leaving.contains(self)) {
-      var unused = replica.handOver(); // The next leader goes on.
+      var unused = replica.handOver(); // The next leader continues.
     }
   }
 
-  /** A member is down that may come back: it is not being removed. */
+  /** Whether a member is down and may come back, because its node is not being drained. */
   private boolean isSomebodyAwaited(Replica replica, List<String> members) {
     MetadataImage now = image.get();
     return members.stream()
@@ -217,13 +225,13 @@ public final class MemberRepair implements AutoCloseable {
         change,
         fault -> {
           if (fault == null) {
-            LOG.info("members were changed group={} member={}", group, member);
-            thread.execute(() -> look(group)); // There may be more to do.
+            LOG.info("Raft membership changed group={} member={}", group, member);
+            thread.execute(() -> look(group)); // More changes may be needed.
           } else {
-            // Another one that is missing has its turn next: this one may be down.
+            // Try another missing member next, since this one may be down.
             failedAt.put(member, System.nanoTime() - started);
             LOG.info(
-                "could not change members; retrying group={} member={}: {}",
+                "could not change Raft membership; retrying group={} member={}: {}",
                 group,
                 member,
                 fault.toString());
@@ -232,8 +240,8 @@ public final class MemberRepair implements AutoCloseable {
   }
 
   /**
-   * Nothing else is done for the group until this has ended. A change of members takes as long as
-   * the copy of the rows, and Raft ends it when there is no progress.
+   * Blocks other changes to the group until this one has ended. A membership change takes as long
+   * as copying the data. Raft aborts it if it makes no progress.
    */
   private void begin(long group, CompletableFuture<?> what, Consumer<@Nullable Throwable> ended) {
     underWay.put(group, what);

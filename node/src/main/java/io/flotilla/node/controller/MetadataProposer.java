@@ -16,8 +16,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposes metadata commands on this node, which must lead the metadata. Stamps the time.
- * Thread-safe. Futures complete on Raft's threads: callbacks must only hand off.
+ * Proposes metadata commands on this node, which must be the metadata leader. Adds the timestamp.
+ * Thread-safe. Futures complete on Raft's threads, so callbacks must not block.
  */
 public final class MetadataProposer {
 
@@ -30,12 +30,12 @@ public final class MetadataProposer {
     this.time = time;
   }
 
-  /** What only the metadata's leader can decide is added by this, which may refuse. */
+  /** Sets the function that adds the metadata leader's decisions to a command. It may reject it. */
   void completeBy(UnaryOperator<MetadataCommand> deciding) {
     completion = deciding;
   }
 
-  /** Fails with NOT_LEADER or LEADER_UNKNOWN elsewhere, and with the refusal on refusal. */
+  /** Fails with NOT_LEADER or LEADER_UNKNOWN on other nodes, or with the command's own error. */
   public CompletableFuture<MetadataOutcome> propose(MetadataCommand command) {
     Replica replica = raft.replica(RaftGroupIds.METADATA);
     if (replica == null || !replica.isLeaderReady()) {
@@ -57,7 +57,7 @@ public final class MetadataProposer {
     return replica.propose(stamped).handle(MetadataProposer::outcome);
   }
 
-  /** The outcome of a command that was accepted; throws its refusal otherwise. */
+  /** Returns the outcome of an accepted command. Throws the error of a rejected one. */
   public static MetadataOutcome outcome(@Nullable ByteString bytes, @Nullable Throwable fault) {
     if (bytes == null) {
       throw ProposalException.refusal(fault);

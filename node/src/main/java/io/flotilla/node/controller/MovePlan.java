@@ -23,39 +23,40 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Plans which Raft groups move replicas to other nodes now, and says why a needed move is blocked.
+ * Plans which Raft groups move replicas to other nodes now, and reports why a needed move is
+ * blocked.
  *
  * <ol>
  *   <li>Replicas leave nodes that are drained, and nodes that have been silent for too long.
- *   <li>Groups get as many replicas as their topics want; coordinators of consumer groups three.
- *   <li>No two replicas of a group stay on one rack while another one is free.
- *   <li>Replicas leave nodes that are short of {@link DiskRoom}.
- *   <li>Nodes are to have equal {@link Shares}. A replica moves for that only between nodes that
- *       differ by a fifth of the average, and only if that makes them more alike. So this comes to
- *       an end, and small changes move nothing.
+ *   <li>Groups get as many replicas as their topics specify; group coordinators get three.
+ *   <li>No two replicas of a group stay on one rack while another rack is free.
+ *   <li>Replicas leave nodes that are short of disk space ({@link DiskRoom}).
+ *   <li>Load ({@link Shares}) is balanced. A replica moves only between nodes whose loads differ by
+ *       at least 20 % of the average, and only if that reduces the difference. So balancing
+ *       terminates, and small changes move nothing.
  * </ol>
  *
- * Each node takes part in a few moves at a time. Planned anew each time, by the metadata and by how
- * the nodes are, so no plan can be out of date. Confined.
+ * <p>Each node takes part in a few moves at a time. Each plan is computed from the current metadata
+ * and node states, so it cannot be out of date. Not thread-safe.
  */
 final class MovePlan {
 
   static final int MOVES_A_NODE_MAX = 4;
   static final int COORDINATOR_REPLICAS = 3;
 
-  /** A node that is to get a replica, and does not answer for so long, is given up. */
+  /** A destination node that does not respond for this long is abandoned. */
   private static final Duration DESTINATION_SILENT_MAX = Duration.ofSeconds(30);
 
-  /** Nodes are left alone that differ by less, as a part of the average. */
+  /** Nodes that differ by less than this share of the mean are balanced. */
   private static final double GAP_MIN = 0.2;
 
-  /** Nobody copies a replica that leaves the other node nearly as full as this one was. */
+  /** Avoids a move that makes the destination nearly as full as the source was. */
   private static final double MOVED_MIN = 1.1;
 
-  /** Of replicas that are worth the same, one moves that spreads the preferred leaders, too. */
+  /** Among equally good moves, prefers one that also spreads the preferred leaders. */
   private static final double LEADER_BONUS = 1.001;
 
-  /** A node that is new gets its first replicas after so long. */
+  /** A new node gets its first replicas after this delay. */
   static final Duration NEW_AFTER = Duration.ofSeconds(3);
 
   private final MetadataImage image;
@@ -71,7 +72,7 @@ final class MovePlan {
 
   /**
    * @param states of all nodes
-   * @param uses what is known of groups
+   * @param uses group sizes and rates
    */
   MovePlan(
       MetadataImage image,
@@ -95,22 +96,22 @@ final class MovePlan {
     }
   }
 
-  /** What is to be proposed. */
+  /** The moves to propose. */
   Collection<GroupMove> moves() {
     return moves.values();
   }
 
-  /** Groups that carry nothing, and have nowhere to go: to be closed. */
+  /** Empty groups that cannot move, and should be closed. */
   List<Long> surplus() {
     return surplus;
   }
 
-  /** Why groups cannot move that should, by group. */
+  /** Why each group's required move is blocked. */
   Map<Long, String> obstacles() {
     return obstacles;
   }
 
-  /** The group moves, or is about to, or to be closed. */
+  /** Whether the group moves, or will move or close. */
   boolean changes(RaftGroupInfo group) {
     return group.moves() || moves.containsKey(group.group()) || surplus.contains(group.group());
   }
@@ -161,7 +162,7 @@ final class MovePlan {
     }
   }
 
-  /** A member that stays, and does not answer: until it does nothing moves; 0 = there is none. */
+  /** An unresponsive member that stays, and so blocks the move; 0 if there is none. */
   private int awaited(RaftGroupInfo group, List<Integer> next) {
     return next.stream()
         .filter(node -> group.nodeIds().contains(node) && !state(node).answers())
@@ -170,8 +171,8 @@ final class MovePlan {
   }
 
   /**
-   * As many replicas as the topic in the group wants that wants most. Those go first that are lost
-   * anyway, or have not arrived; the preferred leader stays, if all are well.
+   * Resizes the group to its topics' highest replication factor. Drops lost or unfinished replicas
+   * first. Keeps the preferred leader if all are healthy.
    */
   private void fit(RaftGroupInfo group, List<Integer> next) {
     int wanted = replicas(group);
@@ -199,7 +200,7 @@ final class MovePlan {
     }
   }
 
-  /** 0 = as many as there are. */
+  /** 0 = keep the count. */
   int replicas(RaftGroupInfo group) {
     return isCoordinator(group)
         ? Math.max(COORDINATOR_REPLICAS, group.wanted().size())
@@ -227,7 +228,7 @@ final class MovePlan {
         || (!arrived && (state.full() || state.silent().compareTo(DESTINATION_SILENT_MAX) > 0));
   }
 
-  /** It does not move, and nothing keeps it from moving. */
+  /** Whether it is neither moving nor blocked. */
   private boolean isSteady(RaftGroupInfo group) {
     return !group.moves()
         && !moves.containsKey(group.group())
@@ -281,7 +282,7 @@ final class MovePlan {
     }
   }
 
-  /** With each plan one replica leaves a node whose disk is too full. */
+  /** Each plan moves one replica off a node whose disk is too full. */
   private void relieve(NodeLoad from, List<RaftGroupInfo> held) {
     List<RaftGroupInfo> groups =
         disks.relieving(from.id(), held).stream().filter(this::isSteady).toList();
@@ -303,7 +304,7 @@ final class MovePlan {
     }
   }
 
-  /** Moves the replica to a node that makes it most alike another one; false: none is worth it. */
+  /** Moves to this node the replica that best evens out the load; false if no move is worth it. */
   private boolean fill(
       NodeLoad to, List<NodeLoad> settled, Shares mean, Map<Integer, List<RaftGroupInfo>> held) {
     RaftGroupInfo best = null;
@@ -333,8 +334,8 @@ final class MovePlan {
   }
 
   /**
-   * By how much the squares of two nodes' shares get less. Positive only if what moves is clearly
-   * less than what they differ by.
+   * How much a move reduces the two nodes' squared loads. Positive only if the moved load is
+   * clearly below their difference.
    */
   private double gain(RaftGroupInfo group, Shares gap) {
     Shares moved = shares.of(group);
@@ -350,7 +351,7 @@ final class MovePlan {
         group, group.nodeIds().stream().map(node -> node == from ? to.id() : node).toList());
   }
 
-  /** Plans a move, unless a node that it concerns has enough to do. */
+  /** Plans a move, unless one of the affected nodes is busy. */
   private boolean move(RaftGroupInfo group, List<Integer> next) {
     List<Integer> placed = group.wantedNodes();
     if (changed(placed, next).stream().anyMatch(this::isBusy)) {

@@ -12,7 +12,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** A node's load once all running moves have finished. Confined. */
+/** A node's load once all running moves have finished. Not thread-safe. */
 final class NodeLoad {
 
   static final Comparator<NodeLoad> LIGHTEST =
@@ -23,9 +23,9 @@ final class NodeLoad {
   final NodeInfo node;
   int groups;
   int partitionGroups;
-  int replicas; // of partitions
-  int leaders; // of partitions
-  Shares shares = Shares.NONE; // of its groups
+  int replicas; // partition replicas
+  int leaders; // partitions that it is the preferred leader of
+  Shares shares = Shares.NONE; // the sum over its groups
 
   NodeLoad(NodeInfo node) {
     this.node = node;
@@ -36,9 +36,9 @@ final class NodeLoad {
   }
 
   /**
-   * Those of some nodes, by node id.
+   * The loads of the given nodes, by node id.
    *
-   * @param shares of groups
+   * @param shares returns the load of a group
    */
   static Map<Integer, NodeLoad> of(
       MetadataImage image, Collection<NodeInfo> nodes, Function<RaftGroupInfo, Shares> shares) {
@@ -51,9 +51,9 @@ final class NodeLoad {
   }
 
   /**
-   * Nodes get a group, the first of them as the preferred leader, or lose it.
+   * Adds a group to the nodes' loads, or subtracts it. The first node is the preferred leader.
    *
-   * @param sign 1 or -1
+   * @param sign 1 to add, -1 to subtract
    */
   static void hold(
       RaftGroupInfo group,
@@ -75,7 +75,7 @@ final class NodeLoad {
             });
   }
 
-  /** In partitions. A coordinator of consumer groups counts as much as one. */
+  /** The group's number of partitions. A coordinator counts as one partition. */
   static int partitions(RaftGroupInfo group) {
     return Coordinators.isCoordinator(group.group()) ? 1 : group.partitions().size();
   }

@@ -5,10 +5,10 @@ import java.time.Duration;
 /**
  * A node's liveness and free disk space. Immutable.
  *
- * @param silent for how long it has not answered; zero: it answers
- * @param answering for how long it has answered without a gap
- * @param isNew it has just joined the cluster
- * @param spareBytes what its disk takes until it is full
+ * @param silent how long it has not responded; zero if it responds
+ * @param answering how long it has responded without a gap
+ * @param isNew true if it has just joined the cluster
+ * @param spareBytes the bytes that still fit before its disk is full
  */
 record NodeState(
     boolean drained,

@@ -13,8 +13,8 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks on the metadata's leader which nodes answer, and since when. A new leader begins anew.
- * Thread-safe.
+ * Tracks on the metadata leader which nodes respond, and since when. A new leader starts with no
+ * history. Thread-safe.
  */
 public final class NodeWatch {
 
@@ -30,7 +30,8 @@ public final class NodeWatch {
   private volatile @Nullable MetadataImage looked;
 
   /**
-   * @param silence how long ago another node answered a Hello; null: it has not since the start
+   * @param silence the time since a node last responded to a Hello; null if it has not since
+   *     startup
    */
   public NodeWatch(RaftHost raft, IntFunction<@Nullable Duration> silence, Time time) {
     this.silence = silence;
@@ -39,8 +40,8 @@ public final class NodeWatch {
   }
 
   /**
-   * It answers now: in Raft, or else its Hello. In a cluster without observers a node cannot serve
-   * before it is a member, so its Hello does not count.
+   * Whether the node currently responds: in Raft, or else to Hello. In a cluster without observers,
+   * a node cannot serve before it is a Raft member, so its Hello does not count.
    */
   boolean answers(NodeInfo node, MetadataImage now) {
     Replica metadata = raft.replica(RaftGroupIds.METADATA);
@@ -55,7 +56,7 @@ public final class NodeWatch {
     return silent != null && silent.toMillis() < ALIVE_WITHIN_MS;
   }
 
-  /** Compares with what was seen before. */
+  /** Updates each node's history with its current state. */
   void look(MetadataImage now) {
     MetadataImage last = looked;
     looked = now;
@@ -73,25 +74,28 @@ public final class NodeWatch {
     }
   }
 
-  /** This node does not lead the metadata. */
+  /** Clears the history. Called when this node is not the metadata leader. */
   void forget() {
     seen.clear();
     joinedNanos.clear();
     looked = null;
   }
 
-  /** It was seen to join a cluster that had replicas. Coming back, even with a new disk, is not. */
+  /**
+   * Whether the node recently joined a cluster that already had replicas. A node that comes back
+   * does not count, even with a new disk.
+   */
   boolean joinedWithin(NodeInfo node, Duration span) {
     Long joined = joinedNanos.get(node.nodeId());
     return joined != null && Duration.ofNanos(time.nanos() - joined).compareTo(span) < 0;
   }
 
-  /** For how long it has answered without a gap; zero when it does not. */
+  /** How long the node has responded without interruption; zero if it does not respond. */
   Duration answering(NodeInfo node) {
     return lasting(seen.get(node.peerId()), true);
   }
 
-  /** For how long it has not answered; zero when it does. */
+  /** How long the node has been unresponsive; zero if it responds. */
   Duration silent(NodeInfo node) {
     return lasting(seen.get(node.peerId()), false);
   }

@@ -20,9 +20,9 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * The moves of one moment, sorted by their cause: a node is drained, a node does not answer, a
- * topic wants another number of replicas, or else nodes are balanced. Derived from the metadata and
- * a {@link MovePlan}, and never stored. Pure; confined.
+ * The current replica moves, grouped by cause: a drained node, an unresponsive node, a change of a
+ * topic's number of replicas, or balancing for all other moves. Derived from the metadata and a
+ * {@link MovePlan}, and never stored. Pure; not thread-safe.
  */
 public final class Operations {
 
@@ -33,12 +33,12 @@ public final class Operations {
   private static final String BUSY = "its nodes take part in other moves first";
 
   /**
-   * The moves that have one cause.
+   * The moves that have the same cause.
    *
-   * @param groups Raft groups that are left; 0: it is done
-   * @param bytes of one replica of each
-   * @param waiting none of them can go on now
-   * @param obstacle why it waits, or why one of its groups does; empty: none does
+   * @param groups the Raft groups that still have to move; 0 when the operation is done
+   * @param bytes the size of one replica of each group, summed
+   * @param waiting none of the moves can proceed now
+   * @param obstacle why the operation or one of its groups waits; empty if none waits
    */
   public record Operation(
       String id, String goal, int groups, long bytes, boolean waiting, String obstacle) {}
@@ -48,7 +48,7 @@ public final class Operations {
   private final Map<Long, RaftGroupTraffic.Use> uses;
   private final List<Operation> all = new ArrayList<>();
 
-  /** By id: makes the command that cancels it, or refuses. */
+  /** For each operation id, a function that builds the cancel command, or throws. */
   private final Map<String, Supplier<MetadataCommand>> cancels = new HashMap<>();
 
   Operations(MetadataImage image, MovePlan plan, Map<Long, RaftGroupTraffic.Use> uses) {
@@ -71,16 +71,17 @@ public final class Operations {
     resized.forEach(this::addReplicas);
   }
 
-  /** Those of nodes, then balance, then those of topics. */
+  /** Node operations first, then balancing, then topic operations. */
   public List<Operation> list() {
     return all.stream().limit(LISTED_MAX).toList();
   }
 
   /**
-   * The command that ends a drain, or has balanced groups stay with the members that they have.
-   * Balancing can be cancelled also while nothing moves: it may be about to begin.
+   * The command that cancels a drain or balancing. Groups that were being balanced keep their
+   * current members. Balancing can be cancelled even while nothing moves, since it may be about to
+   * begin.
    *
-   * @throws FlotillaException for other ids, with what to do instead
+   * @throws FlotillaException for other ids, with a message that says what to do instead
    */
   MetadataCommand cancel(String id) {
     Supplier<MetadataCommand> cancel = cancels.get(id);
@@ -102,7 +103,10 @@ public final class Operations {
     cancels.put(id, () -> MetadataCommand.newBuilder().setDrainNodes(end).build());
   }
 
-  /** Also before the node counts as lost, or a new leader of the metadata would end it. */
+  /**
+   * Listed even before the node counts as lost. Otherwise a change of the metadata leader would
+   * make the operation disappear.
+   */
   private void addReplacement(int node) {
     String id = "replace-" + node;
     List<RaftGroupInfo> held = groups(group -> group.nodeIds().contains(node));
@@ -136,7 +140,7 @@ public final class Operations {
     cancels.put(BALANCE, () -> MetadataCommand.newBuilder().setMoveGroups(stay).build());
   }
 
-  /** It moves, or should, and for no other cause. One that was told to stay does not. */
+  /** Whether the group moves, or should move, only for balancing. False if that was cancelled. */
   private boolean isBalanced(RaftGroupInfo group) {
     return (plan.changes(group) || plan.obstacles().containsKey(group.group()))
         && !Set.copyOf(group.target()).equals(Set.copyOf(group.peers()))
@@ -144,7 +148,7 @@ public final class Operations {
         && resized(group).isEmpty();
   }
 
-  /** Members that are not drained or lost, and do not leave while they are silent. */
+  /** Counts the members that are not drained, not lost, and not leaving while unresponsive. */
   private long kept(RaftGroupInfo group) {
     return group.nodeIds().stream()
         .filter(node -> !plan.mustLeave(group, node))
@@ -152,7 +156,7 @@ public final class Operations {
         .count();
   }
 
-  /** Topics that want more replicas than the group has; all, if it has more than any wants. */
+  /** The topics that need more replicas than the group has. All its topics, if it has too many. */
   private List<TopicInfo> resized(RaftGroupInfo group) {
     boolean shrinks = kept(group) > plan.replicas(group);
     return group.partitions().stream()
@@ -169,7 +173,7 @@ public final class Operations {
   }
 
   /**
-   * @param idle why it waits if nothing moves, and the plan names no obstacle
+   * @param idle the reason to report if nothing moves and the plan names no obstacle
    */
   private void add(String id, String goal, List<RaftGroupInfo> left, String idle) {
     Map<Long, String> obstacles = plan.obstacles();

@@ -26,29 +26,30 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which Raft groups carry the partitions of new topics, and where the replicas of new groups go.
+ * Decides which Raft groups hold the partitions of new topics, and where the replicas of new groups
+ * are placed.
  *
  * <ul>
- *   <li>While nodes have few groups, a topic gets new ones, or takes those that carry nothing.
- *       After that it joins the groups with the fewest partitions. A topic that asks for groups of
- *       its own always gets new ones.
- *   <li>Replicas go to the nodes that hold the fewest, never two on one rack while another rack is
- *       free, and the preferred leader where the fewest leaders are preferred; all counted in
- *       partitions.
- *   <li>Nodes that do not answer get replicas where the others are too few, never the majority, and
- *       are never preferred.
+ *   <li>While nodes have few groups, a topic gets new groups, or reuses empty ones. After that it
+ *       joins the groups with the fewest partitions. A topic that requests its own groups always
+ *       gets new ones.
+ *   <li>Replicas go to the nodes that hold the fewest, and never two to one rack while another rack
+ *       is free. The preferred leader is the node that is preferred for the fewest. Both are
+ *       counted in partitions, not in groups.
+ *   <li>Unresponsive nodes get replicas only if there are too few other nodes. They never get the
+ *       majority of a group's replicas, and are never the preferred leader.
  * </ul>
  *
- * Decides by the metadata and by what it has placed itself. Confined.
+ * <p>Decides from the metadata and from its own earlier placements. Not thread-safe.
  */
 final class Placement {
 
-  /** A group that there is, or that is to be opened. */
+  /** A Raft group that exists, or that is to be created. */
   private static final class Carrier {
     final GroupChoice choice;
     final List<NodeLoad> nodes; // the preferred leader first
     int partitions;
-    int before; // the topic that is being placed
+    int before; // count before this topic
 
     Carrier(GroupChoice choice, List<NodeLoad> nodes, int partitions) {
       this.choice = choice;
@@ -67,7 +68,7 @@ final class Placement {
     }
   }
 
-  /** Groups for each node that topics open which come together and are too many for one each. */
+  /** The limit on new groups per node, if a batch has too many topics for one each. */
   private static final int BULK_GROUPS_PER_NODE = 4;
 
   private static final Shares PARTITION = new Shares(1, 0, 0);
@@ -75,16 +76,16 @@ final class Placement {
   private final PartitionConfig limits;
   private final Map<Integer, NodeLoad> loads;
   private final Set<Integer> silent;
-  private final Map<Long, Carrier> carriers = new TreeMap<>(); // those that there are
+  private final Map<Long, Carrier> carriers = new TreeMap<>(); // existing groups
   private final List<Carrier> shared = new ArrayList<>();
   private final List<ReplicaSet> opened = new ArrayList<>();
   private long openedMax = Long.MAX_VALUE;
 
   /**
-   * Counts what the candidates hold already.
+   * Counts the candidates' current load.
    *
-   * @param alive those that answer
-   * @param silent those that do not
+   * @param alive responsive nodes
+   * @param silent unresponsive nodes
    */
   Placement(
       MetadataImage image, List<NodeInfo> alive, List<NodeInfo> silent, PartitionConfig limits) {
@@ -99,7 +100,7 @@ final class Placement {
     return Shares.NONE.plus(PARTITION, NodeLoad.partitions(group));
   }
 
-  /** A group with a replica on a full disk takes no events, so it gets no partitions either. */
+  /** A group with a replica on a full disk rejects events, so it gets no new partitions. */
   private void carry(RaftGroupInfo group) {
     List<NodeLoad> nodes =
         group.wantedNodes().stream().map(loads::get).filter(Objects::nonNull).toList();
@@ -124,10 +125,10 @@ final class Placement {
   }
 
   /**
-   * Says what is about to be placed. Topics that have to share groups anyway open only a few: they
-   * are ready sooner, and room is left for later topics.
+   * Announces a batch of topics. If they must share groups anyway, few are created. So they are
+   * ready sooner, and capacity remains for later topics.
    *
-   * @param replicas of Raft groups, if each topic had one
+   * @param replicas the total with one group per topic
    */
   void expect(int replicas) {
     if (!hasSlots(replicas)) {
@@ -135,13 +136,13 @@ final class Placement {
     }
   }
 
-  /** The groups that the placed topics open. */
+  /** The new groups of the placed topics. */
   List<ReplicaSet> opened() {
     return opened;
   }
 
   /**
-   * Chooses the groups of a topic, whose partitions and replication factor are set. A refusal
+   * Chooses the groups of a topic, whose partitions and replication factor are set. A failure
    * changes nothing.
    */
   CreateTopic place(CreateTopic topic) {
@@ -168,10 +169,7 @@ final class Placement {
     return chosen.stream().map(carrier -> carrier.choice).toList();
   }
 
-  /**
-   * More groups for a topic, with a partition each, until there are so many or no more are to be
-   * had.
-   */
+  /** Adds groups with one partition each, until the topic has enough or none is available. */
   private void choose(CreateTopic topic, int wanted, List<Carrier> chosen) {
     Carrier next = chosen.size() < wanted ? next(topic, chosen) : null;
     while (next != null) {
@@ -183,11 +181,11 @@ final class Placement {
   }
 
   /**
-   * Chooses the groups that carry added partitions in turns: first others, until each node leads
-   * one, then those that carry the fewest of the topic. After a refusal this object is used up.
+   * Chooses the groups for added partitions, round-robin: other groups until each node leads one,
+   * then those with the fewest of the topic. After a failure this object is unusable.
    *
-   * @param partitions how many the topic has then
-   * @param own its groups carry no other topic
+   * @param partitions the new total
+   * @param own whether the topic has dedicated groups
    */
   List<GroupChoice> grow(TopicInfo topic, int partitions, boolean own) {
     List<Carrier> chosen =
@@ -222,15 +220,15 @@ final class Placement {
   }
 
   /**
-   * How many groups carry a topic's partitions: as many to lead for each node that answers, and no
-   * more than there are partitions.
+   * The number of groups for a topic: the same number per responsive node, but at most one per
+   * partition.
    */
   private int groupsFor(int partitions) {
     long leaders = loads.values().stream().filter(load -> answers(load)).count();
     return (int) Math.min(partitions, leaders * limits.groupsPerTopic());
   }
 
-  /** One more group for a topic; null when those that it has must do. */
+  /** One more group for a topic; null if no more is available. */
   private @Nullable Carrier next(CreateTopic topic, List<Carrier> chosen) {
     int replicas = topic.getReplicationFactor();
     if (topic.getOwnGroups()) {
@@ -249,7 +247,7 @@ final class Placement {
     if (lightest.isPresent() && lightest.get().partitions == 0) {
       return lightest.get();
     }
-    // Each node is to lead a group with so many replicas, however many others there are.
+    // Each node should lead a group with this replica count, however many others exist.
     boolean few = fit.size() < groupsFor(Integer.MAX_VALUE);
     boolean room =
         (few || (hasSlots(replicas) && opened.size() < openedMax))
@@ -260,8 +258,8 @@ final class Placement {
   }
 
   /**
-   * The nodes that answer are to have some groups each on average: one that was away gets new ones
-   * although the others have theirs.
+   * Whether responsive nodes are within the average group limit. So a node that was down gets new
+   * groups even if others are full.
    */
   private boolean hasSlots(int replicas) {
     List<NodeLoad> alive = loads.values().stream().filter(load -> answers(load)).toList();
@@ -313,8 +311,8 @@ final class Placement {
   }
 
   /**
-   * Shared groups that carry nothing when some topics are gone, as long as nodes have more groups
-   * on average than they are to have.
+   * Shared groups that are empty once the given topics are deleted, as long as nodes exceed their
+   * average group limit.
    */
   static List<Long> surplus(MetadataImage image, Set<Integer> goneTopics, int groupsPerNode) {
     List<RaftGroupInfo> groups =
@@ -333,7 +331,7 @@ final class Placement {
     return surplus;
   }
 
-  /** The replicas of a group that carries no partitions, the preferred leader first. */
+  /** The replicas of a group without partitions, the preferred leader first. */
   ReplicaSet coordinator(int replicas) {
     List<NodeLoad> nodes = nodes(replicas);
     weigh(nodes, 1);
@@ -346,7 +344,7 @@ final class Placement {
         .build();
   }
 
-  /** How many replicas have to be on nodes that do not answer. */
+  /** How many replicas must be placed on unresponsive nodes. */
   private long missing(int replicas) {
     return replicas - Math.min(replicas, loads.values().stream().filter(l -> answers(l)).count());
   }

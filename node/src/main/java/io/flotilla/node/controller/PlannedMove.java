@@ -5,12 +5,12 @@ import java.util.List;
 /**
  * A move of a Raft group's replicas to other nodes: planned, running or blocked.
  *
- * @param what the partitions that it carries, in words
- * @param from the nodes that have them
- * @param to the nodes that are to have them; the same: they cannot move
- * @param underWay it has begun
- * @param obstacle why it cannot go on now; empty: it can
- * @param bytes of a replica; 0: not known yet
+ * @param what a description of the group's partitions
+ * @param from the nodes that have the replicas
+ * @param to the target nodes; equal to {@code from} if the replicas cannot move
+ * @param underWay true if the move has started
+ * @param obstacle why the move cannot proceed now; empty if it can
+ * @param bytes the size of a replica; 0 if not known yet
  */
 public record PlannedMove(
     String what,

@@ -1,14 +1,14 @@
 package io.flotilla.node.controller;
 
 /**
- * What a replica of a Raft group has stored.
+ * The size of a replica of a Raft group.
  *
- * @param stored bytes of the batches that it has
- * @param appended bytes of all batches that it ever had
+ * @param stored the bytes of the batches that are currently stored
+ * @param appended the bytes of all batches that were ever appended
  */
 public record RaftGroupBytes(long stored, long appended) {
 
-  /** Of the replica that has more. */
+  /** Combines two replicas' sizes by taking the larger values. */
   public RaftGroupBytes larger(RaftGroupBytes other) {
     return new RaftGroupBytes(Math.max(stored, other.stored), Math.max(appended, other.appended));
   }

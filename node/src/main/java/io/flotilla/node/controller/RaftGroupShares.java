@@ -5,13 +5,16 @@ import io.flotilla.node.core.metadata.RaftGroupInfo;
 import java.util.HashMap;
 import java.util.Map;
 
-/** The {@link Shares} of a replica of each Raft group. Immutable. */
+/**
+ * For each Raft group, the load ({@link Shares}) that one of its replicas puts on a node.
+ * Immutable.
+ */
 final class RaftGroupShares {
 
-  /** Of each node. A cluster that stores, or writes, less than that is balanced by partitions. */
+  /** Per node. A cluster that stores or writes less than this is balanced by partition count. */
   private static final double STORED_MIN = 1L << 30;
 
-  private static final double WRITTEN_MIN = 1L << 20; // a second
+  private static final double WRITTEN_MIN = 1L << 20; // bytes per second
 
   private final Map<Long, Shares> shares = new HashMap<>();
 

@@ -7,24 +7,24 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * How many bytes each Raft group has stored, and how many are written to it, averaged over about
- * ten minutes: short peaks move no replicas. Asks all nodes, once a minute in the end, from one
- * thread; what it knows can be read from any.
+ * Tracks the stored bytes and the write rate of each Raft group. The rate is averaged over about
+ * ten minutes, so short peaks move no replicas. One thread polls all nodes, more often at first and
+ * then once a minute. Any thread may read the results.
  */
 final class RaftGroupTraffic {
 
   private static final double ASK_EVERY = 60; // seconds
 
-  /** At first more often: until the second time nobody knows what is written. */
+  /** Polls are more frequent at first, since the write rate is unknown until the second one. */
   private static final double ASK_AGAIN = 2;
 
   private static final double AVERAGED = 600;
 
   /**
-   * What is known of a group.
+   * The size and write rate of a Raft group.
    *
    * @param stored bytes of a replica
-   * @param written bytes a second
+   * @param written bytes per second
    */
   record Use(long stored, double written) {
 
@@ -40,8 +40,8 @@ final class RaftGroupTraffic {
   private volatile Map<Long, Use> uses = Map.of();
 
   /**
-   * @param source asks the nodes, and blocks for seconds at most; those that do not answer are left
-   *     out
+   * @param source queries the nodes, and blocks for a few seconds at most; omits nodes that do not
+   *     respond
    */
   RaftGroupTraffic(Supplier<Map<Long, RaftGroupBytes>> source, Time time) {
     this.source = source;
@@ -52,22 +52,22 @@ final class RaftGroupTraffic {
     return uses;
   }
 
-  /** It was asked twice at least. */
+  /** Whether the nodes have been polled at least twice. */
   boolean isKnown() {
     return watched > 0;
   }
 
   /**
-   * Asks, if it is time to.
+   * Polls the nodes, if a poll is due.
    *
-   * @param groups those that there are
+   * @param groups the existing Raft groups
    */
   void look(Set<Long> groups) {
     double seconds = (time.nanos() - lastNanos) / 1e9;
     if (asked && seconds < Math.min(ASK_EVERY, Math.max(ASK_AGAIN, watched))) {
       return;
     }
-    Map<Long, RaftGroupBytes> now = new HashMap<>(last); // Who does not answer has what it had.
+    Map<Long, RaftGroupBytes> now = new HashMap<>(last); // Without a response, keep the last value.
     now.putAll(source.get());
     now.keySet().retainAll(groups);
     watched = asked ? Math.min(AVERAGED, watched + seconds) : 0;
@@ -86,7 +86,7 @@ final class RaftGroupTraffic {
     uses = Map.copyOf(next);
   }
 
-  /** This node does not lead the metadata, and will have to begin anew. */
+  /** Clears the history. Called when this node is not the metadata leader. */
   void forget() {
     last = Map.of();
     asked = false;

@@ -37,10 +37,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves replicas to other nodes, on the leader of the metadata: away from nodes that are drained or
- * lost, and to nodes with less load; see {@link MovePlan}. It only says where they are to be;
- * {@link MemberRepair} does it. Also proposes changes of voters ({@link VoterPlan}), and lists and
- * cancels {@link Operations}. Thread-safe; looks on a thread of its own.
+ * Moves replicas away from drained or lost nodes, and to nodes with less load; see {@link
+ * MovePlan}. Runs on the metadata leader. It only sets the target nodes; {@link MemberRepair} moves
+ * the replicas. Also proposes changes of voters ({@link VoterPlan}), and lists and cancels {@link
+ * Operations}. Thread-safe; checks on its own thread.
  */
 public final class ReplicaBalancer implements AutoCloseable {
 
@@ -51,13 +51,13 @@ public final class ReplicaBalancer implements AutoCloseable {
   private static final int MOVES_MAX = 1_000;
 
   /**
-   * What nodes still hold.
+   * The replicas that some nodes still hold.
    *
-   * @param nodes their ids
-   * @param groups Raft groups with replicas on them
-   * @param replicas of partitions, which they carry
-   * @param obstacles why some of them cannot move now
-   * @param draining they are to
+   * @param nodes the ids of the nodes
+   * @param groups the Raft groups with replicas on them
+   * @param replicas the partition replicas on them
+   * @param obstacles why some of the replicas cannot move now
+   * @param draining the nodes are being drained
    */
   public record Drain(
       List<Integer> nodes, int groups, int replicas, List<String> obstacles, boolean draining) {
@@ -143,13 +143,13 @@ public final class ReplicaBalancer implements AutoCloseable {
     return new MovePlan(now, states(now), known, traffic.uses());
   }
 
-  /** As they are now. On the metadata's leader. */
+  /** The current ones, on the metadata leader. */
   public Operations operations() {
     MetadataImage now = demandKnown();
     return new Operations(now, plan(now), traffic.uses());
   }
 
-  /** See {@link Operations#cancel}. Between two looks, or one could begin moves after it. */
+  /** See {@link Operations#cancel}. Runs between plans, so none starts moves after it. */
   public CompletableFuture<MetadataOutcome> cancel(String id) {
     return CompletableFuture.supplyAsync(
             () -> {
@@ -175,12 +175,12 @@ public final class ReplicaBalancer implements AutoCloseable {
     return now;
   }
 
-  /** Which replicas cannot move that should, and why; empty where the metadata is not led. */
+  /** The blocked replica moves, with reasons; empty except on the metadata leader. */
   public List<String> stuck() {
     return stuck;
   }
 
-  /** How many groups those are, also beyond those that are named. */
+  /** The number of blocked groups, including unlisted ones. */
   public int stuckGroups() {
     return stuckGroups;
   }
@@ -199,7 +199,7 @@ public final class ReplicaBalancer implements AutoCloseable {
         .setMoveGroups(MoveGroups.newBuilder().addAllGroups(plan.moves()));
   }
 
-  /** Or the next look would plan the same again. */
+  /** Waits, so the next plan does not repeat it. */
   private void await(MetadataCommand.Builder command) {
     try {
       proposer.propose(command.build()).get(ANSWER_MAX.toMillis(), TimeUnit.MILLISECONDS);
@@ -227,11 +227,10 @@ public final class ReplicaBalancer implements AutoCloseable {
   }
 
   /**
-   * Which replicas move, which are to, so that nodes are equally loaded, and which cannot. Has the
-   * next ones begin, without waiting until nodes have answered for long. On the metadata's leader;
-   * repeating it does no harm.
+   * Lists the running, planned and blocked replica moves. Starts the next ones without the usual
+   * wait for nodes to be stable. Runs on the metadata leader; idempotent.
    *
-   * @param validateOnly look, change nothing
+   * @param validateOnly change nothing
    */
   public CompletableFuture<List<PlannedMove>> balance(boolean validateOnly) {
     MetadataImage now = demandKnown();
@@ -274,12 +273,11 @@ public final class ReplicaBalancer implements AutoCloseable {
   }
 
   /**
-   * Has all replicas on some nodes move to others, or takes that back. On the metadata's leader;
-   * repeating it does no harm.
+   * Moves all replicas off some nodes, or cancels that. Runs on the metadata leader; idempotent.
    *
-   * @param wanted ids; nodes that were removed are left out
-   * @param above also all with higher ids; 0 = not asked for
-   * @param validateOnly look, change nothing
+   * @param wanted node ids; removed nodes are skipped
+   * @param above also drain all higher ids; 0 = none
+   * @param validateOnly change nothing
    */
   public CompletableFuture<Drain> drain(
       List<Integer> wanted, int above, boolean cancelled, boolean validateOnly) {
@@ -310,9 +308,7 @@ public final class ReplicaBalancer implements AutoCloseable {
     }
   }
 
-  /**
-   * Removed nodes whose votes on the metadata still count: whoever removes nodes waits for them.
-   */
+  /** Removed nodes that are still metadata voters. A caller that removes nodes waits for them. */
   private List<Integer> voting(int above) {
     List<String> voters = raft.members().of(RaftGroupIds.METADATA);
     return image.get().removed().stream()
@@ -336,8 +332,8 @@ public final class ReplicaBalancer implements AutoCloseable {
   }
 
   /**
-   * Removes a drained node from the cluster. Fails with NOT_LEADER, to be repeated, until its vote
-   * on the metadata counts no more. On the metadata's leader; repeating does no harm.
+   * Removes a drained node from the cluster. Fails with the retriable NOT_LEADER until the node has
+   * lost its metadata vote. Runs on the metadata leader; idempotent.
    */
   public CompletableFuture<MetadataOutcome> remove(int nodeId) {
     return proposer
@@ -367,7 +363,7 @@ public final class ReplicaBalancer implements AutoCloseable {
   }
 
   /**
-   * @param drained as if they were
+   * @param drained assume they are
    */
   private Drain left(MetadataImage now, List<NodeInfo> nodes, boolean drained, boolean draining) {
     Map<Integer, NodeState> states = states(now);

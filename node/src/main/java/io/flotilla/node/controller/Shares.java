@@ -1,8 +1,8 @@
 package io.flotilla.node.controller;
 
 /**
- * The share that a node or a Raft group has of the cluster's partitions, stored bytes and written
- * bytes. Immutable.
+ * The load of a node or a Raft group, as fractions of the cluster's total partitions, stored bytes
+ * and written bytes. Immutable.
  */
 record Shares(double partitions, double stored, double written) {
 
@@ -15,7 +15,7 @@ record Shares(double partitions, double stored, double written) {
         written + times * other.written);
   }
 
-  /** The scalar product: how much the two have in common. */
+  /** The dot product, which measures how much the two loads overlap. */
   double times(Shares other) {
     return partitions * other.partitions + stored * other.stored + written * other.written;
   }

@@ -16,9 +16,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queues creations and deletions of topics, and proposes one command at a time, so that each sees
- * the result of all earlier ones. What comes meanwhile waits, and goes together. Thread-safe;
- * futures complete on the JDK's common pool.
+ * Queues creations and deletions of topics. Proposes one command at a time, so that each sees the
+ * result of all earlier ones. Requests that arrive meanwhile are batched in the next command.
+ * Thread-safe; futures complete on the JDK's common pool.
  */
 final class TopicCommandQueue {
 
@@ -26,10 +26,10 @@ final class TopicCommandQueue {
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
   private static final Duration ANSWER_MAX = Duration.ofSeconds(30);
 
-  /** Of a Raft group that a topic opens, at most: its choice, and where its replicas are. */
+  /** The most bytes that a new Raft group adds to a command, including its replica assignment. */
   private static final long GROUP_BYTES = 128;
 
-  /** A topic that is to come, or to go; and its id, or why not. */
+  /** A topic to create or delete, and the result: its id or an error. */
   static final class Change {
     final @Nullable CreateTopic created;
     final @Nullable DeleteTopic deleted;
@@ -70,9 +70,9 @@ final class TopicCommandQueue {
   private boolean proposing; // guarded by this
 
   /**
-   * @param proposer proposes changes of one kind; those that it refuses itself it answers, and
-   *     takes off the list
-   * @param bytesMax of one command, which has to fit into an entry of the metadata's log
+   * @param proposer proposes changes of one kind; it completes the changes that it rejects, and
+   *     removes them from the list
+   * @param bytesMax the size limit of one command, which must fit in an entry of the metadata log
    */
   TopicCommandQueue(
       Function<List<Change>, CompletableFuture<MetadataOutcome>> proposer, long bytesMax) {
@@ -104,7 +104,7 @@ final class TopicCommandQueue {
     }
     var unused =
         proposed
-            .orTimeout(ANSWER_MAX.toMillis(), TimeUnit.MILLISECONDS) // Or all others wait for ever.
+            .orTimeout(ANSWER_MAX.toMillis(), TimeUnit.MILLISECONDS) // Or the queue could hang.
             .whenCompleteAsync((outcome, fault) -> answered(next, outcome, fault));
   }
 

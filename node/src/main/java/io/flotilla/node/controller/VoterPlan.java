@@ -16,13 +16,14 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses which nodes vote on the metadata, one change at a time. An observer that answers gets a
- * vote that is free. It also takes the vote of a node that is lost or drained, or that stands on a
- * rack with two voters more than its own. {@link MemberRepair} then changes the Raft group. Pure.
+ * Chooses the voters of the metadata, one change at a time. A responsive observer becomes a voter
+ * if there are too few voters. It also replaces a voter that is lost or drained, or whose rack has
+ * at least two more voters than the observer's rack. {@link MemberRepair} then changes the Raft
+ * group. Pure.
  *
- * @param states of all nodes
- * @param members of the metadata's Raft group, by their names in it
- * @param replaceAfter a voter that is silent for longer is lost; zero: never
+ * @param states the states of all nodes
+ * @param members the peer names of the members of the metadata's Raft group
+ * @param replaceAfter a voter that is silent for longer counts as lost; zero means never
  */
 record VoterPlan(
     MetadataImage image,
@@ -30,10 +31,10 @@ record VoterPlan(
     List<String> members,
     Duration replaceAfter) {
 
-  /** Of a voter that is no member of the Raft group: a recovery has given it up, for instance. */
+  /** The timeout for a voter that is not in the Raft group, for example after a forced recovery. */
   private static final Duration OUTSIDER_SILENT_MAX = Duration.ofSeconds(10);
 
-  /** What is to be proposed now, if anything. */
+  /** The change to propose now, if any. */
   Optional<ChangeVoters> next() {
     if (image.featureLevel() < MetadataLimits.OBSERVERS_LEVEL) {
       return Optional.empty();
@@ -68,7 +69,10 @@ record VoterPlan(
         : Optional.empty();
   }
 
-  /** The last change is complete, and all voters answer: only then can one that works be spared. */
+  /**
+   * Whether the last change is complete and all voters respond. Only then may a healthy voter be
+   * removed.
+   */
   private boolean isSteady() {
     Set<String> wanted = image.voters().stream().map(NodeInfo::peerId).collect(Collectors.toSet());
     return wanted.equals(Set.copyOf(members))

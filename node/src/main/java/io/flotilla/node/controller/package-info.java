@@ -1,5 +1,6 @@
 /**
- * Cluster metadata led here: placing replicas, registering nodes. Proposes, never mutates. Layer 3.
+ * The work of the metadata leader: placing replicas and registering nodes. Only proposes commands;
+ * never changes state directly. Layer 3.
  */
 @NullMarked
 package io.flotilla.node.controller;

@@ -20,17 +20,17 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queues commands for a coordinator's Raft log. One entry is in flight at a time; what comes
- * meanwhile goes together in the next one, so a thousand members that join at once cost a few
- * entries, and few rebalances. Nothing waits when nothing is in flight. Confined to
- * flotilla-coordinator, on which futures complete, too.
+ * Queues commands for a coordinator's Raft log. One entry is in flight at a time, and commands that
+ * arrive meanwhile are batched in the next one. So a thousand members that join together cost a few
+ * entries and few rebalances. A command is proposed immediately if nothing is in flight. Confined
+ * to flotilla-coordinator, on which its futures also complete.
  */
 final class CommandQueue {
 
-  /** More is refused. */
+  /** Further commands are rejected. */
   static final int WAITING_MAX = 10_000;
 
-  /** Bounds an entry, and for how long one holds up the thread that applies. */
+  /** Limits the size of an entry, and how long it occupies the apply thread. */
   private static final int COMMANDS_PER_ENTRY_MAX = 500;
 
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
@@ -45,8 +45,8 @@ final class CommandQueue {
   private boolean underWay;
 
   /**
-   * @param log replicates an entry; its answer is what applying the entry gave
-   * @param time stamped into each entry
+   * @param log replicates an entry, and returns the result of applying it
+   * @param time the clock for each entry's timestamp
    */
   CommandQueue(
       Function<ByteString, CompletableFuture<ByteString>> log, Time time, Executor thread) {
@@ -55,7 +55,7 @@ final class CommandQueue {
     this.thread = thread;
   }
 
-  /** Completes with what was done, or fails with why not. */
+  /** Completes with the command's outcome, or fails with its error. */
   CompletableFuture<ConsumerGroupOutcome> propose(ConsumerGroupCommand command) {
     return add(command);
   }

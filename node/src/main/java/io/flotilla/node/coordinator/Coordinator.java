@@ -43,7 +43,7 @@ final class Coordinator {
 
   private static final Logger LOG = LoggerFactory.getLogger(Coordinator.class);
 
-  /** On top of its session timeout a member has so long to find a new leader. */
+  /** Added to a member's session timeout, so it can find a new leader. */
   static final Duration FAIL_OVER = Duration.ofSeconds(3);
 
   private static final GrowingPause PAUSE = new GrowingPause(250, 1_000);
@@ -89,7 +89,7 @@ final class Coordinator {
     return session == null ? 0 : session.node();
   }
 
-  /** This node leads now: members without a session have time to reconnect. */
+  /** On becoming leader: gives members without a session time to reconnect. */
   void lead() {
     if (leads) {
       return;
@@ -107,7 +107,7 @@ final class Coordinator {
     refreshTopics();
   }
 
-  /** This node leads no more: members are sent to who does. */
+  /** On losing leadership: redirects the members. */
   void follow() {
     if (!leads) {
       return;
@@ -124,7 +124,7 @@ final class Coordinator {
     return FlotillaException.notLeader("this node does not lead coordinator " + group, null);
   }
 
-  /** A member's stream begins. */
+  /** Opens a member's session. */
   Session open(SessionJoin join, MemberLink link) {
     Session session = new Session(join.getGroup(), join.getNodeId(), link);
     try {
@@ -156,7 +156,7 @@ final class Coordinator {
     }
   }
 
-  /** The same for the same token: a join that is repeated makes no second member. */
+  /** Deterministic, so that a repeated join creates no second member. */
   private static UUID idOf(String sessionToken) {
     return UUID.nameUUIDFromBytes(sessionToken.getBytes(StandardCharsets.UTF_8));
   }
@@ -184,7 +184,7 @@ final class Coordinator {
     if (!leads || member == null) {
       session.end(notLeader());
     } else if (session.over()) {
-      gone(session, member); // While it was joining.
+      gone(session, member); // Ended while joining.
     } else {
       attach(session, member, resumed);
       if (session.leaves()) {
@@ -216,7 +216,7 @@ final class Coordinator {
     session.assign(Assignments.of(image, member));
   }
 
-  /** Partitions were let go. */
+  /** Releases partitions. */
   void release(Session session, List<Long> partitionIds) {
     ReleaseOwned.Builder release = ReleaseOwned.newBuilder().setMemberId(session.memberId());
     for (long id : partitionIds) {
@@ -229,13 +229,13 @@ final class Coordinator {
     propose(session.group(), command(session.group()).setRelease(release).build());
   }
 
-  /** A member leaves for good; its session ends, fenced, when it is out of the group. */
+  /** Removes a member permanently. Its session is fenced after the removal. */
   void leave(Session session) {
     if (session.over() || session.leaves()) {
       return;
     }
     session.leave();
-    if (sessions.get(session.memberId()) == session) { // or else it is still joining
+    if (sessions.get(session.memberId()) == session) { // otherwise still joining
       remove(session);
     }
   }
@@ -246,7 +246,7 @@ final class Coordinator {
             .whenComplete(
                 (outcome, fault) -> {
                   if (fault != null && sessions.remove(leaving.memberId(), leaving)) {
-                    leaving.end(CoordinatorSet.refusal(fault)); // It says so again.
+                    leaving.end(CoordinatorSet.refusal(fault)); // The node retries.
                   }
                 });
   }
@@ -286,7 +286,7 @@ final class Coordinator {
     }
   }
 
-  /** Has a member removed, and after a fault once more, unless somebody serves it by then. */
+  /** Removes a member. Retries after a failure, unless the member reconnects first. */
   private CompletableFuture<ConsumerGroupOutcome> remove(
       String name, String memberId, RemovalReason reason) {
     RemoveMember remove = RemoveMember.newBuilder().setMemberId(memberId).setReason(reason).build();
@@ -298,13 +298,13 @@ final class Coordinator {
               MemberState member = member(name, memberId);
               failedRemovals = fault == null ? 0 : failedRemovals + 1;
               if (fault != null && leads && image != null && member != null) {
-                LOG.info("could not remove; retrying member={}: {}", memberId, fault.toString());
+                LOG.info("could not remove member={}; retrying: {}", memberId, fault.toString());
                 expireAfter(image, member, PAUSE.afterMs(failedRemovals));
               }
             });
   }
 
-  /** Consumer groups changed: whoever has something else now is told. */
+  /** Notifies the members whose assignment has changed. */
   void changed(Collection<String> names) {
     if (!leads) {
       return;
@@ -338,7 +338,7 @@ final class Coordinator {
             .anyMatch(member -> member.getInstanceId().equals(instanceId));
   }
 
-  /** Tells the consumer groups what became of their topics. */
+  /** Applies topic changes to the consumer groups. */
   void refreshTopics() {
     if (!leads) {
       return;
@@ -354,14 +354,14 @@ final class Coordinator {
                     (outcome, fault) -> {
                       updating.remove(entry.getKey());
                       if (fault != null) {
-                        LOG.info("could not update topics; retrying: {}", fault.toString());
+                        LOG.info("could not update subscriptions; retrying: {}", fault.toString());
                       }
                     });
       }
     }
   }
 
-  /** Has consumer groups, and topics of them, forgotten that nobody has used for long. */
+  /** Expires consumer groups, and topics in them, that have long been unused. */
   void forgetUnused(long unusedSinceMs) {
     if (!leads) {
       return;
@@ -382,7 +382,7 @@ final class Coordinator {
         proposed.whenComplete(
             (outcome, fault) -> {
               if (fault != null) {
-                LOG.info("{} of {}: {}", command.getCommandCase(), name, fault.toString());
+                LOG.info("{} of {} failed: {}", command.getCommandCase(), name, fault.toString());
               }
             });
   }

@@ -35,7 +35,7 @@ public final class CoordinatorSet implements AutoCloseable {
 
   private static final Duration LOOK_EVERY = Duration.ofSeconds(5);
 
-  /** A look at all topics, for each consumer group; more often is too much while many come. */
+  /** A refresh checks all topics for each consumer group, too costly to run for every new topic. */
   private static final Duration TOPICS_EVERY_MIN = Duration.ofSeconds(1);
 
   private static final Duration AGREE_EVERY = Duration.ofSeconds(1);
@@ -50,15 +50,15 @@ public final class CoordinatorSet implements AutoCloseable {
       new TaskThread("flotilla-coordinator", "coordinator task failed");
   private final AtomicBoolean topicsDue = new AtomicBoolean();
 
-  /** Those of the last look, and when that was; confined to the thread. */
+  /** The image of the last topic refresh, and its time. Confined to the thread. */
   private MetadataImage looked = MetadataImage.EMPTY;
 
   private long topicsNanos = System.nanoTime() - TOPICS_EVERY_MIN.toNanos();
   private RebalanceTimes rebalanceTimes = new RebalanceTimes((duration, unit) -> {});
 
   /**
-   * @param retention consumer groups that nobody used for so long are forgotten
-   * @param time what they are stamped and forgotten by
+   * @param retention consumer groups that are unused for this long expire
+   * @param time the clock for their timestamps and expiry
    */
   public CoordinatorSet(
       RaftHost raft, Supplier<MetadataImage> metadata, Duration retention, GroupTime time) {
@@ -68,13 +68,13 @@ public final class CoordinatorSet implements AutoCloseable {
     this.time = time;
   }
 
-  /** Tells there for how long partitions stood still. Before start. */
+  /** Sets the histogram of how long partitions pause during a rebalance. Call before start. */
   public void measureBy(Latency pause) {
     rebalanceTimes = new RebalanceTimes(pause);
   }
 
   public void start() {
-    // Groups that were led before Raft had started to the end are asked again.
+    // Check roles again, for groups that got their leader before Raft had finished starting.
     thread.execute(() -> coordinators.forEach(this::roleChanged));
     repeat(AGREE_EVERY, () -> time.agree(metadata.get().nodes().keySet()));
     repeat(LOOK_EVERY, () -> coordinators.values().forEach(Coordinator::refreshTopics));
@@ -94,7 +94,7 @@ public final class CoordinatorSet implements AutoCloseable {
     }
   }
 
-  /** A coordinator group was opened here, for the first time or again on other rows. */
+  /** Called when a coordinator's Raft group is opened here, initially or with replaced data. */
   public void opened(long group, ConsumerGroupMachine machine) {
     thread.execute(
         () -> {
@@ -121,7 +121,7 @@ public final class CoordinatorSet implements AutoCloseable {
     return thread.after(Duration.ofMillis(ms), task);
   }
 
-  /** The group may have another leader. For any group. */
+  /** Called when the leader of any Raft group may have changed. */
   public void rolesChanged(long group) {
     if (Coordinators.isCoordinator(group)) {
       thread.execute(
@@ -143,7 +143,7 @@ public final class CoordinatorSet implements AutoCloseable {
     }
   }
 
-  /** Consumer groups of a coordinator changed. */
+  /** Called when consumer groups of a coordinator have changed. */
   public void changed(long group, Collection<String> names) {
     thread.execute(
         () -> {
@@ -155,7 +155,7 @@ public final class CoordinatorSet implements AutoCloseable {
         });
   }
 
-  /** The consumer groups whose coordinators are led here, as they are now. */
+  /** The current state of the consumer groups whose coordinators this node leads. */
   public List<GroupImage> led() {
     return coordinators.values().stream()
         .filter(Coordinator::leads)
@@ -163,7 +163,7 @@ public final class CoordinatorSet implements AutoCloseable {
         .toList();
   }
 
-  /** The metadata changed: topics may have come or gone. */
+  /** Called when the metadata has changed, since topics may have been created or deleted. */
   public void metadataChanged() {
     if (topicsDue.compareAndSet(false, true)) {
       thread.execute(this::lookAtTopics);
@@ -185,7 +185,7 @@ public final class CoordinatorSet implements AutoCloseable {
     }
   }
 
-  /** Begins a member's session; the link hears how it goes. */
+  /** Opens a member's session. The link receives the session's messages. */
   public OpenSession open(SessionJoin join, MemberLink link) {
     OpenSession open = new OpenSession();
     thread.execute(() -> open.begin(of(join.getGroup()), join, link));
@@ -196,13 +196,13 @@ public final class CoordinatorSet implements AutoCloseable {
     return coordinators.get(Coordinators.of(consumerGroup));
   }
 
-  /** Runs a command on a consumer group; fails with NOT_LEADER elsewhere, or as it is refused. */
+  /** Runs a consumer group command. Fails with NOT_LEADER on other nodes, or with its own error. */
   public CompletableFuture<ConsumerGroupOutcome> propose(ConsumerGroupCommand command) {
     return on(
         Coordinators.of(command.getGroup()), coordinator -> coordinator.queue().propose(command));
   }
 
-  /** Tells consumer groups as they are after all that was acknowledged before. */
+  /** Reads consumer groups. The result includes all changes acknowledged before the call. */
   public CompletableFuture<List<GroupSnapshot>> read(ReadGroupsRequest request) {
     return on(
         request.getCoordinator(),
@@ -262,7 +262,7 @@ public final class CoordinatorSet implements AutoCloseable {
       }
     }
 
-    /** Partitions were let go, by model.PartitionId. */
+    /** Reports that the member has released partitions. Each id is a model.PartitionId. */
     public void release(List<Long> partitionIds) {
       thread.execute(
           () -> {
@@ -272,7 +272,7 @@ public final class CoordinatorSet implements AutoCloseable {
           });
     }
 
-    /** The member leaves for good; its link hears of the end when the group has let it go. */
+    /** Removes the member permanently. Its link is ended once the group has removed it. */
     public void leave() {
       thread.execute(
           () -> {
@@ -282,7 +282,7 @@ public final class CoordinatorSet implements AutoCloseable {
           });
     }
 
-    /** Its stream has ended. */
+    /** Called when the member's stream has ended. */
     public void close() {
       thread.execute(
           () -> {

@@ -4,24 +4,24 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Session timeouts of members whose stream has ended, at most one timer each. Confined to
- * flotilla-coordinator.
+ * Session timeouts of members whose stream has ended, with at most one timer per member. Confined
+ * to flotilla-coordinator.
  */
 final class Expiries {
 
-  /** Runs a task on flotilla-coordinator after a while; what it returns cancels it. */
+  /** Runs a task on flotilla-coordinator after a delay, and returns a handle that cancels it. */
   interface Timer {
     Runnable after(long ms, Runnable task);
   }
 
   private final Timer timer;
-  private final Map<String, Runnable> pending = new HashMap<>(); // how to cancel, by member id
+  private final Map<String, Runnable> pending = new HashMap<>(); // cancel handles, by member id
 
   Expiries(Timer timer) {
     this.timer = timer;
   }
 
-  /** Runs the action for the member after so long, instead of what was to be run for it. */
+  /** Schedules the action for the member after a delay. Replaces the member's pending action. */
   void after(long ms, String memberId, Runnable action) {
     cancel(memberId);
     pending.put(

@@ -9,18 +9,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The expiry rules of a consumer group. The whole group expires when it has had no members for
- * long; a topic expires when its last reader left long ago. A topic that members read never
- * expires. Stateless.
+ * The expiry rules of a consumer group. The whole group expires when it has had no members for a
+ * long time. A topic is dropped from the group when no member has subscribed to it for that long. A
+ * subscribed topic is never dropped. Stateless.
  */
 final class GroupExpiryRules {
 
   private GroupExpiryRules() {}
 
   /**
-   * The command that does it; null when there is nothing to forget.
+   * The command that removes the expired state; null if nothing has expired.
    *
-   * @param beforeMs what was used since this moment stays, in milliseconds since 1970
+   * @param beforeMs state that was used since this time is kept, in milliseconds since 1970
    */
   static @Nullable ConsumerGroupCommand command(ConsumerGroupState group, long beforeMs) {
     ConsumerGroupCommand.Builder command =

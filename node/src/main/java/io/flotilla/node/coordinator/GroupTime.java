@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The clock for timestamps and expiry of consumer groups: the time that the nodes agree on,
- * advanced by the monotonic clock between two checks. A node that starts with a clock that is wrong
- * by weeks forgets nothing. Until they have agreed for the first time it is this node's own clock,
- * by which nothing may be forgotten. Thread-safe.
+ * advanced by the monotonic clock between two checks. So a node whose clock is wrong by weeks at
+ * startup expires nothing. Until the nodes first agree, this is the node's own clock, which must
+ * not be used for expiry. Thread-safe.
  */
 public final class GroupTime implements Time {
 
@@ -22,7 +22,7 @@ public final class GroupTime implements Time {
   private volatile @Nullable Agreed agreed;
 
   /**
-   * @param time this node's
+   * @param time this node's clock
    */
   public GroupTime(TrustedTime trusted, Time time) {
     this.trusted = trusted;
@@ -40,15 +40,15 @@ public final class GroupTime implements Time {
     return time.nanos();
   }
 
-  /** A majority of the nodes has told its clock since this one started. */
+  /** Whether a majority of the nodes has reported its clock since this node started. */
   public boolean isAgreed() {
     return agreed != null;
   }
 
   /**
-   * Looks at the clocks of the nodes; what was agreed on before stands when too few are heard.
+   * Updates the agreed time from the nodes' clocks. Keeps the previous one if too few respond.
    *
-   * @param nodes all of the cluster
+   * @param nodes all nodes of the cluster
    */
   void agree(Set<Integer> nodes) {
     trusted.now(nodes).ifPresent(now -> agreed = new Agreed(now, nanos()));

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures how long partitions take to move from one member to another, since nobody reads them
+ * Measures how long partitions take to move from one member to another, since they are not read
  * meanwhile. Confined to flotilla-coordinator.
  */
 final class RebalanceTimes {
@@ -20,7 +20,7 @@ final class RebalanceTimes {
     this.latency = latency;
   }
 
-  /** These groups changed. */
+  /** Updates the measurements of the consumer groups that changed. */
   void look(Coordinator coordinator, Collection<String> names) {
     for (String name : names) {
       GroupImage image = coordinator.groups().get(name);

@@ -33,22 +33,22 @@ final class Session {
     return node;
   }
 
-  /** Empty until the member is in. */
+  /** Empty until the member has joined. */
   String memberId() {
     return memberId;
   }
 
-  /** Empty = none. */
+  /** Empty if the member has none. */
   String instanceId() {
     return instanceId;
   }
 
-  /** Its stream has ended, or was ended. */
+  /** Whether the stream was ended, by either side. */
   boolean over() {
     return over;
   }
 
-  /** The member said that it leaves: its session ends when the group has let it go. */
+  /** Whether the member has asked to leave. Its session ends when the group has removed it. */
   boolean leaves() {
     return leaves;
   }
@@ -63,7 +63,7 @@ final class Session {
     link.send(OpenSessionResponse.newBuilder().setJoined(as).build());
   }
 
-  /** Tells what the member has, if that is news. */
+  /** Sends the assignment to the member, if it has changed. */
   void assign(SessionAssignment assignment) {
     if (told == null || !told.getPartitionsList().equals(assignment.getPartitionsList())) {
       told = assignment;
@@ -78,7 +78,7 @@ final class Session {
     }
   }
 
-  /** Its stream has ended. */
+  /** Records that the stream has ended. */
   void broken() {
     over = true;
   }

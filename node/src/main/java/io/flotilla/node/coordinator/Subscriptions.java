@@ -24,7 +24,7 @@ final class Subscriptions {
 
   private Subscriptions() {}
 
-  /** A member that is known wants what it wants now. */
+  /** Whether a known member rejoins with the same topics and settings. */
   static boolean same(MemberState known, JoinMember wanted) {
     return known.getTopicsList().equals(wanted.getTopicsList())
         && known.getRack().equals(wanted.getRack())
@@ -33,7 +33,7 @@ final class Subscriptions {
         && known.getInstanceId().equals(wanted.getInstanceId());
   }
 
-  /** The topics of names and patterns. */
+  /** The topics that match the names and patterns. */
   static List<GroupTopic> topics(MetadataImage image, Collection<String> namesAndPatterns) {
     List<TopicPattern> patterns = namesAndPatterns.stream().map(TopicPattern::of).toList();
     return image.topics().values().stream()
@@ -65,7 +65,7 @@ final class Subscriptions {
     return any ? known.addAllRacks(racks).build() : known.build();
   }
 
-  /** What a group does not know yet, or no longer should; empty when it knows everything. */
+  /** The new, changed and deleted topics of a consumer group; empty if the group is up to date. */
   static UpdateTopics news(MetadataImage image, GroupImage group) {
     TreeSet<String> wanted = new TreeSet<>();
     group.members().values().forEach(member -> wanted.addAll(member.getTopicsList()));

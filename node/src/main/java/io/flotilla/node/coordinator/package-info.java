@@ -1,7 +1,7 @@
 /**
- * Consumer groups that are coordinated here: sessions of members, timers, what is proposed to the
- * group machines. Proposes, never mutates. One thread, flotilla-coordinator, for all of it. Seen by
- * the router's layer and above.
+ * Coordinates consumer groups on this node: member sessions, timers, and proposals to the groups'
+ * state machines. Only proposes commands; never changes state directly. Everything runs on one
+ * thread, flotilla-coordinator. Used by the router's layer and above.
  */
 @NullMarked
 package io.flotilla.node.coordinator;

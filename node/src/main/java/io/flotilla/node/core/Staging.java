@@ -5,24 +5,27 @@ import io.flotilla.node.store.Table;
 import io.flotilla.node.store.WriteBatch;
 
 /**
- * Stages the rows of a Raft group that are copied from another replica. The live rows stay complete
- * and readable until one atomic write replaces them. Confined to the thread that rebuilds; it never
- * writes live rows.
+ * Holds the rows that a rebuild copies from another replica of a Raft group. The live rows stay
+ * complete and readable until one atomic write replaces them. Never writes live rows. Confined to
+ * the rebuild thread.
  */
 public interface Staging {
 
-  /** Forgets what was staged, in this run or in one that ended in the middle. */
+  /** Deletes all staged rows, including those left by an interrupted run. */
   void clear();
 
   /**
    * Stages rows.
    *
-   * @param partition whose rows (PartitionId.toLong); 0 = rows of no partition
-   * @param block rows (store.RowBlock), keys without the place
-   * @throws io.flotilla.node.model.FlotillaException CORRUPT_DATA when they cannot be such rows
+   * @param partition the rows' partition (PartitionId.toLong); 0 = no partition
+   * @param block the rows (store.RowBlock); their keys omit the partition's key prefix
+   * @throws io.flotilla.node.model.FlotillaException CORRUPT_DATA if the rows are invalid
    */
   void add(Table table, long partition, ByteString block);
 
-  /** Has the batch put what was staged in the place of what is in use; from now on it is empty. */
+  /**
+   * Adds writes to the batch that replace the live rows with the staged ones. Empties the staging
+   * area.
+   */
   void moveIn(WriteBatch batch);
 }

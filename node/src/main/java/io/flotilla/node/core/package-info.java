@@ -1,6 +1,4 @@
-/**
- * The contract of a replicated state machine: layer 1, pure. Runs on the Raft thread that applies.
- */
+/** The contract of a replicated state machine. Layer 1, pure. Runs on Raft's apply thread. */
 @NullMarked
 package io.flotilla.node.core;
 

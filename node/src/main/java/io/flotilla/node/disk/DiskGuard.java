@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Monitors the free space of the data folder, and logs each change of its state. Keeps the reserve
- * file, and deletes it when the disk is nearly full. One thread asks the file system four times a
- * second. Any thread may read the status.
+ * Monitors the free space of the data folder, and logs each change of its state. Maintains the
+ * reserve file, and deletes it when the disk is nearly full. One thread polls the file system four
+ * times a second. Any thread may read the status.
  */
 public final class DiskGuard implements AutoCloseable {
 
@@ -36,9 +36,10 @@ public final class DiskGuard implements AutoCloseable {
   private volatile DiskStatus status;
 
   /**
-   * Looks once before it returns, and gives the reserve up if that is needed to start at all.
+   * Checks the disk once before it returns, and deletes the reserve file if startup needs the
+   * space.
    *
-   * @param dir the data folder, created if it is missing; its parts may be mounted on other disks
+   * @param dir the data folder, created if it is missing; its subfolders may be on other disks
    */
   public DiskGuard(DiskConfig config, Path dir, List<String> parts) {
     this.config = config;
@@ -55,7 +56,7 @@ public final class DiskGuard implements AutoCloseable {
     }
   }
 
-  /** Begins to watch. */
+  /** Starts polling. */
   public void start() {
     thread.repeat(Duration.ZERO, LOOK_EVERY, this::look);
   }
@@ -78,14 +79,14 @@ public final class DiskGuard implements AutoCloseable {
     }
   }
 
-  /** Of all folders the one with the least to spare. */
+  /** The status of the folder with the least headroom. */
   private DiskStatus tightest(DiskLevel before) throws IOException {
     DiskStatus worst = null;
     for (Path folder : folders) {
       if (Files.exists(folder)) {
         FileStore disk = disks.get(folder);
         if (disk == null) {
-          disk = Files.getFileStore(folder); // Reads the table of mounts.
+          disk = Files.getFileStore(folder); // Reads the mount table.
           disks.put(folder, disk);
         }
         DiskStatus one = thresholds.next(before, disk.getUsableSpace(), disk.getTotalSpace());
@@ -124,7 +125,7 @@ public final class DiskGuard implements AutoCloseable {
     }
   }
 
-  /** Waits until nothing is written any more. */
+  /** Stops polling, and waits for any write in flight. */
   @Override
   public void close() {
     thread.finish();

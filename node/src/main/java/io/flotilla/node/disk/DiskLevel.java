@@ -2,10 +2,10 @@ package io.flotilla.node.disk;
 
 /** How full a node's disk is. */
 public enum DiskLevel {
-  /** Enough is free. */
+  /** There is enough free space. */
   NORMAL,
-  /** Little is free: free some, or shorten retention, before writes are refused. */
+  /** Space is low. Free some, or shorten retention, before writes are rejected. */
   WARN,
-  /** Writes are refused until space is free again; reading, deleting and retention go on. */
+  /** Writes are rejected until space is freed. Reads, deletions and retention continue. */
   FULL
 }

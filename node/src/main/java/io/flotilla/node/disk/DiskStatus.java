@@ -1,25 +1,26 @@
 package io.flotilla.node.disk;
 
 /**
- * A node's disk at one moment; if its folders lie on several, the one with the least to spare.
+ * The status of a node's disk at one moment. If the node's folders are on several disks, this is
+ * the one with the least headroom.
  *
  * @param freeBytes free disk space
  * @param totalBytes the disk's size
- * @param refuseBelow free bytes below which writes are refused now; of a full disk those from which
- *     on it takes them again
+ * @param refuseBelow free bytes below which writes are currently rejected. For a full disk, the
+ *     free bytes at which writes are accepted again
  */
 public record DiskStatus(DiskLevel state, long freeBytes, long totalBytes, long refuseBelow) {
 
   private static final long MIB = 1 << 20;
 
-  /** In whole MiB, for log lines and refusals. */
+  /** In whole MiB, for log lines and error messages. */
   @Override
   public String toString() {
     return "%d MiB of %d MiB free (writes are %s %d MiB)"
         .formatted(
             freeBytes / MIB,
             totalBytes / MIB,
-            state == DiskLevel.FULL ? "taken again from" : "refused below",
+            state == DiskLevel.FULL ? "accepted again at" : "refused below",
             refuseBelow / MIB);
   }
 }

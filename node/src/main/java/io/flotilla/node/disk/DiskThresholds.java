@@ -13,7 +13,9 @@ record DiskThresholds(DiskConfig config) {
     return new DiskStatus(state, freeBytes, totalBytes, refuse);
   }
 
-  /** A full disk takes writes again only when more is free than when it was full. */
+  /**
+   * The free bytes below which writes are rejected. The threshold is higher once the disk is full.
+   */
   private long refuse(DiskLevel state, long total) {
     return state == DiskLevel.FULL ? config.acceptFrom(total) : config.refuseBelow(total);
   }

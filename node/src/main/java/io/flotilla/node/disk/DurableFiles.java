@@ -14,16 +14,16 @@ import java.util.function.BiConsumer;
 
 /**
  * Writes files atomically and durably: a power cut leaves the old or the new content. The folder is
- * synced, too, since it holds the file's name. Blocks until the disk has it; thread-safe.
+ * also synced, since it holds the file's name. Blocks until the data is on disk. Thread-safe.
  */
 public final class DurableFiles {
 
-  /** One for the process, as the kernel's memory of what is not written yet is. */
+  /** One handler per process, because the kernel's cache of unwritten data is shared too. */
   private static volatile BiConsumer<String, Throwable> syncFailure = (what, cause) -> {};
 
   private DurableFiles() {}
 
-  /** Replaces or creates the file, through one of the same name with {@code .new} behind. */
+  /** Replaces or creates the file, using a temporary file with the suffix {@code .new}. */
   public static void replace(Path file, byte[] bytes) throws IOException {
     Path temporary = temporary(file);
     try (FileChannel out =
@@ -41,7 +41,7 @@ public final class DurableFiles {
     rename(temporary, file);
   }
 
-  /** As {@link #replace}; at no time can anybody but its owner read it. */
+  /** Like {@link #replace}, but the file is never readable by anyone except its owner. */
   public static void replaceSecret(Path file, byte[] bytes) throws IOException {
     Files.createDirectories(folder(file));
     Files.deleteIfExists(temporary(file));
@@ -55,7 +55,7 @@ public final class DurableFiles {
     return file.resolveSibling(file.getFileName() + ".new");
   }
 
-  /** Renames within a folder; a file that has the name is replaced. */
+  /** Renames a file within a folder, replacing any existing file of that name. */
   public static void rename(Path from, Path to) throws IOException {
     Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     syncFolder(folder(to));
@@ -65,29 +65,32 @@ public final class DurableFiles {
     return Objects.requireNonNull(file.toAbsolutePath().getParent(), "a file is in a folder");
   }
 
-  /** Makes the names in the folder durable: what was created, renamed and deleted in it. */
+  /** Syncs a folder, which makes creations, renames and deletions in it durable. */
   public static void syncFolder(Path folder) throws IOException {
     try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
       sync(channel, true, folder.toString());
     }
   }
 
-  /** What is done when a sync fails, before its caller hears of it: ends the process, as a rule. */
+  /**
+   * Sets the handler that runs when a sync fails, before the caller sees the error. It normally
+   * stops the process.
+   */
   public static void onSyncFailure(BiConsumer<String, Throwable> stop) {
     syncFailure = stop;
   }
 
   /**
-   * Returns when the disk has the file. Never to be tried again after a failure: the kernel has
-   * forgotten what it could not write, and a second try would succeed without it.
+   * Syncs the file to disk. Never retry after a failure: the kernel has dropped the unwritten data,
+   * so a retry would succeed without it.
    *
-   * @param metadata also the file's size and times, or what is in a folder
+   * @param metadata whether to also sync the file's size and times, or a folder's entries
    */
   public static void sync(FileChannel channel, boolean metadata, String name) throws IOException {
     try {
       channel.force(metadata);
     } catch (ClosedChannelException e) {
-      throw e; // The thread was interrupted while the node was closing; the disk said nothing.
+      throw e; // The thread was interrupted during shutdown. This is not a disk error.
     } catch (IOException e) {
       syncFailure.accept(name + " could not be synced to disk", e);
       throw e;

@@ -10,14 +10,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes whose disks are full, as far as this node has been told; its own as its guard sees it.
- * A write is refused when any of the disks that it goes to is full: a majority could take it, but
- * the full one would fall behind, and the others would keep their Raft logs for it until they are
- * full as well. Thread-safe; asking costs two volatile reads while no disk is full.
+ * The nodes whose disks are full, according to the reports that this node has received and its own
+ * disk guard. A write is rejected when the disk of any of its replicas is full. A majority could
+ * accept it, but the full replica would fall behind. The others would then retain their Raft logs
+ * for it until they are full too. Thread-safe; a check costs two volatile reads while no disk is
+ * full.
  */
 public final class FullDisks {
 
-  /** For those who have no disks to watch. */
+  /** An instance for callers that monitor no disks. */
   public static final FullDisks NONE =
       new FullDisks(0, () -> new DiskStatus(DiskLevel.NORMAL, 0, 0, 0));
 
@@ -31,8 +32,8 @@ public final class FullDisks {
     this.own = own;
   }
 
-  /** Another node said how its disk is, or said nothing for a while: null. */
-  public synchronized void told(int node, @Nullable DiskStatus status) { // one writer of others
+  /** Records another node's disk status. Null means that it has not reported for a while. */
+  public synchronized void told(int node, @Nullable DiskStatus status) { // serialises updates
     Map<Integer, DiskStatus> next = new TreeMap<>(others);
     next.remove(node);
     if (status != null && status.state() == DiskLevel.FULL) {
@@ -42,7 +43,7 @@ public final class FullDisks {
     reported.compute(node, (id, before) -> status);
   }
 
-  /** Bytes that the node's disk takes until it is full; Long.MAX_VALUE: not known. */
+  /** Bytes that can be written until the node's disk counts as full; Long.MAX_VALUE if unknown. */
   public long spareBytes(int node) {
     DiskStatus disk = node == self ? own.get() : reported.get(node);
     return disk == null || disk.totalBytes() == 0
@@ -50,12 +51,12 @@ public final class FullDisks {
         : Math.max(0, disk.freeBytes() - disk.refuseBelow());
   }
 
-  /** The node's disk takes no more writes. */
+  /** Whether the node's disk is too full for writes. */
   public boolean isFull(int node) {
     return status(node) != null;
   }
 
-  /** The refusal of a write that goes to these nodes; null when all of them take it. */
+  /** The error for a write to these nodes; null if none of their disks is full. */
   public @Nullable FlotillaException refusal(Collection<Integer> nodes) {
     for (int node : nodes) {
       DiskStatus full = status(node);
@@ -66,7 +67,7 @@ public final class FullDisks {
     return null;
   }
 
-  /** True when no disk is known to be full: then there is no need to find out which are meant. */
+  /** True if no disk is known to be full. Callers can then skip looking up the replicas. */
   public boolean isEmpty() {
     return own.get().state() != DiskLevel.FULL && others.isEmpty();
   }

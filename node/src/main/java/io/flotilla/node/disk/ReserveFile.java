@@ -10,8 +10,8 @@ import java.util.SplittableRandom;
 
 /**
  * A file that reserves disk space. It is deleted when the disk is nearly full, so that the node can
- * still do the work that frees space. It is written in pieces, so that a starting node does not
- * wait for it, and with bytes that no file system can compress away. Confined to one thread.
+ * still do the work that frees space. It is written in chunks, so that it does not delay startup.
+ * Its content is incompressible. Confined to one thread.
  */
 final class ReserveFile {
 
@@ -20,7 +20,7 @@ final class ReserveFile {
   private final Path file;
   private long size;
 
-  /** A file of an earlier run is taken as it is. */
+  /** Reuses the file of an earlier run, if there is one. */
   ReserveFile(Path file) throws IOException {
     this.file = file;
     this.size = Files.exists(file) ? Files.size(file) : 0;
@@ -30,7 +30,7 @@ final class ReserveFile {
     return size;
   }
 
-  /** Makes it a piece longer, at most this long. Blocks until the disk has it. */
+  /** Appends one chunk, up to a total size of {@code atMost}. Blocks until it is on disk. */
   void grow(long atMost) throws IOException {
     int bytes = (int) Math.min(PIECE, atMost - size);
     if (bytes <= 0) {
@@ -48,7 +48,7 @@ final class ReserveFile {
     }
   }
 
-  /** Gives its space back. */
+  /** Deletes the file to free its space. */
   void release() throws IOException {
     Files.deleteIfExists(file);
     size = 0;

@@ -1,4 +1,7 @@
-/** Layer 0: files whose content survives a power cut. Knows no file by its meaning. */
+/**
+ * Durable files that survive a power cut, and the monitoring of free disk space. Independent of
+ * what the files contain. Layer 0.
+ */
 @NullMarked
 package io.flotilla.node.disk;
 

@@ -70,30 +70,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The node's client port: every service, health and reflection on one Netty server with every bound
- * set explicitly. Until the cluster's metadata is known everything but calls of peers, health and
- * reflection is refused with STARTING. Thread-safe.
+ * The node's client port: all services, health and reflection on one Netty server, with every limit
+ * set explicitly. Until the cluster's metadata is known, only peer calls, health and reflection are
+ * served. Other calls are rejected with STARTING. Thread-safe.
  */
 public final class GrpcServer {
 
   private static final Logger LOG = LoggerFactory.getLogger(GrpcServer.class);
-  // A connection that is silent for so long is asked (grpc-java asks no sooner), and closed when
-  // it has not answered: by then members of consumer groups are missed that hang or are cut off.
+  // A connection that is idle for this long is pinged (the minimum in grpc-java), and closed if it
+  // does not respond. This detects consumer group members that hang or are disconnected.
   private static final Duration KEEP_ALIVE = Duration.ofSeconds(10);
   private static final Duration SILENCE_MAX = Duration.ofSeconds(15);
   private static final Duration KEEP_ALIVE_PERMITTED = Duration.ofSeconds(5);
   private static final Duration HANDSHAKE_MAX = Duration.ofSeconds(10);
 
-  /** A connection without a call for so long is closed; its client connects again when needed. */
+  /** A connection without a call for this long is closed. Its client reconnects when needed. */
   private static final Duration IDLE_MAX = Duration.ofMinutes(10);
 
-  /** Further calls wait in the client. */
+  /** Further calls are queued in the client. */
   private static final int CALLS_PER_CONNECTION_MAX = 1000;
 
-  /** Streams that a connection may reset before it is closed: a guard against rapid resets. */
+  /** A connection that resets more streams is closed. This guards against rapid reset attacks. */
   private static final int RESETS_PER_SECOND_MAX = 200;
 
-  /** Of a unary call that sets none. */
+  /** The deadline of a unary call that sets none. */
   private static final Duration UNARY_DEADLINE = Duration.ofSeconds(30);
 
   private static final Duration FORCE_WAIT = Duration.ofSeconds(1);
@@ -230,15 +230,14 @@ public final class GrpcServer {
     this.server = builder.addService(health.service()).build();
   }
 
-  /** Postman, grpcui and others ask for reflection by the name it had before it was version 1. */
+  /** Postman, grpcui and other tools still use the reflection service's name from before v1. */
   @SuppressWarnings("deprecation")
   private static BindableService olderReflection() {
     return ProtoReflectionService.newInstance();
   }
 
   private NettyServerBuilder builder(GrpcConfig config, NodeSecurity security) {
-    // On the event loop itself runs only the choice of the executor, and the refusal when none has
-    // room.
+    // The event loop only chooses the executor, or rejects the call if the queue is full.
     Executor eventLoop = Runnable::run;
     return ClientPortTls.server(new InetSocketAddress(config.host(), config.port()), security)
         .addTransportFilter(new ConnectionAge())
@@ -262,7 +261,7 @@ public final class GrpcServer {
             TimeUnit.MILLISECONDS);
   }
 
-  /** Listens; from now on Hello and health answer. */
+  /** Starts listening. From now on, Hello and health checks are served. */
   public void start() {
     try {
       server.start();
@@ -279,19 +278,19 @@ public final class GrpcServer {
     return server.getPort();
   }
 
-  /** Knows the users of the console as this port knows its callers. */
+  /** The console's login check. It authenticates users in the same way as this port. */
   public ConsoleLogins consoleLogins() {
     return consoleLogins;
   }
 
-  /** Tells by health checks whether this node takes part in the cluster. */
+  /** Sets the status that health checks report: whether this node takes part in the cluster. */
   public void ready(boolean ready) {
     health.serving(ready);
   }
 
   /**
-   * Leaves: health says so, streams are told to go elsewhere, new calls are refused, those under
-   * way may finish within the time given, what is left then is cut off. Blocks.
+   * Shuts down gracefully. Health checks report the shutdown, streams get GoAway, and new calls are
+   * rejected. Calls in flight may finish within the given time, and are then aborted. Blocks.
    */
   public void shutdown(Duration within) {
     leave();
@@ -314,7 +313,7 @@ public final class GrpcServer {
     socket.close();
   }
 
-  /** Cuts every connection at once, as when the process is gone: nobody is told. Blocks. */
+  /** Closes all connections immediately and without notice, as in a crash. Blocks. */
   public void cut() {
     leave();
     try {

@@ -23,16 +23,18 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * What {@code grpc.health.v1.Health} says, of each service by its full name and of the node by the
- * empty one: SERVING from when the node knows the cluster and takes calls until it leaves or meets
- * a fault after which it must not go on. Thread-safe.
+ * The status that {@code grpc.health.v1.Health} reports: for each service under its full name, and
+ * for the node under the empty name. It is SERVING once the node has the cluster's metadata and
+ * accepts calls, until shutdown or a fatal error. Thread-safe.
  */
 public final class ServiceHealth {
 
-  /** Of the node, as {@code /ready}: SERVING only once its replicas have been whole. */
+  /**
+   * The health name that matches {@code /ready}: SERVING only after the replicas have caught up.
+   */
   public static final String READY = "flotilla.ready";
 
-  // Anybody may ask for health, also without a token.
+  // Health checks need no token, so their size is limited.
   private static final int REQUEST_BYTES_MAX = 1 << 10;
   private static final int WATCHES_PER_CONNECTION_MAX = 10;
 
@@ -46,13 +48,13 @@ public final class ServiceHealth {
     health.setStatus(READY, ServingStatus.NOT_SERVING);
   }
 
-  /** Speaks of this service, too. Before the node listens. */
+  /** Adds a service to report on. Must be called before the node listens. */
   synchronized void add(String service) {
     names.add(service);
     health.setStatus(service, ServingStatus.NOT_SERVING);
   }
 
-  /** The service that tells. */
+  /** The gRPC health service. */
   ServerServiceDefinition service() {
     BindableService answers = health.getHealthService();
     return Parsing.guarded(
@@ -60,8 +62,8 @@ public final class ServiceHealth {
         REQUEST_BYTES_MAX);
   }
 
-  /** Whether the node takes calls. After {@link #end} it never does again. */
-  synchronized void serving(boolean serves) { // guards the order of what is told
+  /** Sets whether the node accepts calls. Has no effect after {@link #end}. */
+  synchronized void serving(boolean serves) { // guards the order of status updates
     ServingStatus status = serves && !over ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
     names.forEach(name -> health.setStatus(name, status));
     if (!serves) {
@@ -69,28 +71,28 @@ public final class ServiceHealth {
     }
   }
 
-  /** The node's replicas are whole. */
+  /** Reports that the node's replicas have caught up. */
   public synchronized void whole() { // guards over
     if (!over) {
       health.setStatus(READY, ServingStatus.SERVING);
     }
   }
 
-  /** The node must not go on, or leaves: nothing is served, for good. Done already: nothing. */
+  /** Reports NOT_SERVING permanently, after a fatal error or at shutdown. Idempotent. */
   public synchronized void end() { // guards over
     if (!over) {
       over = true;
-      health.enterTerminalState(); // A second time it would print a stack trace.
+      health.enterTerminalState(); // A second call would print a stack trace.
     }
   }
 
-  /** Whoever watches has been told: their streams end, which would hold up the node's own end. */
+  /** Ends the Watch streams after their final status. They would otherwise delay the shutdown. */
   void endWatches() {
     watched.forEach(
         call -> call.close(Status.UNAVAILABLE.withDescription("the node leaves"), new Metadata()));
   }
 
-  /** Knows the streams that never end by themselves. */
+  /** Tracks the streams that never end by themselves. */
   private final class Watches implements ServerInterceptor {
     private final Multiset<String> connections = ConcurrentHashMultiset.create();
 
@@ -127,7 +129,7 @@ public final class ServiceHealth {
     }
   }
 
-  /** A call that is ended from another thread than the one that answers. */
+  /** A call that one thread responds to and another thread may close. */
   private static final class Watched<Q, A> extends SimpleForwardingServerCall<Q, A> {
     private boolean closed; // guarded by this
 

@@ -22,9 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the console where callers have to log in: over HTTPS, on a port of its own, since browsers
- * send tokens there. Threads {@code flotilla-https} take requests; the console brings its own.
- * Thread-safe.
+ * Serves the console when a login is required. Uses HTTPS on a separate port, since browsers send
+ * tokens there. The threads {@code flotilla-https} accept requests; the console has its own
+ * threads. Thread-safe.
  */
 public final class ConsoleEndpoint implements AutoCloseable {
 
@@ -60,7 +60,7 @@ public final class ConsoleEndpoint implements AutoCloseable {
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this Java has no TLS", e);
     }
-    LOG.info("listening for browsers address={}:{}", config.host(), port);
+    LOG.info("listening for HTTPS (console) address={}:{}", config.host(), port);
   }
 
   @Override
@@ -73,7 +73,10 @@ public final class ConsoleEndpoint implements AutoCloseable {
     TaskThread.end(threads, "flotilla-https");
   }
 
-  /** As on the other ports: Java's default also has CBC, and RSA without forward secrecy. */
+  /**
+   * Allows only strong ciphers, as on the other ports. Java's default also has CBC, and RSA without
+   * forward secrecy.
+   */
   private static final class StrongCiphers extends HttpsConfigurator {
     private static final Pattern STRONG =
         Pattern.compile("TLS_(ECDHE_\\w+_WITH_)?(AES_\\d+_GCM|CHACHA20)_\\w+");

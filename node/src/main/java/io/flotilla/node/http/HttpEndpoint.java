@@ -21,12 +21,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers {@code GET}, and {@code HEAD}, of {@code /live} (the process works; never depends on
- * other nodes), {@code /ready} (it serves: 200, else 503 and why not), {@code /metrics}
- * (Prometheus' text) and, where that is switched on, {@code /metrics/partitions}, with {@code
- * ?topic=} of one topic alone; everything else is the console's, which brings its own threads. Runs
- * on threads {@code flotilla-http}, of which metrics take two at most; nothing at all when no port
- * is set. Thread-safe.
+ * The HTTP port. Serves {@code GET} and {@code HEAD} for these paths:
+ *
+ * <ul>
+ *   <li>{@code /live}: the process works. Never depends on other nodes.
+ *   <li>{@code /ready}: 200 if the node serves, otherwise 503 with the reason.
+ *   <li>{@code /metrics}: the Prometheus text format.
+ *   <li>{@code /metrics/partitions}, if enabled. {@code ?topic=} limits it to one topic.
+ * </ul>
+ *
+ * <p>All other paths go to the console, which has its own threads. Runs on the threads {@code
+ * flotilla-http}, of which metrics use at most two. Does nothing if no port is set. Thread-safe.
  */
 public final class HttpEndpoint implements AutoCloseable {
 
@@ -34,7 +39,7 @@ public final class HttpEndpoint implements AutoCloseable {
   private static final String HEAD = "HEAD";
   private static final Set<String> READING = Set.of("GET", HEAD);
 
-  /** The other threads answer whether the node lives, however long its disk takes. */
+  /** Limits concurrent scrapes, so that a slow disk cannot block liveness checks. */
   private static final int SCRAPES_MAX = 2;
 
   private static final int BACKLOG = 16;
@@ -55,11 +60,11 @@ public final class HttpEndpoint implements AutoCloseable {
   private @Nullable HttpServer server;
 
   /**
-   * @param notReady why the node does not serve; empty = it does
-   * @param partitions the metrics of a topic's partitions, or of all if it is empty; null = not
-   *     told
-   * @param console answers what is not asked for above, and ends those exchanges; null = not served
-   * @param security says who may read metrics
+   * @param notReady why the node is not ready; empty if it is ready
+   * @param partitions returns the partition metrics of a topic, or of all topics for an empty name;
+   *     null if they are not served
+   * @param console handles all other paths, and closes those exchanges; null if it is not served
+   * @param security decides who may read metrics
    */
   public HttpEndpoint(
       HttpConfig config,
@@ -76,7 +81,7 @@ public final class HttpEndpoint implements AutoCloseable {
     this.security = security;
   }
 
-  /** Listens, if a port is set. */
+  /** Starts listening, if a port is set. */
   public void start() {
     if (config.port() == 0) {
       return;

@@ -7,12 +7,12 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The threads of an HTTP port. Java's server blocks one while it reads a handshake or a request. So
- * each request gets its own, and a slow one holds up no other. Stateless.
+ * The threads of an HTTP port. Java's server blocks a thread while it reads a handshake or a
+ * request. So each request gets its own thread, and a slow request delays no other. Stateless.
  */
 final class RequestThreads {
 
-  /** As many as a port has connections: jdk.httpserver.maxConnections in node.jvm. */
+  /** Equals the connection limit of a port: jdk.httpserver.maxConnections in node.jvm. */
   private static final int THREADS_MAX = 100;
 
   private static final long IDLE_SECONDS_MAX = 30;

@@ -1,4 +1,4 @@
-/** The HTTP port: is the node alive, is it ready, what are its numbers. Layer 5. */
+/** The HTTP port: liveness, readiness and metrics. Layer 5. */
 @NullMarked
 package io.flotilla.node.http;
 

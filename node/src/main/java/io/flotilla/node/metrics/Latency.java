@@ -2,7 +2,7 @@ package io.flotilla.node.metrics;
 
 import java.util.concurrent.TimeUnit;
 
-/** A histogram of durations. Thread-safe, and cheap enough for each batch. */
+/** A histogram of durations. Thread-safe, and cheap enough to call for each batch. */
 @FunctionalInterface
 public interface Latency {
 

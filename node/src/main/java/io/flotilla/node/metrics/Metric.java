@@ -3,18 +3,18 @@ package io.flotilla.node.metrics;
 import java.util.List;
 
 /**
- * The name and description of a metric. Each is declared once, by the class that registers it, and
- * the reference of all metrics is made from these. Immutable.
+ * The name and description of a metric. Each is declared once, by the class that registers it. The
+ * metrics reference is generated from these declarations. Immutable.
  *
- * @param name as Prometheus has it: {@code flotilla_<noun>_<unit>}, counters with {@code _total}
+ * @param name the Prometheus name: {@code flotilla_<noun>_<unit>}, counters with {@code _total}
  * @param help what it means, in a sentence or two
- * @param bounds of a histogram's buckets, in its unit, rising; empty for other kinds
- * @param labels their values come from sets with a bound
+ * @param bounds a histogram's bucket bounds, in its unit, ascending; empty for other kinds
+ * @param labels the label names; each label has a bounded set of values
  */
 public record Metric(
     String name, Kind kind, String help, List<Double> bounds, List<String> labels) {
 
-  /** How it is counted. */
+  /** The type of a metric. */
   public enum Kind {
     /** Only rises, from 0 at the start of the process. */
     COUNTER,
@@ -26,11 +26,11 @@ public record Metric(
     COUNTS
   }
 
-  /** Of what a client waits for. */
+  /** Histogram buckets for latencies that clients see. */
   static final List<Double> LATENCY =
       List.of(0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0);
 
-  /** Of what there are many series of. */
+  /** Fewer buckets, for histograms with many series. */
   static final List<Double> COARSE = List.of(0.005, 0.025, 0.1, 0.5, 2.5);
 
   static final List<Double> NUMBERS =
@@ -52,12 +52,12 @@ public record Metric(
     return new Metric(name, Kind.GAUGE, help, List.of(), List.of(labels));
   }
 
-  /** A histogram of what somebody waits for, 1 ms to 5 s. */
+  /** A latency histogram, 1 ms to 5 s. */
   public static Metric seconds(String name, String help) {
     return new Metric(name, Kind.SECONDS, help, LATENCY, List.of());
   }
 
-  /** A histogram in few steps, since each value of the labels has one. */
+  /** A histogram with few buckets, since each combination of label values has its own. */
   static Metric coarseSeconds(String name, String help, String... labels) {
     return new Metric(name, Kind.SECONDS, help, COARSE, List.of(labels));
   }
@@ -66,7 +66,7 @@ public record Metric(
     return new Metric(name, Kind.COUNTS, help, NUMBERS, List.of());
   }
 
-  /** What Micrometer makes the name of: it appends unit and kind itself. */
+  /** The base name for Micrometer, which appends the unit and the type itself. */
   String base() {
     String base =
         switch (kind) {

@@ -24,9 +24,9 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
 /**
- * The metrics of a node. Whoever has a number keeps it; it is read when somebody scrapes, or when
- * it is pushed. Only histograms are written to as things happen: a few additions, nothing
- * allocated, no lock. Thread-safe.
+ * The metrics of a node. Each component keeps its own values, which are read on a scrape or a push.
+ * Only histograms are updated on each measurement. That increments a few counters, without
+ * allocation or locking. Thread-safe.
  */
 public final class NodeMeters implements AutoCloseable {
 
@@ -36,15 +36,15 @@ public final class NodeMeters implements AutoCloseable {
   private final JvmGcMetrics collections = new JvmGcMetrics();
   private final List<Runnable> refreshes = new CopyOnWriteArrayList<>();
 
-  /** The registry itself would let go of them. */
+  /** Strong references to the value suppliers. The registry holds them only weakly. */
   private final List<Object> counted = new CopyOnWriteArrayList<>();
 
-  /** Nobody is pushed anything; series carry no node. */
+  /** Creates metrics that are not pushed and have no node label. */
   public NodeMeters() {
     registry = prometheus;
   }
 
-  /** The metrics of a node, pushed as well if its settings say so. */
+  /** Creates the metrics of a node. They are also pushed, if that is configured. */
   public NodeMeters(int node, MetricsConfig config) {
     if (config.pushes()) {
       CompositeMeterRegistry both = new CompositeMeterRegistry(Clock.SYSTEM);
@@ -57,7 +57,7 @@ public final class NodeMeters implements AutoCloseable {
     registry.config().commonTags("node", Integer.toString(node));
   }
 
-  /** What the JVM and the process tell of themselves. */
+  /** Registers the JVM and process metrics. */
   public void process() {
     new JvmMemoryMetrics().bindTo(registry);
     new JvmThreadMetrics().bindTo(registry);
@@ -67,7 +67,7 @@ public final class NodeMeters implements AutoCloseable {
     collections.bindTo(registry);
   }
 
-  /** Runs before numbers are read; on the thread that reads them, never two at a time. */
+  /** Adds a task that runs before metrics are read, on the reading thread, never concurrently. */
   public void beforeRead(Runnable refresh) {
     refreshes.add(refresh);
   }
@@ -87,14 +87,14 @@ public final class NodeMeters implements AutoCloseable {
         .register(registry);
   }
 
-  /** A counter to add to. */
+  /** Registers a counter. */
   public LongAdder counter(Metric metric, String... labels) {
     LongAdder count = new LongAdder();
     counter(metric, count::sum, labels);
     return count;
   }
 
-  /** A histogram of durations to add to. */
+  /** Registers a histogram of durations. */
   public Latency latency(Metric metric, String... labels) {
     Timer timer =
         Timer.builder(metric.base())
@@ -110,7 +110,7 @@ public final class NodeMeters implements AutoCloseable {
     return Duration.ofNanos(Math.round(seconds * 1e9));
   }
 
-  /** A histogram of whole numbers to add to. */
+  /** Registers a histogram of whole numbers. */
   public CountHistogram sizes(Metric metric, String... labels) {
     DistributionSummary summary =
         DistributionSummary.builder(metric.base())
@@ -122,7 +122,7 @@ public final class NodeMeters implements AutoCloseable {
     return summary::record;
   }
 
-  /** Series of one metric that come and go with the values of its one label. */
+  /** Registers a metric with one label, whose series are added and removed at run time. */
   public SeriesByLabel series(Metric metric) {
     return new SeriesByLabel(metric, registry);
   }
@@ -142,7 +142,7 @@ public final class NodeMeters implements AutoCloseable {
     refreshes.forEach(Runnable::run);
   }
 
-  /** All of them, in Prometheus' text format 0.0.4. */
+  /** All metrics, in the Prometheus text format 0.0.4. */
   public String scrape() {
     refresh();
     return prometheus.scrape();

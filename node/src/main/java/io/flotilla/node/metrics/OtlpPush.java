@@ -11,8 +11,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pushes the metrics as OTLP over HTTP, every now and then, on a thread of its own, {@code
- * flotilla-otlp}. A collector that does not answer is logged and costs nothing else.
+ * Pushes the metrics periodically as OTLP over HTTP, on its own thread, {@code flotilla-otlp}. If
+ * the collector does not respond, that is logged and has no other effect.
  */
 final class OtlpPush extends OtlpMeterRegistry {
 
@@ -22,7 +22,7 @@ final class OtlpPush extends OtlpMeterRegistry {
   private volatile boolean closing;
 
   /**
-   * @param refresh run before numbers are read
+   * @param refresh runs before metrics are read
    */
   OtlpPush(MetricsConfig config, Runnable refresh) {
     super(
@@ -40,7 +40,7 @@ final class OtlpPush extends OtlpMeterRegistry {
     }
   }
 
-  /** Without a last push: a collector that hangs must not keep a node from leaving. */
+  /** Closes without a final push, so that a hung collector cannot delay the shutdown. */
   @Override
   public void close() {
     closing = true;

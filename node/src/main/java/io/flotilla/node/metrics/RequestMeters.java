@@ -9,48 +9,49 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests as this node answers them: how many and how they ended, how long they took, what is
- * open. A call that was forwarded counts at both nodes. Thread-safe; a few additions a call.
+ * Metrics of the requests that this node serves: count, result, duration and open streams. A
+ * forwarded call counts on both nodes. Recording a call only increments counters. Thread-safe.
  */
 public final class RequestMeters {
 
-  /** How a request ends that ends well. */
+  /** The result of a successful request. */
   public static final String OK = "OK";
 
-  /** The batches of PublishStreams count as requests of this name. */
+  /** The method name under which the batches of a PublishStream are counted. */
   private static final String BATCH = "ProducerService/PublishStream.Batch";
 
   static final Metric REQUESTS =
       Metric.counter(
           "flotilla_requests_total",
-          "Calls answered, streams ended, and, as ProducerService/PublishStream.Batch, batches of"
-              + " streams answered. Reasons are OK, those of the error catalogue, and gRPC's codes"
-              + " such as CANCELLED; pairs beyond the 500th are summed as _other and _other.",
+          "Completed calls and streams. Each answered batch of a publish stream also counts, as"
+              + " ProducerService/PublishStream.Batch. The reason is OK, a reason from the error"
+              + " catalogue, or a gRPC code such as CANCELLED. Label pairs beyond the 500th are"
+              + " summed with both labels set to _other.",
           "rpc",
           "reason");
   static final Metric SECONDS =
       Metric.coarseSeconds(
           "flotilla_request_seconds",
-          "From when a call arrived until it was answered, well or not; without streams.",
+          "Time from the arrival of a call until its response or error. Excludes streams.",
           "rpc");
   static final Metric STREAMS =
       Metric.gauge("flotilla_streams_active", "Streams open to this node.", "rpc");
   static final Metric CONNECTIONS =
       Metric.gauge(
           "flotilla_connections_active",
-          "Connections open to the port for clients, other nodes' among them.");
+          "Open connections to the client port, including those from other nodes.");
   static final Metric EVICTED =
       Metric.counter(
           "flotilla_connections_evicted_total",
-          "Connections that had not logged in, and were closed to make room or to free memory.");
+          "Unauthenticated connections that were closed to admit new ones or to free memory.");
   static final Metric QUOTAS =
       Metric.counter(
           "flotilla_quota_exceeded_total",
-          "Calls that a quota refused, and messages that went beyond a rate. Reasons are"
+          "Calls that a quota rejected, and messages that exceeded a rate limit. Reasons are"
               + " publish-rate, read-rate, request-rate and streams; the log names the users.",
           "reason");
 
-  /** Everything that is registered here. */
+  /** All metrics that this class registers. */
   public static final List<Metric> METRICS =
       List.of(REQUESTS, SECONDS, STREAMS, CONNECTIONS, EVICTED, QUOTAS);
 
@@ -72,7 +73,7 @@ public final class RequestMeters {
     meters.gauge(CONNECTIONS, connections::sum);
   }
 
-  /** The method, which must be one that is served: package.Service/Method. */
+  /** The metrics of a method that this node serves, named package.Service/Method. */
   public Rpc rpc(String fullName) {
     Rpc known = rpcs.get(fullName);
     return known != null
@@ -81,7 +82,7 @@ public final class RequestMeters {
             fullName, name -> new Rpc(name.substring(name.lastIndexOf('.') + 1)));
   }
 
-  /** A batch of a stream was answered. */
+  /** Records the result of one batch of a stream. */
   public void batchAnswered(String reason) {
     batches.ended(reason);
   }
@@ -91,7 +92,7 @@ public final class RequestMeters {
     return meters.counter(QUOTAS, quota);
   }
 
-  /** How many are open. */
+  /** The number of open connections. */
   public long connections() {
     return connections.sum();
   }
@@ -108,7 +109,7 @@ public final class RequestMeters {
     connections.decrement();
   }
 
-  /** One method. Its series come into being when it is first called. */
+  /** One gRPC method. Its series are created when it is first called. */
   public final class Rpc {
 
     private final String name;
@@ -121,7 +122,7 @@ public final class RequestMeters {
       this.name = name;
     }
 
-    /** A call is over, or a stream that was {@link #opened}. */
+    /** Records the end of a call, or of a stream that was {@link #opened}. */
     public void ended(String reason) {
       LongAdder count = ends.get(reason);
       (count != null ? count : ends.computeIfAbsent(reason, this::end)).increment();
@@ -131,7 +132,7 @@ public final class RequestMeters {
       return pairs.incrementAndGet() <= PAIRS_MAX ? meters.counter(REQUESTS, name, reason) : beyond;
     }
 
-    /** A call that is no stream took so long. */
+    /** Records the duration of a unary call. */
     public void took(long nanos) {
       Latency known = latency;
       (known != null ? known : latency()).record(nanos, TimeUnit.NANOSECONDS);

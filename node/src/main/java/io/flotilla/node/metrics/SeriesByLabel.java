@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The series of a metric with one label whose values come and go: topics, consumer groups. Whoever
- * sets them must limit their number. Thread-safe.
+ * The series of a metric with one label whose values change over time, such as topics or consumer
+ * groups. The caller must limit their number. Thread-safe.
  */
 public final class SeriesByLabel {
 
@@ -34,7 +34,7 @@ public final class SeriesByLabel {
     this.registry = registry;
   }
 
-  /** These are the series from now on, by the label's value. */
+  /** Replaces all series. The map's keys are the label values. */
   public synchronized void set(Map<String, Double> values) { // guards shown
     Set<String> gone = new HashSet<>(shown.keySet());
     gone.removeAll(values.keySet());

@@ -4,8 +4,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * What was published to a topic and delivered from it, as this node's partitions count it: each
- * batch where it is appended, each event where it is read. Additions only. Thread-safe.
+ * Counts the traffic published to a topic and delivered from it, in this node's partitions. A batch
+ * is counted on the node that appends it. A delivered event is counted on the node that reads it
+ * from its replica. Recording only increments counters. Thread-safe.
  */
 public final class TopicTraffic {
 
@@ -19,20 +20,20 @@ public final class TopicTraffic {
     this.meters = meters;
   }
 
-  /** A batch was appended here, and has not been before. */
+  /** Records a batch that was appended on this node and is not a duplicate. */
   public void published(int events, long bytes, long nanos) {
     publishedEvents.add(events);
     publishedBytes.add(bytes);
     meters.published(events, nanos);
   }
 
-  /** Events go to a reader. */
+  /** Records events that were delivered to a reader. */
   public void delivered(long events, long bytes) {
     deliveredEvents.add(events);
     deliveredBytes.add(bytes);
   }
 
-  /** How old an event was, since it was appended, when it went to a reader who waited for it. */
+  /** Records the time from an event's append to its delivery to a waiting reader. */
   public void arrived(long ageMs) {
     meters.endToEnd().record(Math.max(0, ageMs), TimeUnit.MILLISECONDS);
   }
@@ -42,7 +43,7 @@ public final class TopicTraffic {
         publishedEvents.sum(), publishedBytes.sum(), deliveredEvents.sum(), deliveredBytes.sum());
   }
 
-  /** All of it at one moment. */
+  /** A snapshot of the counters. */
   record Sum(long publishedEvents, long publishedBytes, long deliveredEvents, long deliveredBytes) {
 
     static final Sum NONE = new Sum(0, 0, 0, 0);

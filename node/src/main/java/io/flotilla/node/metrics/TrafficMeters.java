@@ -15,54 +15,58 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Events in and out: by topic for those with the most traffic, all others summed, so that there are
- * no more series with more topics. Writing is additions; the sums are made when somebody reads.
- * Thread-safe.
+ * Metrics of published and delivered events. The topics with the most traffic get their own series,
+ * and all others are summed. So the number of series is bounded. Recording only increments
+ * counters; the sums are computed when the metrics are read. Thread-safe.
  */
 public final class TrafficMeters {
 
-  /** The label of what has no series of its own. */
+  /** The label value for all topics without their own series. */
   public static final String OTHER = "_other";
 
   static final Metric PUBLISHED_EVENTS =
       Metric.counter(
           "flotilla_published_events_total",
-          "Events acknowledged by partitions led here; retries of what was there do not count.",
+          "Events acknowledged by partitions that this node leads. Duplicates from retries do not"
+              + " count.",
           "topic");
   static final Metric PUBLISHED_BYTES =
       Metric.counter(
           "flotilla_published_bytes_total",
-          "Their bytes: payloads of batches as they are stored, compressed if they came so.",
+          "Bytes of published events: batch payloads as stored, compressed if they arrived"
+              + " compressed.",
           "topic");
   static final Metric DELIVERED_EVENTS =
       Metric.counter(
           "flotilla_delivered_events_total",
-          "Events read from replicas on this node and sent to readers, directly or by other nodes.",
+          "Events read from replicas on this node and sent to readers, directly or through other"
+              + " nodes.",
           "topic");
   static final Metric DELIVERED_BYTES =
       Metric.counter(
           "flotilla_delivered_bytes_total",
-          "Their bytes: of batches as they are stored, of single events as they are sent.",
+          "Bytes of delivered events: the stored size for batches, the sent size for single"
+              + " events.",
           "topic");
   static final Metric BATCH_EVENTS =
-      Metric.counts("flotilla_batch_events", "Events of each batch that was appended here.");
+      Metric.counts("flotilla_batch_events", "Events per batch appended on this node.");
   static final Metric ENTRY_BATCHES =
       Metric.counts(
           "flotilla_raft_entry_batches",
-          "Batches, and other commands to partitions, in each Raft entry proposed here.");
+          "Batches and other partition commands per Raft entry proposed by this node.");
   static final Metric PUBLISH =
       Metric.seconds(
           "flotilla_publish_seconds",
-          "From when the leader here took a batch until a majority had it on disk and it was"
-              + " applied.");
+          "Time from when the leader on this node accepted a batch until a majority had it on"
+              + " disk and it was applied.");
   static final Metric END_TO_END =
       Metric.seconds(
           "flotilla_end_to_end_seconds",
-          "From when the leader appended an event until it went to a reader who had been reading"
-              + " before; the oldest of each piece that is sent, by two clocks if the leader is"
-              + " another node.");
+          "Time from when the leader appended an event until it was sent to a reader that was"
+              + " already reading. Measured for the oldest event of each delivery. Compares two"
+              + " clocks if the leader is another node.");
 
-  /** Everything that is registered here. */
+  /** All metrics that this class registers. */
   public static final List<Metric> METRICS =
       List.of(
           PUBLISHED_EVENTS,
@@ -74,7 +78,7 @@ public final class TrafficMeters {
           PUBLISH,
           END_TO_END);
 
-  /** How often it is decided anew which topics have the most traffic. */
+  /** How often the topics are ranked by traffic. */
   private static final Duration RANK_EVERY = Duration.ofMinutes(1);
 
   private static final TopicTraffic.Sum NONE = TopicTraffic.Sum.NONE;
@@ -96,7 +100,7 @@ public final class TrafficMeters {
   private long rankedAt;
 
   /**
-   * @param topicsMax topics with series of their own
+   * @param topicsMax the limit on topics with their own series
    */
   public TrafficMeters(NodeMeters meters, int topicsMax, Time time) {
     this.topicsMax = topicsMax;
@@ -114,12 +118,12 @@ public final class TrafficMeters {
             meters.series(DELIVERED_BYTES), TopicTraffic.Sum::deliveredBytes);
   }
 
-  /** Counted, and told to nobody. */
+  /** An instance that counts, but is not exported. */
   public static TrafficMeters untold() {
     return new TrafficMeters(new NodeMeters(), 0, Time.SYSTEM);
   }
 
-  /** A topic's traffic, to add to. */
+  /** The traffic counters of a topic. */
   public TopicTraffic topic(int topicId) {
     return topics.computeIfAbsent(topicId, any -> new TopicTraffic(this));
   }
@@ -133,15 +137,15 @@ public final class TrafficMeters {
     return endToEnd;
   }
 
-  /** An entry was proposed with so many commands. */
+  /** Records the number of commands in a proposed entry. */
   public void proposed(int commands) {
     entryBatches.record(commands);
   }
 
   /**
-   * Tells the sums as they are now.
+   * Updates the series with the current totals.
    *
-   * @param nameOf the topic's name; null when it is no more
+   * @param nameOf returns a topic's name; null if the topic was deleted
    */
   public synchronized void refresh(IntFunction<@Nullable String> nameOf) { // guards the sets
     for (int topic : topics.keySet()) {
@@ -176,7 +180,7 @@ public final class TrafficMeters {
     others = others.plus(sum.minus(before == null ? NONE : before));
   }
 
-  /** The topic is no more: nothing is kept of it. */
+  /** Removes all state of a deleted topic. */
   public synchronized void gone(int topic) { // guards the sets
     TopicTraffic traffic = topics.remove(topic);
     if (traffic != null && !shown.remove(topic)) {
@@ -186,7 +190,10 @@ public final class TrafficMeters {
     inOthers.remove(topic);
   }
 
-  /** Who is shown: everybody while there is room; later those with the most traffic since. */
+  /**
+   * Chooses the topics with their own series: all while they fit, otherwise those with the most
+   * recent traffic.
+   */
   private void rank(Map<Integer, TopicTraffic.Sum> sums) {
     if (sums.size() <= topicsMax) {
       sums.keySet().stream().filter(topic -> !shown.contains(topic)).forEach(this::show);
@@ -207,7 +214,7 @@ public final class TrafficMeters {
     for (int topic : List.copyOf(shown)) {
       if (!most.contains(topic)) {
         shown.remove(topic);
-        inOthers.put(topic, sums.getOrDefault(topic, NONE)); // What was told is told.
+        inOthers.put(topic, sums.getOrDefault(topic, NONE)); // Do not count its past twice.
       }
     }
     most.stream().filter(topic -> !shown.contains(topic)).forEach(this::show);

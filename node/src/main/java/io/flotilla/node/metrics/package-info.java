@@ -1,7 +1,4 @@
-/**
- * What a node measures of itself, for Prometheus; the only package that uses the metrics library.
- * Layer 0.
- */
+/** A node's metrics, for Prometheus. The only package that uses the metrics library. Layer 0. */
 @NullMarked
 package io.flotilla.node.metrics;
 

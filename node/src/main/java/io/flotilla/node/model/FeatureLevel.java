@@ -8,36 +8,36 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Which features a cluster may use. Each build knows a range of levels, and the cluster works at
- * one that all nodes know. So nodes of two versions run side by side during an upgrade, and each
- * can go back to the older version. {@code flotilla cluster upgrade} raises the level. Fields that
- * older builds do not know have the option {@code since_level}, and are refused below that level.
+ * Which features a cluster may use. Each build supports a range of levels, and the cluster runs at
+ * a level that all nodes support. So nodes of two versions can run together during an upgrade, and
+ * each can be rolled back. {@code flotilla cluster upgrade} raises the level. Fields that are
+ * unknown to older builds have the option {@code since_level}, and are rejected below that level.
  * Stateless.
  */
 public final class FeatureLevel {
 
-  /** Raised by the first field that needs it after a release. */
+  /** Increase this with the first field after a release that needs a new level. */
   private static final int NEWEST = 2;
 
   private static final int OLDEST = 1;
 
   private FeatureLevel() {}
 
-  /** The highest level that this build knows. */
+  /** The highest level that this build supports. */
   public static int newest() {
     return NEWEST;
   }
 
-  /** The lowest level that this build can work at. */
+  /** The lowest level that this build supports. */
   public static int oldest() {
     return OLDEST;
   }
 
   /**
-   * Ends a node that could not read what the cluster writes.
+   * Stops a node that could not read the cluster's data.
    *
    * @param inForce the cluster's level; 0 = not known
-   * @throws IllegalStateException when this build is too old for it
+   * @throws IllegalStateException if this build is too old for that level
    */
   public static void demandKnown(int inForce) {
     if (inForce > newest()) {
@@ -51,7 +51,7 @@ public final class FeatureLevel {
   }
 
   /**
-   * Refuses a command with a field that a node of the cluster may not know.
+   * Rejects a command with a field that needs a higher level than the cluster's.
    *
    * @param inForce the cluster's level
    */
@@ -63,7 +63,7 @@ public final class FeatureLevel {
     }
   }
 
-  /** The highest level of all fields that are set. */
+  /** The highest level that any set field requires. */
   static int needed(Message message) {
     int needed = OLDEST;
     for (Map.Entry<FieldDescriptor, Object> each : message.getAllFields().entrySet()) {

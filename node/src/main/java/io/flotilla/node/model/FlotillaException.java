@@ -8,9 +8,9 @@ import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A refusal: the reason from the catalogue, what was asked and why not, and where it helps the
- * leader to ask instead or the time to wait. An answer, not a fault of this node, so it has no
- * stack trace.
+ * A rejected request. Carries the reason from the error catalogue, and a message that states what
+ * was rejected and why. Where useful, it also carries the leader to contact or the time to wait. It
+ * is a normal response and not a failure of this node, so it has no stack trace.
  */
 public final class FlotillaException extends RuntimeException {
 
@@ -36,7 +36,7 @@ public final class FlotillaException extends RuntimeException {
     this.retryAfter = retryAfter;
   }
 
-  /** Not the leader; with the leader if it is known. */
+  /** This node is not the leader. Names the leader if it is known. */
   public static FlotillaException notLeader(String message, @Nullable Leader leader) {
     return new FlotillaException(
         leader == null
@@ -48,7 +48,7 @@ public final class FlotillaException extends RuntimeException {
         null);
   }
 
-  /** Too much in flight: come back after a while. */
+  /** Too much is in flight. The client should retry after the given time. */
   public static FlotillaException throttled(String message, Duration retryAfter) {
     return new FlotillaException(
         ErrorReason.ERROR_REASON_THROTTLED, message, Map.of(), null, retryAfter);
@@ -59,7 +59,7 @@ public final class FlotillaException extends RuntimeException {
     return new FlotillaException(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, message);
   }
 
-  /** The membership is over, or the partition is another member's. */
+  /** The member is no longer in its consumer group, or another member owns the partition. */
   public static FlotillaException fenced(String message) {
     return new FlotillaException(ErrorReason.ERROR_REASON_MEMBER_FENCED, message);
   }
@@ -74,7 +74,7 @@ public final class FlotillaException extends RuntimeException {
         null);
   }
 
-  /** The failure itself, without what futures have wrapped it in. */
+  /** The underlying failure, without the wrappers that futures add. */
   public static Throwable unwrap(Throwable thrown) {
     Throwable cause = thrown.getCause();
     boolean wrapped = thrown instanceof CompletionException || thrown instanceof ExecutionException;

@@ -1,7 +1,7 @@
 package io.flotilla.node.model;
 
 /**
- * A leader as somebody outside may find it.
+ * A leader and the address at which clients reach it.
  *
  * @param nodeId the node's configured id, at least 1
  * @param host host of its client port, as advertised

@@ -3,8 +3,8 @@ package io.flotilla.node.model;
 import java.util.List;
 
 /**
- * Who a node is. The incarnation is drawn at random when its disk is first used, so that a node
- * whose disk was replaced is a new Raft peer and can never vote under its old name.
+ * The identity of a node. The incarnation is chosen at random when its disk is first used. So a
+ * node whose disk was replaced is a new Raft peer, and can never vote under its old name.
  *
  * @param nodeId configured, 1 to 2,147,483,647
  * @param incarnation eight hexadecimal digits
@@ -14,7 +14,7 @@ import java.util.List;
 public record NodeIdentity(
     int nodeId, String incarnation, String clusterId, List<String> founders) {
 
-  /** The name under which the node takes part in Raft groups. */
+  /** The node's name in Raft groups. */
   public String peerId() {
     return nodeId + "." + incarnation;
   }
@@ -23,17 +23,17 @@ public record NodeIdentity(
     return !clusterId.isEmpty();
   }
 
-  /** It helped to form the cluster. Otherwise it came later, with a new disk, and is let in. */
+  /** Whether it bootstrapped the cluster. Otherwise it joined later, with a new disk. */
   public boolean founder() {
     return founders.contains(peerId());
   }
 
-  /** The ids of the nodes that formed the cluster, and are all that it has; empty until then. */
+  /** The ids of the nodes that bootstrapped the cluster; empty until it is formed. */
   public List<Integer> nodes() {
     return founders.stream().map(NodeIdentity::nodeIdOf).sorted().toList();
   }
 
-  /** The same node, on a new disk. */
+  /** Returns a copy with another incarnation, for a new disk. */
   public NodeIdentity withIncarnation(String other) {
     return new NodeIdentity(nodeId, other, clusterId, founders);
   }

@@ -1,8 +1,8 @@
 package io.flotilla.node.model;
 
 /**
- * A partition of one topic incarnation, in eight bytes: the topic's number (never used again) and
- * the partition's.
+ * Identifies a partition in eight bytes: the topic's number, which is never reused, and the
+ * partition's number.
  */
 public record PartitionId(int topicId, int partition) implements Comparable<PartitionId> {
 
@@ -12,7 +12,7 @@ public record PartitionId(int topicId, int partition) implements Comparable<Part
     }
   }
 
-  /** The eight bytes as a number; ordered as the pair is. */
+  /** The id as one number, which sorts by topic and then by partition. */
   public long toLong() {
     return ((long) topicId << 32) | partition;
   }

@@ -6,17 +6,17 @@ import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 
 /**
- * A piece of a Raft group's rows on its way to another replica. Immutable.
+ * A chunk of a Raft group's rows that is sent to another replica. Immutable.
  *
  * @param number counted from 1
  * @param table name of the table
- * @param partition which partition's rows (PartitionId.toLong); 0 = rows of no partition
- * @param block the rows (store.RowBlock), their keys without the place
+ * @param partition the partition that the rows belong to (PartitionId.toLong); 0 = none
+ * @param block the rows (store.RowBlock), without the partition's key prefix
  * @param crc CRC-32C of all of the above
  */
 public record RaftGroupChunk(long number, String table, long partition, ByteString block, int crc) {
 
-  /** A chunk with its checksum. */
+  /** Creates a chunk and computes its checksum. */
   public static RaftGroupChunk of(long number, String table, long partition, ByteString block) {
     return new RaftGroupChunk(
         number, table, partition, block, crc(number, table, partition, block));
@@ -30,7 +30,7 @@ public record RaftGroupChunk(long number, String table, long partition, ByteStri
     return (int) crc.getValue();
   }
 
-  /** It is what the sender sent. */
+  /** Whether the checksum matches. */
   public boolean intact() {
     return crc == crc(number, table, partition, block);
   }

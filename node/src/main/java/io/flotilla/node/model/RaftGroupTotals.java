@@ -1,12 +1,12 @@
 package io.flotilla.node.model;
 
 /**
- * What has gone from one replica to another, chunk by chunk; both sides count, and at the end must
- * agree. Immutable.
+ * Running totals of the chunks sent from one replica to another. Both sides count, and their totals
+ * must match at the end. Immutable.
  *
- * @param chunks chunks until now
+ * @param chunks number of chunks so far
  * @param bytes bytes of their blocks
- * @param sum over the checksums of all chunks in their order
+ * @param sum a checksum over the checksums of all chunks, in order
  */
 public record RaftGroupTotals(long chunks, long bytes, long sum) {
 
@@ -14,7 +14,7 @@ public record RaftGroupTotals(long chunks, long bytes, long sum) {
 
   private static final long MIX = 0x9E3779B97F4A7C15L;
 
-  /** With one chunk more. */
+  /** The totals after one more chunk. */
   public RaftGroupTotals plus(RaftGroupChunk chunk) {
     return new RaftGroupTotals(
         chunks + 1, bytes + chunk.block().size(), (sum ^ chunk.crc()) * MIX + chunk.number());

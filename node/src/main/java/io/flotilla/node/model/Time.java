@@ -2,7 +2,7 @@ package io.flotilla.node.model;
 
 /**
  * The wall clock and the monotonic clock of this machine. A class takes it as a parameter if its
- * tests move the time, or if it needs both clocks. Thread-safe.
+ * tests control the time, or if it needs both clocks. Thread-safe.
  */
 public interface Time {
 

@@ -2,22 +2,22 @@ package io.flotilla.node.model;
 
 import java.util.regex.Pattern;
 
-/** What a topic may be called; the one place that knows. Stateless. */
+/** Validates topic names. The rules are defined only here. Stateless. */
 public final class TopicName {
 
   public static final int CHARS_MAX = 200;
 
   private static final Pattern ALLOWED = Pattern.compile("[a-zA-Z0-9._-]{1," + CHARS_MAX + "}");
 
-  /** Names that begin so are kept for Flotilla's own topics. */
+  /** Names with this prefix are reserved for Flotilla's internal topics. */
   private static final String RESERVED_PREFIX = "__";
 
   private TopicName() {}
 
   /**
-   * Refuses a name that is not allowed.
+   * Rejects an invalid name.
    *
-   * @throws FlotillaException INVALID_ARGUMENT, saying what is allowed
+   * @throws FlotillaException INVALID_ARGUMENT, with the naming rules in its message
    */
   public static void check(String name) {
     if (!ALLOWED.matcher(name).matches()

@@ -7,11 +7,11 @@ import java.util.OptionalLong;
 import java.util.function.Supplier;
 
 /**
- * The time by which things may be deleted: no clock that leaps on one node may delete anything
- * early. With several replicas it is the lower median of the clocks of their nodes, of which a
- * majority must have answered: fewer than half of them can be ahead of it and wrong. With one
- * replica it is this node's clock, as long as it does not run ahead of the monotonic clock since
- * this node started. Thread-safe.
+ * The time that is used to decide on deletions. A clock jump on one node must not delete anything
+ * early. With several replicas, it is the lower median of their nodes' clocks, and a majority must
+ * have responded. So clocks that are ahead have no effect if they are a minority. With one replica
+ * it is this node's clock, capped at the node's start time plus the monotonic time elapsed since.
+ * Thread-safe.
  */
 public final class TrustedTime {
 
@@ -24,8 +24,8 @@ public final class TrustedTime {
   private final long startedNanos;
 
   /**
-   * @param time this node's
-   * @param others the clocks of the other nodes that are heard, in milliseconds since 1970
+   * @param time this node's clocks
+   * @param others the clocks of the other nodes that respond, in milliseconds since 1970
    */
   public TrustedTime(int nodeId, Time time, Supplier<Map<Integer, Long>> others) {
     this.nodeId = nodeId;
@@ -35,12 +35,12 @@ public final class TrustedTime {
     this.startedNanos = time.nanos();
   }
 
-  /** This node's clock, right or wrong. */
+  /** This node's wall clock, unchecked. */
   public long here() {
     return time.unixMs();
   }
 
-  /** This node's clock, but never ahead of the monotonic one since the node started. */
+  /** This node's wall clock, capped at its start time plus the monotonic time elapsed since. */
   public long alone() {
     return Math.min(here(), startedMs + (time.nanos() - startedNanos) / NANOS_A_MILLI);
   }

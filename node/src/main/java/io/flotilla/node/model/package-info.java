@@ -1,6 +1,6 @@
 /**
- * Value records, clocks and the one exception type: layer 0, imported by everybody. Runs on any
- * thread.
+ * Value records, clocks and the one exception type. Layer 0, which all other layers import. Runs on
+ * any thread.
  */
 @NullMarked
 package io.flotilla.node.model;

@@ -14,24 +14,26 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Consumer groups: lag from who leads the partitions, members from who leads the coordinators. Each
- * node tells its part. Of more groups than may have series of their own those that are furthest
- * behind, or that have most members, have them. Runs when somebody reads, one thread at a time.
+ * Metrics of consumer groups. Partition leaders report the lag, and coordinator leaders report the
+ * members, so each node reports its own part. If there are too many groups, only those with the
+ * most lag or the most members get their own series. Runs when the metrics are read, on one thread
+ * at a time.
  */
 final class GroupMetrics {
 
   private static final Metric LAG_EVENTS =
       Metric.gauge(
           "flotilla_group_lag_events",
-          "Events that the group has not committed, in the partitions led here together; the sum"
-              + " over all nodes is the group's. Topics that none of its members reads do not"
-              + " count, from a minute after; without members all do.",
+          "Events that the consumer group has not committed, in all partitions that this node"
+              + " leads. Sum over all nodes for the group's total. A topic that no member reads"
+              + " stops counting after a minute. If the group has no members, all its topics"
+              + " count.",
           "group");
   private static final Metric LAG_SECONDS =
       Metric.gauge(
           "flotilla_group_lag_seconds",
-          "How long ago the oldest event that the group has not committed was appended, in its"
-              + " worst partition of those led here; 0 when it has all. Take the largest of all"
+          "Age of the oldest event that the consumer group has not committed, in the partitions"
+              + " that this node leads; 0 when all are committed. Take the maximum over all"
               + " nodes.",
           "group");
   private static final Metric MEMBERS =
@@ -42,14 +44,14 @@ final class GroupMetrics {
   private static final Metric REBALANCES =
       Metric.counter(
           "flotilla_group_rebalances_total",
-          "The group's generation, which rises whenever partitions are assigned anew; reported"
+          "The group's generation, which increases whenever partitions are reassigned; reported"
               + " by the node that coordinates it.",
           "group");
   static final Metric REBALANCE_TIME =
       Metric.seconds(
           "flotilla_group_rebalance_seconds",
-          "How long partitions of a consumer group were without a reader while they moved from one"
-              + " member to another; each time, reported by the node that coordinates it.");
+          "Time that partitions of a consumer group had no reader while they moved from one"
+              + " member to another. The node that coordinates the group reports each occurrence.");
 
   static final List<Metric> METRICS =
       List.of(LAG_EVENTS, LAG_SECONDS, MEMBERS, REBALANCES, REBALANCE_TIME);
@@ -64,8 +66,8 @@ final class GroupMetrics {
   private final SeriesByLabel rebalances;
 
   /**
-   * @param groupsMax consumer groups with series of their own
-   * @param groups those that are coordinated here
+   * @param groupsMax the limit on consumer groups with their own series
+   * @param groups the consumer groups that this node coordinates
    */
   GroupMetrics(
       NodeMeters meters,

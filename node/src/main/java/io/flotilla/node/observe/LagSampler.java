@@ -15,10 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Samples the lag of consumer groups in the partitions led here. Computed when it is read, at most
- * once a second and with at most 5 % of a processor. Reads one batch of each partition whose
- * committed offset changed, at most a thousand; the others are cached. Used by one thread at a
- * time.
+ * Samples the lag of consumer groups in the partitions that this node leads. The lag is computed on
+ * demand, at most once a second and with at most 5 % of a processor. To get the age of the oldest
+ * unprocessed event, it reads one batch for each committed offset that changed, up to a thousand
+ * per sample. The other ages come from a cache. Used by one thread at a time.
  */
 final class LagSampler {
 
@@ -28,9 +28,9 @@ final class LagSampler {
   private static final int READS_MAX = 1_000;
 
   /**
-   * How far a group is behind in the partitions led here.
+   * The lag of a consumer group in the partitions that this node leads.
    *
-   * @param events not yet processed, all partitions together
+   * @param events events not yet processed, summed over the partitions
    * @param oldestMs when the oldest of them was appended, in milliseconds since 1970; 0 = none
    */
   record Lag(long events, long oldestMs) {
@@ -67,7 +67,7 @@ final class LagSampler {
     this.nextLook = time.nanos();
   }
 
-  /** By consumer group. */
+  /** The lag of each consumer group. */
   Map<String, Lag> lags() {
     long begin = time.nanos();
     if (begin - nextLook >= 0) {
@@ -100,7 +100,7 @@ final class LagSampler {
   }
 
   private Lag lag(Partition partition, String group, long committed, Map<Key, Oldest> known) {
-    // What was trimmed cannot be processed any more.
+    // Trimmed events can no longer be processed.
     long next = Math.max(committed, partition.logStartOffset());
     long events = Math.max(0, partition.highWatermark() - next);
     if (events == 0) {
@@ -114,7 +114,7 @@ final class LagSampler {
       return new Lag(events, 0);
     }
     known.put(place, now);
-    // Compaction may have removed the events behind the committed one, up to the end.
+    // Compaction may have removed some or all events after the committed offset.
     long left = Math.max(0, partition.highWatermark() - Math.max(next, now.waiting().offset()));
     return left == 0 ? Lag.NONE : new Lag(left, now.waiting().appendMs());
   }

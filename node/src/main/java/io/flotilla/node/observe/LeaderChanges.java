@@ -8,8 +8,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * How often leaders change, and in which group most: one that flaps is lost in the sum of a
- * thousand. Remembers ten minutes, at most 100 changes a group. Thread-safe.
+ * Counts leader changes, in total and for the Raft group with the most changes. The total alone
+ * would hide one flapping group among a thousand. Keeps ten minutes of history, at most 100 changes
+ * per group. Thread-safe.
  */
 public final class LeaderChanges {
 
@@ -26,15 +27,15 @@ public final class LeaderChanges {
     this.swept = time.nanos();
   }
 
-  /** A replica here has become a leader. */
+  /** Records that a local replica has become leader. */
   public void taken() {
     taken.increment();
   }
 
-  /** A group with a replica here has another leader. */
+  /** Records a leader change in a Raft group with a local replica. */
   public void changed(long group) {
     long now = time.nanos();
-    if (now - swept > REMEMBERED.toNanos()) { // Groups come and go, also while nobody asks.
+    if (now - swept > REMEMBERED.toNanos()) { // Drop old groups even if no metrics are read.
       swept = now;
       most();
     }
@@ -50,7 +51,7 @@ public final class LeaderChanges {
         });
   }
 
-  /** Groups of which anything is remembered. */
+  /** The number of Raft groups that have a history. */
   int remembered() {
     return recent.size();
   }
@@ -60,7 +61,7 @@ public final class LeaderChanges {
     return taken.sum();
   }
 
-  /** Changes of the group that had most, within the last ten minutes. */
+  /** The highest number of leader changes in one Raft group in the last ten minutes. */
   int most() {
     long since = time.nanos() - REMEMBERED.toNanos();
     int most = 0;

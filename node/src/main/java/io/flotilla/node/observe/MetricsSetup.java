@@ -11,13 +11,13 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The one place where a node's metrics are registered. What is counted as it happens ({@link
- * TrafficMeters}, {@link RequestMeters}) is made before the node's parts; all else is read from
- * them when somebody reads. Thread-safe.
+ * The only place where a node's metrics are registered. Metrics that are updated as events happen
+ * ({@link TrafficMeters}, {@link RequestMeters}) are created before the node's components. All
+ * others are sampled from the components when the metrics are read. Thread-safe.
  */
 public final class MetricsSetup implements AutoCloseable {
 
-  /** All metrics of Flotilla's own on {@code /metrics}, part by part. */
+  /** All of Flotilla's own metrics on {@code /metrics}, ordered by component. */
   public static final List<Metric> METRICS =
       Stream.of(
               NodeMetrics.METRICS,
@@ -31,7 +31,7 @@ public final class MetricsSetup implements AutoCloseable {
           .flatMap(List::stream)
           .toList();
 
-  /** Those of single partitions, on {@code /metrics/partitions}. */
+  /** The per-partition metrics on {@code /metrics/partitions}. */
   public static final List<Metric> PARTITION_METRICS = PartitionSeries.METRICS;
 
   private final RaftMetrics raft;
@@ -66,7 +66,7 @@ public final class MetricsSetup implements AutoCloseable {
     return meters.latency(GroupMetrics.REBALANCE_TIME);
   }
 
-  /** The partitions of a topic, or of all if it is empty, one by one, in Prometheus' format. */
+  /** The partition metrics of a topic, or of all topics for an empty name, in Prometheus format. */
   public String partitions(String topic) {
     return partitions.text(topic);
   }

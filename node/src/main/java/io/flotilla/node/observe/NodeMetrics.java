@@ -6,42 +6,43 @@ import io.flotilla.node.metrics.Metric;
 import io.flotilla.node.metrics.NodeMeters;
 import java.util.List;
 
-/** The node as a whole: its cluster, its disk, damage that was found. Only registers. */
+/** Registers the metrics of the node as a whole: its cluster, its disk, and detected damage. */
 final class NodeMetrics {
 
   private static final Metric EXPECTED =
       Metric.gauge(
           "flotilla_nodes_expected",
-          "Nodes that the cluster is to have: those that formed it or joined and were not"
+          "Nodes that the cluster should have: those that formed or joined it and were not"
               + " removed.");
   private static final Metric DISK_FREE =
       Metric.gauge(
           "flotilla_disk_free_bytes",
-          "Free disk space of this node; with several disks, of the fullest.");
+          "Free disk space of this node; with several disks, that of the fullest disk.");
   private static final Metric DISK_SIZE =
       Metric.gauge("flotilla_disk_size_bytes", "The size of this node's disk.");
   private static final Metric DISK_FULL =
       Metric.gauge(
           "flotilla_disk_full",
-          "1 while publishing is refused because this node's disk is full, else 0.");
+          "1 while publishing is rejected because this node's disk is full, else 0.");
   private static final Metric CORRUPT =
       Metric.counter(
-          "flotilla_corrupt_reads_total", "Reads on this node that were refused with DATA_LOSS.");
+          "flotilla_corrupt_reads_total", "Reads on this node that failed with DATA_LOSS.");
   private static final Metric SCRUBBED =
       Metric.counter(
           "flotilla_scrubbed_bytes_total",
-          "Bytes that each replica of the partitions led here has read in search of damage.");
+          "Bytes that scrubbing has read per replica, in the partitions that this node leads.");
   private static final Metric SCRUB_DAMAGED =
       Metric.counter(
           "flotilla_scrub_damaged_replicas_total",
-          "Damaged replicas, on any node, of the partitions led here: as often as found.");
+          "Damaged replicas, on any node, of the partitions that this node leads. A replica"
+              + " counts each time it is found.");
 
   static final List<Metric> METRICS =
       List.of(EXPECTED, DISK_FREE, DISK_SIZE, DISK_FULL, CORRUPT, SCRUBBED, SCRUB_DAMAGED);
 
   private NodeMetrics() {}
 
-  /** Those that form the cluster are expected before they have registered. */
+  /** The expected number of nodes. Bootstrap nodes count even before they have registered. */
   private static int expected(MetricSources of) {
     MetadataImage now = of.images().get();
     boolean whole = !of.config().join().isEmpty() || !now.removed().isEmpty();

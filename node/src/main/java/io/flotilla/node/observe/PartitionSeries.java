@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Metrics for each replica on this node, six series each, served on request as {@code
- * /metrics/partitions}. Written straight, so that a thousand partitions leave nothing behind.
- * Thread-safe.
+ * /metrics/partitions}. The text is built for each request, so even a thousand partitions retain no
+ * memory. Thread-safe.
  */
 final class PartitionSeries {
 
@@ -30,23 +30,23 @@ final class PartitionSeries {
               row -> row.partition.logStartOffset()),
           column(
               "flotilla_partition_end_offset",
-              "The first offset that cannot be read here yet.",
+              "The first offset that cannot be read on this node yet.",
               row -> row.partition.highWatermark()),
           column(
               "flotilla_partition_leading",
-              "1 where this node leads it, else 0.",
+              "1 if this node leads the partition, else 0.",
               row -> row.partition.leads() ? 1 : 0),
           column(
               "flotilla_partition_term",
-              "The term of its Raft group.",
+              "The term of the partition's Raft group.",
               row -> row.replica.status().term()),
           column(
               "flotilla_partition_apply_lag_entries",
-              "Entries of its group that are committed and not yet applied here.",
+              "Entries of its Raft group that are committed but not yet applied on this node.",
               row -> row.replica.behindEntries()),
           column(
               "flotilla_partition_in_flight_bytes",
-              "Bytes that its leader has taken and not yet acknowledged.",
+              "Bytes that its leader has accepted and not yet acknowledged.",
               row -> row.partition.inFlightBytes()));
 
   static final List<Metric> METRICS = COLUMNS.stream().map(Column::metric).toList();
@@ -62,9 +62,9 @@ final class PartitionSeries {
   }
 
   /**
-   * In Prometheus' text format.
+   * The metrics in the Prometheus text format.
    *
-   * @param topic the partitions of this one; empty = all
+   * @param topic the topic to report; empty for all topics
    */
   String text(String topic) {
     List<Row> rows =
@@ -97,7 +97,7 @@ final class PartitionSeries {
     MetadataImage image = of.images().get();
     TopicInfo topic = image.topic(partition.id().topicId());
     if (topic == null) {
-      return null; // Deleted, and about to be closed.
+      return null; // The topic was deleted, and the replica will be closed.
     }
     RaftGroupInfo group = image.group(topic, partition.id().partition());
     Replica replica = group == null ? null : of.raft().replica(group.group());

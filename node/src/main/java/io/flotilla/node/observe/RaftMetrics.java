@@ -10,30 +10,30 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * What an operator needs of Raft: elections, leaders, how long its log takes to reach the disk. All
- * else that Ratis counts stays where it is. Thread-safe; close it, since Ratis' metrics are the
- * process's.
+ * The Raft metrics that an operator needs: elections, leaders, and the fsync time of the log. Other
+ * Ratis metrics are not exported. Thread-safe. Must be closed, since Ratis' metrics are global to
+ * the process.
  */
 final class RaftMetrics implements AutoCloseable {
 
   private static final Metric ELECTIONS =
       Metric.counter(
           "flotilla_raft_elections_total",
-          "Elections in which replicas here were candidates, won or not.");
+          "Elections in which replicas on this node were candidates, won or not.");
   private static final Metric LEADERSHIPS =
       Metric.counter(
           "flotilla_raft_leader_changes_total",
-          "Times that a replica here became the leader of its group; the sum over all nodes is that"
-              + " of all changes.");
+          "Times that a replica on this node became the leader of its Raft group. Sum over all"
+              + " nodes for all leader changes.");
   private static final Metric MOST_CHANGES =
       Metric.gauge(
           "flotilla_raft_group_leader_changes",
-          "Changes of leader within the last ten minutes, of that group with a replica here which"
-              + " had most.");
+          "Highest number of leader changes in the last ten minutes, among the Raft groups with a"
+              + " replica on this node.");
   private static final Metric SYNC =
       Metric.seconds(
           "flotilla_log_sync_seconds",
-          "How long it took to have the Raft log on disk (fdatasync), each time, of all groups.");
+          "Duration of each sync of a Raft log to disk (fdatasync), over all Raft groups.");
 
   static final List<Metric> METRICS = List.of(ELECTIONS, LEADERSHIPS, MOST_CHANGES, SYNC);
 

@@ -9,17 +9,17 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** The replicas of partitions on this node, all together. Only registers. */
+/** Registers the aggregate metrics of the partition replicas on this node. */
 final class ReplicaMetrics {
 
   private static final Metric REPLICAS =
       Metric.gauge("flotilla_replicas", "Replicas on this node.");
   private static final Metric LEADING =
-      Metric.gauge("flotilla_replicas_leading", "Replicas on this node that lead.");
+      Metric.gauge("flotilla_replicas_leading", "Replicas on this node that are leaders.");
   private static final Metric DAMAGED =
       Metric.gauge(
           "flotilla_replicas_damaged",
-          "Replicas on this node whose events turned out to be wrong and that are being rebuilt.");
+          "Replicas on this node that have corrupt events and are being rebuilt.");
   private static final Metric REBUILDING =
       Metric.gauge(
           "flotilla_replicas_rebuilding",
@@ -27,44 +27,44 @@ final class ReplicaMetrics {
   private static final Metric LEADERLESS =
       Metric.gauge(
           "flotilla_partitions_leaderless",
-          "Partitions with a replica on this node that knows of no leader: each of its replicas"
-              + " says so, so take the largest of all nodes.");
+          "Partitions whose replica on this node has no known leader. Every replica reports this,"
+              + " so take the maximum over all nodes.");
   private static final Metric UNDERREPLICATED =
       Metric.gauge(
           "flotilla_partitions_underreplicated",
-          "Partitions led here of which a replica is missing, silent for two seconds, or more than"
-              + " 16 entries behind.");
+          "Partitions that this node leads and that have a replica that is missing, silent for"
+              + " two seconds, or more than 16 entries behind.");
   private static final Metric IN_FLIGHT =
       Metric.gauge(
           "flotilla_partitions_in_flight_bytes",
-          "Bytes of batches that leaders here have taken and not yet acknowledged.");
+          "Bytes of batches that leaders on this node have accepted and not yet acknowledged.");
   private static final Metric GROUPS =
       Metric.gauge("flotilla_raft_groups", "Raft groups with a replica on this node.");
   private static final Metric MOVING =
       Metric.gauge(
           "flotilla_raft_groups_moving",
-          "Raft groups of the cluster whose replicas are on their way to other nodes; the same on"
-              + " all nodes.");
+          "Raft groups of the cluster whose replicas are moving to other nodes. The value is the"
+              + " same on all nodes.");
   private static final Metric STUCK =
       Metric.gauge(
           "flotilla_raft_groups_stuck",
-          "Raft groups of the cluster whose replicas should move and cannot; flotilla doctor says"
-              + " why. 0 on nodes that do not lead the metadata.");
+          "Raft groups of the cluster whose replicas should move but cannot; flotilla doctor"
+              + " shows why. 0 on nodes that do not lead the metadata.");
   private static final Metric APPLY_LAG =
       Metric.gauge(
           "flotilla_raft_apply_lag_entries",
-          "Entries that are committed and not yet applied here, of the group that is furthest"
-              + " behind.");
+          "Entries that are committed but not yet applied on this node, in the Raft group that is"
+              + " furthest behind.");
   private static final Metric FOLLOWER_ENTRIES =
       Metric.gauge(
           "flotilla_raft_follower_lag_entries",
-          "Entries that the slowest follower of a group led here has not confirmed.");
+          "Entries that the slowest follower has not acknowledged, over all Raft groups that this"
+              + " node leads.");
   private static final Metric FOLLOWER_SECONDS =
       Metric.gauge(
           "flotilla_raft_follower_lag_seconds",
-          "How long ago that follower of a group led here, which has been behind or silent for"
-              + " longest, was last seen with nearly everything; 0 when all have it. Looked at"
-              + " when this is read.");
+          "Longest time that a follower has been behind or silent, over all Raft groups that this"
+              + " node leads; 0 when all are caught up. Sampled when the metric is read.");
 
   static final List<Metric> METRICS =
       List.of(

@@ -14,14 +14,14 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Samples all replicas of this node once and sums up; a few microseconds a group. Remembers since
- * when followers lag. Used by one thread at a time.
+ * Samples all replicas of this node once and aggregates the values, in a few microseconds per Raft
+ * group. Tracks how long each follower has been lagging. Used by one thread at a time.
  */
 final class ReplicaSampler {
 
   private static final double NANOS_A_SECOND = 1e9;
 
-  /** What there is to tell. */
+  /** The values of one sample. */
   record Numbers(
       long replicas,
       long leading,

@@ -10,23 +10,26 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** How a node is secured, and for how long. Stateless. */
+/**
+ * Metrics of a node's security: its mode, its problems and the expiry of its certificate.
+ * Stateless.
+ */
 final class SecurityMetrics {
 
   private static final Metric OBSERVES =
       Metric.gauge(
           "flotilla_security_observes",
-          "1 while security.mode is observe, in which nobody is refused, else 0.");
+          "1 while security.mode is observe, which serves calls that would be rejected, else 0.");
   private static final Metric FAULTS =
       Metric.gauge(
           "flotilla_security_faults",
-          "Files of security.* that cannot be used, certificates in the last tenth of their life,"
-              + " and identity providers that do not answer.");
+          "Unusable files in security.*, certificates in the last tenth of their lifetime, and"
+              + " identity providers that do not respond.");
   private static final Metric EXPIRY =
       Metric.gauge(
           "flotilla_certificate_expiry_seconds",
-          "Time until this node's certificate ends, or that of a CA above it; infinite where"
-              + " security.mode is none.");
+          "Time until this node's certificate, or a CA certificate in its chain, expires."
+              + " Infinite if security.mode is none.");
 
   static final List<Metric> METRICS = List.of(OBSERVES, FAULTS, EXPIRY);
 

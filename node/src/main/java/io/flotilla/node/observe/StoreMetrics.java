@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** RocksDB, asked once a second at most. Only registers. */
+/** Registers the metrics of RocksDB, which is queried at most once a second. */
 final class StoreMetrics {
 
   private static final double MICROS_A_SECOND = 1e6;
@@ -17,7 +17,7 @@ final class StoreMetrics {
   private static final Metric STALLED =
       Metric.counter(
           "flotilla_store_stall_seconds_total",
-          "For how long the store held writers back because flushes or compactions lag.");
+          "Time that the store stalled writes because flushes or compactions were behind.");
   private static final Metric PENDING =
       Metric.gauge(
           "flotilla_store_compaction_pending_bytes",
@@ -28,14 +28,17 @@ final class StoreMetrics {
           "RocksDB's memory: cached blocks, rows not yet flushed, indexes of open files.");
   private static final Metric CACHE =
       Metric.gauge(
-          "flotilla_store_cache_bytes", "Of that, cached blocks and rows not yet flushed.");
+          "flotilla_store_cache_bytes",
+          "The part of flotilla_store_memory_bytes that holds cached blocks and rows not yet"
+              + " flushed.");
   private static final Metric CACHE_SIZE =
       Metric.gauge(
           "flotilla_store_cache_size_bytes", "Limit of flotilla_store_cache_bytes: memory.store.");
   private static final Metric FILES =
-      Metric.gauge("flotilla_store_files_bytes", "RocksDB's files in use, events among them.");
+      Metric.gauge(
+          "flotilla_store_files_bytes", "Size of RocksDB's files in use, including events.");
   private static final Metric JOBS =
-      Metric.gauge("flotilla_store_jobs_running", "Flushes and compactions that run now.");
+      Metric.gauge("flotilla_store_jobs_running", "Flushes and compactions that are running.");
 
   static final List<Metric> METRICS =
       List.of(STALLED, PENDING, MEMORY, CACHE, CACHE_SIZE, FILES, JOBS);

@@ -1,6 +1,6 @@
 /**
- * What the layers know of themselves, told as metrics: reads, and changes nothing. Layer 5; nobody
- * but the root knows of it.
+ * Exposes the state of the other layers as metrics. Only reads, and changes nothing. Layer 5; only
+ * the composition root depends on it.
  */
 @NullMarked
 package io.flotilla.node.observe;

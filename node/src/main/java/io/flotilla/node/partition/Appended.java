@@ -1,10 +1,10 @@
 package io.flotilla.node.partition;
 
 /**
- * A batch is on the disks of a majority and applied.
+ * The result of an append: the batch is on the disks of a majority, and applied.
  *
  * @param firstOffset offset of its first event
- * @param appendTimeMs when the leader appended it (first), in milliseconds since 1970
+ * @param appendTimeMs when the leader first appended it, in milliseconds since 1970
  * @param duplicate it had been appended before
  */
 public record Appended(long firstOffset, long appendTimeMs, boolean duplicate) {}

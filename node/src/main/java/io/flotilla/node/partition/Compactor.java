@@ -11,15 +11,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compacts the partitions that this node leads, when it is worth it. It proposes one step at a
- * time, until nothing is left to do. Rounds of several partitions go on side by side. Thread-safe;
- * after a change of leader, the next one resumes the round.
+ * Compacts the partitions that this node leads, when compaction is due. It proposes one step at a
+ * time, until nothing is left to do. Several partitions are compacted concurrently. Thread-safe.
+ * After a leader change, the new leader resumes an unfinished compaction.
  */
 final class Compactor {
 
   private static final Logger LOG = LoggerFactory.getLogger(Compactor.class);
 
-  /** What a step reads, about: it holds up the partition's appends for some milliseconds. */
+  /**
+   * Approximate bytes that one step reads. A step delays the partition's appends by a few
+   * milliseconds.
+   */
   private static final int STEP_BYTES = 256 << 10;
 
   private record Round(Partition partition, CompactionRules rules, long upTo, long nowMs) {
@@ -37,13 +40,13 @@ final class Compactor {
   private final Executor executor;
 
   /**
-   * @param executor proposes the next step, since the thread that applies must not be held
+   * @param executor proposes the next step, because the apply thread must not be blocked
    */
   Compactor(Executor executor) {
     this.executor = executor;
   }
 
-  /** Begins a round, unless one goes on or none is worth it. */
+  /** Starts a compaction round, unless one is running or it is not worthwhile. */
   void check(Partition partition, CompactionRules rules, long nowMs) {
     CompactionPlan plan = partition.compactionPlan(rules, nowMs);
     Round round = new Round(partition, rules, plan.upTo(), nowMs);

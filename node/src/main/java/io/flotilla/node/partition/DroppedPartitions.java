@@ -16,11 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes the rows of deleted topics. Their Raft group remains, so that is a command in its log,
- * which its leader proposes, and every replica applies at the same place. It is proposed again
- * while there are rows: a late batch may have begun the partition anew. Rows of deleted Raft groups
- * are removed here. Confined to the thread that reconciles, but for what was dropped, which is safe
- * for any.
+ * Removes the rows of deleted topics. If their Raft group remains, its leader proposes a drop
+ * command, which every replica applies at the same index. The command is proposed again while rows
+ * exist, because a late batch may have recreated the partition. The rows of deleted Raft groups are
+ * removed locally. Confined to the reconcile thread, except the set of dropped partitions, which is
+ * thread-safe.
  */
 final class DroppedPartitions {
 
@@ -31,7 +31,7 @@ final class DroppedPartitions {
   private final GroupCommitters committers;
   private final Set<PartitionId> underWay = ConcurrentHashMap.newKeySet();
 
-  /** Dropped by their group's log, while the metadata here may still have them. */
+  /** Partitions dropped by their Raft group's log. The local metadata may still list them. */
   private final Set<PartitionId> dropped = ConcurrentHashMap.newKeySet();
 
   DroppedPartitions(RaftHost raft, Store store, GroupCommitters committers) {
@@ -48,12 +48,12 @@ final class DroppedPartitions {
     return dropped.contains(id);
   }
 
-  /** The metadata know by now. */
+  /** Removes the partitions whose deletion the metadata now shows. */
   void forget(MetadataImage image) {
     dropped.removeIf(id -> image.isGone(id.topicId()));
   }
 
-  /** One look at all that has rows. */
+  /** Checks all partitions that have rows, and drops those that were deleted. */
   void look(MetadataImage image) {
     CarriedPartitions.all(store)
         .forEach(
@@ -97,6 +97,6 @@ final class DroppedPartitions {
         .map(PartitionId::topicId)
         .distinct()
         .forEach(topicId -> LogReader.reclaimTopic(topicId, store));
-    LOG.info("partitions removed with their group partitions={} group={}", partitions, group);
+    LOG.info("partitions removed with their Raft group partitions={} group={}", partitions, group);
   }
 }

@@ -28,40 +28,45 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Group commit, which has nothing to do with consumer groups: merges batches of many producers,
- * trims, steps of compaction and offset commits into few large Raft entries. An idle Raft group
- * proposes the first batch at once. Later batches wait here until no entry is in flight, or until
- * they fill a large entry and fewer than {@code entriesInFlightMax} are in flight. Thread-safe; a
- * partition's batches keep their order of arrival. Bounded by its callers' in-flight bytes.
+ * Group commit (unrelated to consumer groups): merges the batches of many producers, trims,
+ * compaction steps and offset commits into a few large Raft entries. An idle Raft group proposes
+ * the first batch immediately. Later batches wait until no entry is in flight. They are proposed
+ * earlier if they fill a large entry and fewer than {@code entriesInFlightMax} are in flight.
+ * Thread-safe; a partition's batches keep their order of arrival. The callers' limits on in-flight
+ * bytes bound the queues.
  *
- * <p>Each partition has a queue, and entries take from the queues in turns, as many bytes from each
- * (deficit round robin). So a busy partition does not hold up the others of its group.
+ * <p>Each partition has a queue. Entries are filled from the queues in turn, with an equal share of
+ * bytes for each (deficit round robin). So a busy partition does not starve the others in its
+ * group.
  */
 final class GroupCommitter {
 
-  /** Entries of one Raft group that are proposed and not yet applied. */
+  /** Maximum number of entries of one Raft group that are proposed and not yet applied. */
   static final int ENTRIES_IN_FLIGHT_MAX = 4;
 
   /** Minimum size of an entry while others are in flight; smaller ones wait for more batches. */
   static final int ENTRY_BYTES_MIN = 512 << 10;
 
   /**
-   * Maximum size of an entry while several topics share the group: the next batch of a quiet one
-   * waits for those that are in flight.
+   * Maximum size of an entry while several topics share the group. It is small because the next
+   * batch of a quiet topic has to wait for the entries in flight.
    */
   static final int SHARED_ENTRY_BYTES_MAX = 256 << 10;
 
-  /** Bytes that a partition may put into entries at its turn. */
+  /** Bytes that a partition may add to entries in each turn. */
   private static final int TURN_BYTES = 64 << 10;
 
-  /** Bytes around a command in an entry, and of waiting for it. */
+  /** Overhead of a command in bytes: its framing in the entry, and its memory while queued. */
   private static final int COMMAND_OVERHEAD = 64;
 
-  /** Dropping a partition takes as long as applying a batch of so many bytes, about. */
+  /** Dropping a partition takes about as long as applying a batch of this many bytes. */
   private static final int DROP_BYTES = 8 << 10;
 
   private record Pending(PartitionCommand command, CompletableFuture<AppendOutcome> future) {
-    /** Of the entry, and what applying it reads: the whole group waits for a step of compaction. */
+    /**
+     * The command's cost: its size in the entry, plus the bytes read to apply it. Reads count
+     * because the whole group waits for a compaction step.
+     */
     long bytes() {
       return (long) command.getSerializedSize()
           + COMMAND_OVERHEAD
@@ -70,7 +75,7 @@ final class GroupCommitter {
     }
   }
 
-  /** What a partition has waiting, and how many bytes of it may go at its turn. */
+  /** A partition's queue, and the bytes that it may still send in its turn (its deficit). */
   private static final class Turn {
     final long partition;
     final ArrayDeque<Pending> queue = new ArrayDeque<>();
@@ -81,7 +86,7 @@ final class GroupCommitter {
     }
   }
 
-  /** What one entry carries: batches, and who waits for it to be committed. */
+  /** The batches of one Raft entry, and the barriers that wait for the entry's commit. */
   private record Entry(List<Pending> batches, List<CompletableFuture<Void>> barriers) {
     static final Entry NONE = new Entry(List.of(), List.of());
 
@@ -103,8 +108,8 @@ final class GroupCommitter {
   private final Supplier<@Nullable FlotillaException> refusal;
   private final TrafficMeters traffic;
 
-  private final Map<Long, Turn> queues = new HashMap<>(); // guarded by this; none is empty
-  private final ArrayDeque<Turn> turns = new ArrayDeque<>(); // guarded by this; the same
+  private final Map<Long, Turn> queues = new HashMap<>(); // guarded by this; no empty queue
+  private final ArrayDeque<Turn> turns = new ArrayDeque<>(); // guarded by this; the same queues
   private List<CompletableFuture<Void>> barriers = new ArrayList<>(); // guarded by this
   private long queuedBytes; // guarded by this
   private int inFlight; // guarded by this
@@ -113,9 +118,10 @@ final class GroupCommitter {
 
   /**
    * @param log proposes an entry to the Raft group; completes when it is applied
-   * @param time the leader's, stamped into each entry
-   * @param refusal why nothing may be appended now; null when it may
-   * @param pumps runs the next proposal after one has come back, since that thread must not be held
+   * @param time the leader's clock, which timestamps each entry
+   * @param refusal returns the error that currently rejects appends; null if they are allowed
+   * @param pumps runs the next proposal after one has completed, because the completing thread must
+   *     not be blocked
    */
   GroupCommitter(
       Function<ByteString, CompletableFuture<ByteString>> log,
@@ -134,12 +140,15 @@ final class GroupCommitter {
     this.traffic = traffic;
   }
 
-  /** Whether the group carries several topics now. */
+  /** Sets whether the Raft group currently carries several topics. */
   void shared(boolean byTopics) {
     shared = byTopics;
   }
 
-  /** Completes with the outcome, on the thread that applies, or fails with a FlotillaException. */
+  /**
+   * Queues a batch. Completes with the outcome on the apply thread, or fails with a
+   * FlotillaException.
+   */
   CompletableFuture<AppendOutcome> append(PartitionId partition, AppendBatch batch) {
     FlotillaException refused = refusal.get();
     if (refused != null) {
@@ -149,19 +158,19 @@ final class GroupCommitter {
         PartitionCommand.newBuilder().setPartitionId(partition.toLong()).setAppend(batch).build());
   }
 
-  /** The same, of a trim. */
+  /** Queues a trim. Completes like {@link #append}. */
   CompletableFuture<AppendOutcome> trim(PartitionId partition, Trim trim) {
     return submit(
         PartitionCommand.newBuilder().setPartitionId(partition.toLong()).setTrim(trim).build());
   }
 
-  /** The same, of a step of compaction. */
+  /** Queues a compaction step. Completes like {@link #append}. */
   CompletableFuture<AppendOutcome> compact(PartitionId partition, Compact step) {
     return submit(
         PartitionCommand.newBuilder().setPartitionId(partition.toLong()).setCompact(step).build());
   }
 
-  /** The same, of something about a committed offset; also while a disk is full. */
+  /** Queues a committed-offset command, even if a disk is full. Completes like {@link #append}. */
   CompletableFuture<AppendOutcome> offsetCommand(PartitionId partition, OffsetCommand command) {
     return submit(
         PartitionCommand.newBuilder()
@@ -170,7 +179,7 @@ final class GroupCommitter {
             .build());
   }
 
-  /** The same, of the end of a partition. */
+  /** Queues the deletion of a partition. Completes like {@link #append}. */
   CompletableFuture<AppendOutcome> drop(PartitionId partition) {
     return submit(
         PartitionCommand.newBuilder()
@@ -196,9 +205,9 @@ final class GroupCommitter {
   }
 
   /**
-   * Completes when an entry that was proposed after the call has been committed and applied here:
-   * this replica still led then, and holds all that was acknowledged before the call. Concurrent
-   * callers share an entry.
+   * A read barrier. Completes when an entry proposed after this call has been committed and applied
+   * here. That proves that this replica was still the leader, and has all writes acknowledged
+   * before the call. Concurrent callers share an entry.
    */
   CompletableFuture<Void> barrier() {
     CompletableFuture<Void> barrier = new CompletableFuture<>();
@@ -209,7 +218,7 @@ final class GroupCommitter {
     return barrier;
   }
 
-  /** Proposes as long as something is worth it; one thread at a time, so order is kept. */
+  /** Proposes entries while any are ready. Only one thread does so at a time, to keep the order. */
   private void pump() {
     synchronized (this) { // guards pumping
       if (pumping) {
@@ -224,7 +233,7 @@ final class GroupCommitter {
     }
   }
 
-  /** The next entry; an empty one ends the pumping. */
+  /** Returns the next entry to propose. An empty one ends the loop in {@link #pump}. */
   private synchronized Entry next() { // guards turns, barriers, queuedBytes, inFlight, pumping
     int bytesMax = shared ? Math.min(SHARED_ENTRY_BYTES_MAX, entryBytesMax) : entryBytesMax;
     boolean worthwhile =
@@ -242,7 +251,7 @@ final class GroupCommitter {
     return new Entry(entry, waiting);
   }
 
-  /** From the queues in turns, until the next batch does not fit any more; at least one. */
+  /** Takes batches from the queues in turn until the next does not fit. The first always fits. */
   private synchronized List<Pending> take(int bytesMax) { // guards queues, turns, queuedBytes
     List<Pending> entry = new ArrayList<>();
     long left = bytesMax;
@@ -281,7 +290,7 @@ final class GroupCommitter {
     CompletableFuture<ByteString> applied;
     try {
       applied = log.apply(command.build().toByteString());
-    } catch (RuntimeException e) { // Or all others of the group would wait for ever.
+    } catch (RuntimeException e) { // Otherwise the group's other callers would wait forever.
       applied = CompletableFuture.failedFuture(e);
     }
     var unused = applied.whenComplete((outcome, fault) -> answered(entry, outcome, fault));

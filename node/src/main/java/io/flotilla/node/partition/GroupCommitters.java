@@ -12,7 +12,7 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Holds one {@link GroupCommitter} for each Raft group. Confined to the thread that reconciles. */
+/** Holds one {@link GroupCommitter} for each Raft group. Confined to the reconcile thread. */
 final class GroupCommitters {
 
   private record Known(Replica replica, GroupCommitter committer) {}
@@ -25,7 +25,7 @@ final class GroupCommitters {
   private final Map<Long, Known> known = new HashMap<>();
 
   /**
-   * @param refusal why nothing may be appended to a group now; null when it may
+   * @param refusal returns why appends to a group are rejected now; null if they are allowed
    */
   GroupCommitters(
       RaftConfig config,
@@ -40,7 +40,7 @@ final class GroupCommitters {
     this.traffic = traffic;
   }
 
-  /** Another one when the group has another replica here, as after a recovery. */
+  /** The group's committer. Creates a new one if the local replica changed, as after a recovery. */
   GroupCommitter of(Replica replica) {
     long group = replica.group();
     Known there = known.get(group);
@@ -62,7 +62,7 @@ final class GroupCommitters {
         traffic.get());
   }
 
-  /** The group is no more. */
+  /** Removes the committer of a group that is no longer on this node. */
   void remove(long group) {
     known.remove(group);
   }

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.PriorityQueue;
 
 /**
- * A replica's high watermark and who waits for it to pass an offset. Thread-safe. Raised by the
- * thread that applies; raising signals, it never sends. logStartOffset ≤ highWatermark; both never
- * fall.
+ * A replica's high watermark, and the readers that wait for it to pass an offset. Thread-safe. The
+ * apply thread advances it; that only signals the readers, and sends no data. logStartOffset ≤
+ * highWatermark, and neither ever decreases.
  */
 final class HighWatermark {
 
@@ -61,7 +61,10 @@ final class HighWatermark {
     due.forEach(Runnable::run);
   }
 
-  /** Signals once when the watermark has passed the offset, or at the end; at once if it has. */
+  /**
+   * Signals once, when the watermark passes the offset or is closed. Signals immediately if that
+   * has already happened.
+   */
   Waiter await(long offset, Runnable signal) {
     Waiting entry = new Waiting(offset, signal);
     synchronized (this) { // guards waiting and closed

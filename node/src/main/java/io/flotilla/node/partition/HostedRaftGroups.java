@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * Opens and closes replicas of Raft groups here, as the metadata wants it. Confined to the thread
- * that reconciles.
+ * Opens and closes this node's replicas of Raft groups to match the metadata. Confined to the
+ * reconcile thread.
  */
 final class HostedRaftGroups {
 
@@ -27,7 +27,7 @@ final class HostedRaftGroups {
     this.peerId = raft.peerId();
   }
 
-  /** It went on from a single copy, and the replica here does not yet know. */
+  /** Whether the group was recovered from a single copy, and the local replica predates that. */
   boolean isRecovered(RaftGroupInfo group) {
     return raft.replica(group.group()) != null
         && raft.recoveries(group.group()) < group.recoveries();
@@ -41,14 +41,14 @@ final class HostedRaftGroups {
       return;
     }
     if (raft.replica(group.group()) != null) {
-      raft.copies().reopen(group.group()); // Unless it is open.
+      raft.copies().reopen(group.group()); // Does nothing if it is open.
       if (!founder || !raft.isStillborn(group.group())) {
         return;
       }
     }
-    // Whoever is to replace a founder begins with nothing, no vote either, and is let in by the
-    // leader: two such nodes must never elect each other on empty logs. Nor may the one whose
-    // copy a recovery chose begin anew without it.
+    // A founder's replacement starts empty and without a vote, and the leader adds it. Two such
+    // nodes must never elect each other with empty logs. The node whose copy a recovery chose must
+    // not start a new group without that copy, either.
     if (group.recoveries() > 0 && !founder) {
       raft.copies().joinRecovered(group.group(), group.recoveries());
     } else {
@@ -57,22 +57,20 @@ final class HostedRaftGroups {
     }
   }
 
-  /**
-   * The group went on from a single copy: the one here, or one that is to be given to this node.
-   */
+  /** Follows a recovery from a single copy: the local copy, or one that this node will receive. */
   private void followRecovery(RaftGroupInfo group, boolean chosen) {
     if (chosen) {
       raft.recover(group.group(), group.recoveries());
-    } else if (group.leaderNode() != 0) { // Until then the copy here may still be needed.
+    } else if (group.leaderNode() != 0) { // Until then, the local copy may still be needed.
       raft.copies().joinRecovered(group.group(), group.recoveries());
     }
   }
 
   /**
-   * Closes replicas of groups that are no more, or have moved to other nodes. Answers which.
+   * Closes the replicas of groups that were deleted or moved to other nodes. Returns those groups.
    *
-   * @param caughtUp the image has all that was committed to the metadata before this node started
-   * @param due something else waits: what is left to do is done at the next look
+   * @param caughtUp whether the image has all metadata committed before this node started
+   * @param due whether other work is waiting; the remaining work is then left for the next pass
    */
   List<Long> close(MetadataImage image, boolean caughtUp, BooleanSupplier due) {
     List<Long> closed = new ArrayList<>();
@@ -88,7 +86,9 @@ final class HostedRaftGroups {
     return closed;
   }
 
-  /** The cluster's own groups are for ever, and their numbers below all that are given out. */
+  /**
+   * Whether a group was deleted. Internal groups never are; their ids are below all allocated ids.
+   */
   static boolean isGone(MetadataImage image, long group) {
     return group >= MetadataLimits.FIRST_GROUP
         && group < image.nextGroup()
@@ -96,8 +96,8 @@ final class HostedRaftGroups {
   }
 
   /**
-   * What the metadata say is not enough to delete a replica: the group's leader may have been
-   * slower to hear of it, and count on this one. Raft closes who is no longer a member.
+   * The metadata alone is not enough to delete a replica. The group's leader may have older
+   * metadata and still rely on this replica. Raft closes a replica that is no longer a member.
    */
   private boolean hasMoved(MetadataImage image, long number) {
     RaftGroupInfo group = image.group(number);
@@ -106,7 +106,7 @@ final class HostedRaftGroups {
     if (group == null
         || group.moves()
         || group.isPlacedOn(peerId)
-        || group.leaderNode() == 0 // It goes on from a single copy, and that does not lead yet.
+        || group.leaderNode() == 0 // Recovering from a single copy, which does not lead yet.
         || self == null
         || !self.peerId().equals(peerId)
         || replica == null) {
@@ -119,8 +119,9 @@ final class HostedRaftGroups {
   }
 
   /**
-   * Its log ends within the change of members that took it out, and that is over. Opened on such a
-   * log, Ratis waits for a leader for ever: it never stands for election, so nobody closes it.
+   * Whether the replica's log ends inside the membership change that removed it, and that change
+   * has completed. With such a log, Ratis waits for a leader forever. The replica never starts an
+   * election, so no peer makes it close.
    */
   private boolean missedItsRemoval(RaftGroupInfo group, Replica replica) {
     CopyState copy = replica.copy();

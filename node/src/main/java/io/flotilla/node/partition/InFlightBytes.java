@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Bytes proposed and not yet applied, bounded: one for the node, one for each partition.
- * Thread-safe.
+ * Limits the bytes that are proposed and not yet applied. There is one instance for the node and
+ * one for each partition. Thread-safe.
  */
 final class InFlightBytes {
 
@@ -18,7 +18,7 @@ final class InFlightBytes {
     this.max = max;
   }
 
-  /** Takes the bytes if there is room; a lone batch always finds room. */
+  /** Reserves the bytes if they fit. A batch always fits if nothing else is reserved. */
   synchronized boolean tryTake(long bytes) { // guards used
     if (used > 0 && used + bytes > max) {
       return false;
@@ -43,7 +43,7 @@ final class InFlightBytes {
     due.forEach(Runnable::run);
   }
 
-  /** Runs the signal once as soon as half of the bytes are free; at once if they are. */
+  /** Runs the signal once, when half of the bytes are free; immediately if they already are. */
   void awaitRoom(Runnable signal) {
     synchronized (this) { // guards used and waiting
       if (used > max / 2) {

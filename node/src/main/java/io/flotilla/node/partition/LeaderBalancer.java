@@ -18,18 +18,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves the leaderships that this node holds to their preferred nodes, by leadership transfer, so
- * that leaders stay spread as they were placed. With hysteresis: the preferred node must have been
- * healthy and caught up for a while, and a refused transfer is not repeated soon. (Ratis's own way,
- * unequal priorities, has no damping.) Who was asked for, and has not led since, need only be
- * caught up. One thread.
+ * Preferred-leader election: transfers this node's leaderships to their preferred nodes, so that
+ * leaders stay evenly spread. It uses hysteresis: the preferred node must have been healthy and
+ * caught up for a while, and a rejected transfer is not retried soon. (Ratis's own mechanism, peer
+ * priorities, has no hysteresis.) A node that was explicitly requested as leader, and has not led
+ * since, only has to be caught up. Runs on one thread.
  */
 public final class LeaderBalancer implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaderBalancer.class);
   private static final Duration LOOK_EVERY = Duration.ofMillis(500);
 
-  /** A group this young has served nobody: its preferred leader is elected without a delay. */
+  /**
+   * A group with so few entries has served no client, so its preferred leader takes over without a
+   * delay.
+   */
   private static final long YOUNG_ENTRIES = 3;
 
   private static final int TRANSFERS_A_LOOK_MAX = 8;
@@ -40,7 +43,7 @@ public final class LeaderBalancer implements AutoCloseable {
   private final Time time;
   private final Duration hold;
 
-  /** Group → since when its preferred node has been fit, by nanos. Confined to the thread. */
+  /** Group → since when its preferred node has been caught up, in nanos. Confined to the thread. */
   private final Map<Long, Long> fitSince = new HashMap<>();
 
   /** Confined to the thread. */
@@ -93,7 +96,7 @@ public final class LeaderBalancer implements AutoCloseable {
       long term = replica.status().term();
       boolean wanted = group.leaderWanted() && requested.isNew(replica.group(), preferred, term);
       if ((young || held || wanted) && transfers++ < TRANSFERS_A_LOOK_MAX) {
-        // Counts anew from here, so that a refusal is not followed by another try at once.
+        // Restart the delay, so that a rejected transfer is not retried immediately.
         fitSince.put(replica.group(), time.nanos());
         requested.add(replica.group(), preferred, term);
         transfer(replica, preferred);
@@ -115,8 +118,8 @@ public final class LeaderBalancer implements AutoCloseable {
   }
 
   /**
-   * Hands every leadership of this node to another caught-up replica; for stopping. Waits as long
-   * as the limit at most.
+   * Transfers each leadership of this node to another caught-up replica, for shutdown. Waits no
+   * longer than the limit.
    */
   public void handOver(Duration limit) {
     close();

@@ -5,9 +5,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Leadership transfers already requested, one per term. If this node leads again in a later term,
- * leadership was transferred back to it, and a request for another leader is a new one. Confined to
- * a thread.
+ * Records the last leadership transfer that this node attempted for each Raft group, with its
+ * target and term. A transfer to the same target counts as new if this node leads again in a later
+ * term. Confined to one thread.
  */
 final class LeaderTransfers {
 
@@ -23,7 +23,7 @@ final class LeaderTransfers {
     last.put(group, new Offer(peer, term));
   }
 
-  /** Forgets the groups that are not there any more. */
+  /** Removes the groups that no longer exist on this node. */
   void retain(Collection<Long> groups) {
     last.keySet().retainAll(groups);
   }

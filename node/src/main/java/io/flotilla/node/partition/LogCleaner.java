@@ -18,18 +18,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Periodically applies retention and compaction to the partitions that this node leads, by their
- * topics' settings. It decides by the settings and the time of the moment and proposes what to do;
- * Raft makes it the same on every replica. One thread.
+ * Periodically applies retention and compaction to the partitions that this node leads. It decides
+ * from the topic's current settings and the current time, and proposes a command. Raft then applies
+ * the same change on every replica. Runs on one thread.
  */
 public final class LogCleaner implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(LogCleaner.class);
 
-  /** Append times that are ahead of the clocks by more come from a clock that was wrong. */
+  /** An append time that is further ahead of the clocks than this came from a wrong clock. */
   private static final long AHEAD_MS_MAX = 60_000;
 
-  /** A partition that this node leads, and what it may keep. */
+  /** A partition that this node leads, and the rules for what it retains. */
   private record Led(
       Partition partition,
       List<Integer> nodes,
@@ -45,7 +45,7 @@ public final class LogCleaner implements AutoCloseable {
       new TaskThread("flotilla-cleanup", "retention check failed; retrying");
 
   /**
-   * @param defaults for what topics do not set; every setting is present
+   * @param defaults the values for settings that a topic does not set; every setting is present
    */
   public LogCleaner(
       PartitionSet partitions,
@@ -63,7 +63,7 @@ public final class LogCleaner implements AutoCloseable {
     thread.repeat(every, every, this::check);
   }
 
-  /** One look at all partitions led here. */
+  /** Checks each partition that this node leads once. */
   void check() {
     for (Led one : led()) {
       OptionalLong now = time.now(one.nodes);
@@ -114,8 +114,9 @@ public final class LogCleaner implements AutoCloseable {
   }
 
   /**
-   * Append times never fall by themselves: after a clock that was ahead, all events would get that
-   * time until it has come, and none would go for its age. Not while this node's clock is ahead.
+   * Resets the append time after a clock was ahead. Append times never decrease otherwise. All new
+   * events would get that future time until it arrives, and none would expire by age. Does nothing
+   * while this node's clock is ahead.
    */
   private void takeBack(Partition partition, long nowMs) {
     long ahead = partition.state().getLastAppendTimeUnixMs() - nowMs;
@@ -123,8 +124,8 @@ public final class LogCleaner implements AutoCloseable {
       return;
     }
     LOG.warn(
-        "a clock was ahead when events were appended; their append times are wrong, those of the"
-            + " next ones are right again partition={} ahead={}",
+        "some events have append times in the future because a clock was ahead; new events get"
+            + " correct times partition={} ahead={}",
         partition.id(),
         Duration.ofMillis(ahead));
     var unused =

@@ -4,12 +4,12 @@ import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.model.PartitionId;
 
 /**
- * Where a copy of a partition ends.
+ * The end of a partition's log on one replica.
  *
- * @param nextOffset behind its last event
- * @param newestEventMs when that was appended, in milliseconds since 1970; 0 = it has none
- * @param storedBytes of its batches
- * @param appendedBytes of all batches that it ever had
+ * @param nextOffset the offset after the last event
+ * @param newestEventMs when the last event was appended, in milliseconds since 1970; 0 = no event
+ * @param storedBytes size of the stored batches
+ * @param appendedBytes size of all batches that were ever appended
  */
 public record LogEnd(
     PartitionId partition,

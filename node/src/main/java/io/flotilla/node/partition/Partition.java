@@ -31,8 +31,8 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A topic partition as this node hosts it. Thread-safe. Appends are proposed here when this replica
- * leads; reads are served from what this replica has applied, whoever leads.
+ * A topic partition hosted on this node. Thread-safe. Appends are proposed here when this replica
+ * is the leader. Reads are served from this replica's applied state, on a leader or a follower.
  */
 public final class Partition {
 
@@ -82,7 +82,7 @@ public final class Partition {
     return id;
   }
 
-  /** This replica leads, and may serve. Its group may go on without the partition. */
+  /** Whether this replica is a ready leader. A closed partition is not, even if its group is. */
   public boolean leads() {
     return !closed() && replica.isLeaderReady();
   }
@@ -95,26 +95,26 @@ public final class Partition {
     return highWatermark.value();
   }
 
-  /** What readers of its topic are given counts here. */
+  /** The traffic counters of its topic. Data sent to readers is counted there. */
   public TopicTraffic traffic() {
     return traffic;
   }
 
-  /** Bytes that were taken here and are not yet applied. */
+  /** Bytes that were accepted here and are not yet applied. */
   public long inFlightBytes() {
     return inFlight.used();
   }
 
-  /** The topic was deleted, or this node stops. */
+  /** Whether the partition is closed: the topic was deleted, or this node is stopping. */
   public boolean closed() {
     return highWatermark.closed();
   }
 
   /**
-   * Appends a batch. Completes once it is on the disks of a majority and applied here; in order; on
-   * Raft's threads, so callbacks must only hand off. Fails with a {@link FlotillaException}: at
-   * once with NOT_LEADER, LEADER_UNKNOWN, THROTTLED or DISK_FULL (nothing was written); later with
-   * OUTCOME_UNKNOWN, or with the refusal that the log decided on.
+   * Appends a batch. Completes once it is on the disks of a majority and applied here. Futures
+   * complete in order on Raft's threads, so callbacks must only hand work off. Fails immediately
+   * with a {@link FlotillaException} for NOT_LEADER, LEADER_UNKNOWN, THROTTLED or DISK_FULL; then
+   * nothing was written. Fails later with OUTCOME_UNKNOWN, or with the log's rejection.
    */
   public CompletableFuture<Appended> append(AppendBatch batch) {
     if (!leads()) {
@@ -179,14 +179,14 @@ public final class Partition {
   }
 
   /**
-   * Deletes the events before an offset, on all replicas; the log start after it. Completes and
-   * fails as an append does; with OFFSET_OUT_OF_RANGE beyond the high watermark.
+   * Deletes the events before an offset on all replicas, and returns the new log start. Completes
+   * and fails like an append. Fails with OFFSET_OUT_OF_RANGE beyond the high watermark.
    */
   public CompletableFuture<Long> trim(long upToOffset) {
     return trim(Trim.newBuilder().setUpToOffset(upToOffset).build());
   }
 
-  /** Has appends be stamped by this time again, after a clock that was ahead. */
+  /** Resets the last append time to the given time, after a clock was ahead. */
   CompletableFuture<Long> takeBackTo(long nowMs) {
     return trim(Trim.newBuilder().setUpToOffset(logStartOffset()).setTimeUnixMs(nowMs).build());
   }
@@ -208,19 +208,19 @@ public final class Partition {
             });
   }
 
-  /** How far consumer groups are. */
+  /** The committed offsets of consumer groups in this partition. */
   public PartitionOffsets committedOffsets() {
     return committedOffsets;
   }
 
-  /** How far retention may trim. Reads no batch. */
+  /** The offset up to which retention may trim. Reads no batch. */
   long trimPoint(RetentionLimits limits, long nowMs) {
     return reader.trimPoint(limits, nowMs);
   }
 
   /**
-   * Has every replica do a step of compaction; whether there is more to do. Completes and fails as
-   * an append does.
+   * Runs a compaction step on every replica, and returns whether more steps are needed. Completes
+   * and fails like an append.
    */
   CompletableFuture<Boolean> compact(Compact step) {
     if (!leads()) {
@@ -243,14 +243,14 @@ public final class Partition {
     return reader.compactionPlan(rules, nowMs);
   }
 
-  /** After THROTTLED: runs the signal once, as soon as there is room again; must only hand off. */
+  /** After THROTTLED: runs the signal once when there is capacity. It must only hand work off. */
   public void awaitRoom(Runnable signal) {
     inFlight.awaitRoom(() -> nodeInFlight.awaitRoom(signal));
   }
 
   /**
-   * Reads stored batches from an offset, about maxBytes of them but at least one; none at or beyond
-   * the high watermark. Blocks on the disk at most. Fails with OFFSET_OUT_OF_RANGE below log start.
+   * Reads about maxBytes of batches from an offset: at least one, but none at or beyond the high
+   * watermark. Blocks only on disk I/O. Fails with OFFSET_OUT_OF_RANGE below the log start.
    */
   public ReadResult read(long offset, int maxBytes) {
     long end = highWatermark.value();
@@ -260,13 +260,13 @@ public final class Partition {
     }
     List<StoredBatch> batches = offset >= end ? List.of() : stored(offset, end, maxBytes);
     if (offset < end && (batches.isEmpty() || batches.get(0).getBaseOffset() > offset)) {
-      // Compacted away, or trimmed since the look at the log start.
+      // The events were removed by compaction, or trimmed after the log start was read above.
       long kept = reader.state().getLogStartOffset();
       if (offset < kept) {
         throw FlotillaException.outOfRange(offset, kept, end);
       }
     }
-    if (closed()) { // Its rows may be gone, which is not that there are none.
+    if (closed()) { // Its rows may have been deleted, so an empty result could be wrong.
       throw FlotillaException.notLeader("partition " + id + " has left this node", null);
     }
     long next =
@@ -295,15 +295,14 @@ public final class Partition {
     }
   }
 
-  /** Whether a reader has met corrupt data since this was asked last. */
+  /** Whether a read has found corrupt data since the last call. */
   public boolean takeSuspicion() {
     return suspect.getAndSet(false);
   }
 
   /**
-   * Reads a piece of this replica, checks each batch, and sums it up. Blocks on the disk. The
-   * answer ends at the high watermark at the latest. Fails with OFFSET_OUT_OF_RANGE below log
-   * start.
+   * Reads a range of this replica, checks each batch, and returns a digest. Blocks on disk I/O. The
+   * range is capped at the high watermark. Fails with OFFSET_OUT_OF_RANGE below the log start.
    */
   public LogDigest digest(long from, long to, long maxBytes) {
     long end = highWatermark.value();
@@ -314,7 +313,7 @@ public final class Partition {
     return reader.digest(from, Math.min(to, end), maxBytes);
   }
 
-  /** This replica's numbers as they are stored, all of one moment. */
+  /** A consistent snapshot of this replica's stored state. */
   public PartitionState state() {
     return reader.state();
   }
@@ -324,9 +323,7 @@ public final class Partition {
     return highWatermark.await(offset, signal);
   }
 
-  /**
-   * The high watermark, linearizable: confirmed by an entry that a majority took after the call.
-   */
+  /** A linearizable read of the high watermark, confirmed by an entry committed after the call. */
   public CompletableFuture<Long> end() {
     if (closed() || !replica.isLeader()) {
       return CompletableFuture.failedFuture(
@@ -350,12 +347,12 @@ public final class Partition {
     return reader.firstAtOrAfter(timestampMs, highWatermark.value(), limits);
   }
 
-  /** Its replica is being rebuilt and no member of its group yet. */
+  /** Whether this replica is being rebuilt and is not yet a member of its Raft group. */
   public boolean joining() {
     return replica.isJoining();
   }
 
-  /** Its replica's rows turned out to be wrong, and are being rebuilt. */
+  /** Whether this replica's rows were found to be corrupt, and are being rebuilt. */
   public boolean quarantined() {
     return replica.isQuarantined();
   }

@@ -18,11 +18,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The committed offsets of consumer groups in a partition on this node. Thread-safe. Commands are
- * proposed here when this replica leads; what is read is what it has applied.
+ * proposed here when this replica is the leader. Reads return this replica's applied state.
  */
 public final class PartitionOffsets {
 
-  /** Bytes of commands in flight, so that a stuck partition does not gather them without end. */
+  /**
+   * The limit on bytes of commands in flight, so that a stuck partition cannot queue them forever.
+   */
   private static final long IN_FLIGHT_BYTES_MAX = 1 << 20;
 
   private static final Duration RETRY_AFTER = Duration.ofMillis(50);
@@ -39,7 +41,7 @@ public final class PartitionOffsets {
     this.view = view;
   }
 
-  /** Completes and fails as an append does; what is refused fails with the reason. */
+  /** Completes and fails like an append. A rejected command fails with the reason. */
   public CompletableFuture<AppendOutcome> propose(OffsetCommand command) {
     if (!partition.leads()) {
       return CompletableFuture.failedFuture(
@@ -87,14 +89,14 @@ public final class PartitionOffsets {
   }
 
   /**
-   * The group has members, and none of them reads the topic: what is published is no lag. As its
-   * coordinator said last; false when it did not say.
+   * Whether the group has members but none of them reads the topic. New events are then not counted
+   * as lag. This is the coordinator's last report; false if there was none.
    */
   public boolean isUnread(String group) {
     return unread.contains(group);
   }
 
-  /** What the coordinator of a group says. */
+  /** Records the report of the group's coordinator. */
   public void setUnread(String group, boolean is) {
     if (is) {
       unread.add(group);
@@ -109,15 +111,15 @@ public final class PartitionOffsets {
   }
 
   /**
-   * What a group has still to process.
+   * The next event that a consumer group has to process.
    *
-   * @param offset of the first event that is stored, or the end of the log: behind a committed
-   *     offset there may be only offsets whose events compaction has removed
+   * @param offset the offset of the first stored event from the committed offset on, or the end of
+   *     the log. Compaction may have removed all events after a committed offset
    * @param appendMs when that event was appended, in milliseconds since 1970; 0 = there is none
    */
   public record Waiting(long offset, long appendMs) {}
 
-  /** From an offset on. Reads a batch or two. */
+  /** The next event at or after an offset. Reads one or two batches. */
   public Waiting waitingFrom(long offset) {
     long from = Math.max(offset, partition.logStartOffset());
     while (true) {

@@ -36,13 +36,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The partitions of this node. Compares what the metadata wants here with what is open, and repairs
- * the difference, idempotently, again and again: the same loop serves creation, deletion and
- * restart. The loop has one thread; looking up is safe from any. When the metadata change, it looks
- * at what differs from before; now and then, at everything.
+ * The partitions of this node. An idempotent reconcile loop compares the metadata with the open
+ * partitions, and fixes the difference. The same loop handles creation, deletion and restart. The
+ * loop has one thread; lookups are safe from any thread. When the metadata changes, the loop checks
+ * only the changes. Periodically it checks everything.
  *
  * <p>After a restart the metadata may be older than the groups on disk. So a group or partition is
- * removed only when the metadata has given out its number and no longer knows it.
+ * removed only if the metadata shows that it was deleted: its number is already allocated, but it
+ * is no longer listed.
  */
 public final class PartitionSet implements LogListener, AutoCloseable {
 
@@ -67,11 +68,12 @@ public final class PartitionSet implements LogListener, AutoCloseable {
   private final HostedRaftGroups hosted;
   private volatile BooleanSupplier knowsAll = () -> false;
 
-  /** What the last look was by; confined to the loop. */
+  /** The image that the last reconciliation used. Confined to the loop. */
   private MetadataImage before = MetadataImage.EMPTY;
 
   private final TaskThread loop =
-      new TaskThread("flotilla-reconcile", "reconciling failed; retrying");
+      new TaskThread(
+          "flotilla-reconcile", "could not reconcile local partitions with the metadata; retrying");
   private volatile boolean closed;
   private FullDisks disks = FullDisks.NONE;
   private TrafficMeters traffic = TrafficMeters.untold();
@@ -98,34 +100,34 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     this.hosted = new HostedRaftGroups(raft);
   }
 
-  /** Refuses to append where a disk is full. Before start. */
+  /** Sets the source of full disks, for which appends are rejected. Call before start. */
   public void refuseBy(FullDisks full) {
     disks = full;
   }
 
-  /** Counts there what comes and goes. Before start. */
+  /** Sets the meters that count incoming and outgoing traffic. Call before start. */
   public void measureBy(TrafficMeters meters) {
     traffic = meters;
   }
 
-  /** Whether this node knows all that was committed to the metadata before it started. */
+  /** Sets the check for whether this node has all metadata committed before it started. */
   public void leaveWhen(BooleanSupplier caughtUp) {
     knowsAll = caughtUp;
   }
 
-  /** Begins to reconcile. */
+  /** Starts reconciling. */
   public void start() {
     loop.repeat(Duration.ZERO, RECONCILE_EVERY, this::reconcileAll);
   }
 
-  /** The metadata changed: reconcile soon. Does not block. */
+  /** Schedules a reconciliation after a metadata change. Does not block. */
   public void metadataChanged() {
     if (due.compareAndSet(false, true)) {
       loop.execute(this::reconcile);
     }
   }
 
-  /** What this node may hold and take, as it is on this machine. */
+  /** This node's partition limits, as they apply on this machine. */
   public PartitionConfig limits() {
     return config;
   }
@@ -135,17 +137,17 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     return open.get(id);
   }
 
-  /** The groups of this node as other nodes take them. */
+  /** The exports through which other nodes copy this node's Raft groups. */
   public RaftGroupExports exports() {
     return exports;
   }
 
   /**
-   * The group's rows are about to be replaced: closes its partitions, whose readers go on elsewhere
-   * or later, and opens none until {@link #resume}.
+   * Closes a group's partitions before its rows are replaced, and opens none until {@link #resume}.
+   * Their readers continue on another node or later.
    */
   public synchronized void suspend(long group) {
-    suspended.add(group); // guards suspended, and that nothing opens meanwhile
+    suspended.add(group); // guards suspended; no partition can open meanwhile
     for (Partition partition : List.copyOf(open.values())) {
       if (partition.replica().group() == group && open.remove(partition.id(), partition)) {
         partition.close();
@@ -153,7 +155,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     }
   }
 
-  /** The group's rows are in place: its partitions open again soon. */
+  /** Called when the group's rows are in place. Its partitions reopen soon. */
   public void resume(long group) {
     synchronized (this) { // guards suspended
       suspended.remove(group);
@@ -161,7 +163,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     loop.execute(this::reconcileAll);
   }
 
-  /** Reads that met events that were not as they had been stored. */
+  /** The number of reads that found corrupt events. */
   public long corruptReads() {
     return corruptReads.sum();
   }
@@ -170,7 +172,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     return open.values().stream().map(Partition::status).toList();
   }
 
-  /** Where the copies of partitions end that a group carries here. */
+  /** The log ends of the local replicas of a group's partitions. */
   public List<LogEnd> ends(long group) {
     return open.values().stream()
         .filter(partition -> partition.replica().group() == group)
@@ -178,7 +180,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
         .toList();
   }
 
-  /** Bytes that leaders here have taken and not yet applied, of all partitions. */
+  /** Bytes that local leaders have accepted but not yet applied, over all partitions. */
   public long inFlightBytes() {
     return nodeInFlight.used();
   }
@@ -227,10 +229,10 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     }
   }
 
-  /** The metadata may be as they were, and something else not. */
+  /** Reconciles all groups, because other state may have changed even if the metadata has not. */
   private void reconcileAll() {
     if (!closed) {
-      raft.copies().reopen(RaftGroupIds.METADATA); // Unless it is open.
+      raft.copies().reopen(RaftGroupIds.METADATA); // Does nothing if it is open.
     }
     before = MetadataImage.EMPTY;
     reconcile();
@@ -242,10 +244,10 @@ public final class PartitionSet implements LogListener, AutoCloseable {
 
   private void reconcile() {
     due.set(false);
-    boolean caughtUp = knowsAll.getAsBoolean(); // Before the image is taken, which then has it all.
+    boolean caughtUp = knowsAll.getAsBoolean(); // Read before the image, so the image is complete.
     MetadataImage image = wanted.get();
     if (closed || image.revision() == 0) {
-      return; // Not heard of any metadata yet, or not to hear of it any more.
+      return; // No metadata received yet, or this set is closed.
     }
     if (image.deletedSince(before)) {
       closeGone(image);
@@ -256,16 +258,16 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     List<RaftGroupInfo> changed =
         here.stream()
             .filter(group -> !image.sharesGroup(group, before))
-            // What takes a moment only does not wait for groups that are opened.
+            // Open groups come first: they are quick and should not wait for others to open.
             .sorted(Comparator.comparing(group -> raft.replica(group.group()) == null))
             .toList();
-    // What is still published to copies that are given up would be lost: that ends first.
+    // Suspend replicas that a recovery discards first. Events published to them would be lost.
     changed.stream().filter(hosted::isRecovered).forEach(group -> suspend(group.group()));
     for (RaftGroupInfo group : changed) {
       boolean opens = raft.replica(group.group()) == null;
       host(group);
       if (opens && due.get()) {
-        return; // What is new meanwhile may take a moment only, too.
+        return; // Newer changes may be quick, too, so start again.
       }
     }
     if (!closed) {
@@ -298,7 +300,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
   }
 
   private synchronized void openPartitions(RaftGroupInfo group, Replica replica) {
-    if (suspended.contains(group.group())) { // guards against a switch of the group's rows
+    if (suspended.contains(group.group())) { // guards against a replacement of the group's rows
       return;
     }
     GroupCommitter committer = committers.of(replica);
@@ -306,7 +308,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     int openBefore = open.size();
     for (PartitionId id : group.partitions()) {
       if (open.containsKey(id)) {
-        continue; // Its readers would wait for one that hears nothing any more.
+        continue; // If replaced, its readers would never be notified again.
       }
       Partition partition =
           new Partition(
@@ -321,19 +323,19 @@ public final class PartitionSet implements LogListener, AutoCloseable {
               tails.of(id),
               traffic.topic(id.topicId()));
       open.put(id, partition);
-      // What was applied between reading the state and becoming visible here was not announced.
+      // Entries applied between reading the state and registering the partition were not announced.
       LogReader reader = new LogReader(store, id);
       partition.advanced(reader.state().getLogStartOffset(), reader.state().getNextOffset());
-      if (dropped.contains(id)) { // Its topic is no more, which the metadata here do not say yet.
+      if (dropped.contains(id)) { // Its topic was deleted; the local metadata is behind.
         dropped(id);
       }
     }
     if (open.size() > openBefore) {
-      LOG.info("partitions open group={} opened={}", group.group(), open.size() - openBefore);
+      LOG.info("partitions opened group={} opened={}", group.group(), open.size() - openBefore);
     }
   }
 
-  /** Why nothing may be appended to the group: a full disk under one of its replicas. */
+  /** Why appends to the group are rejected: one of its replicas has a full disk. */
   private @Nullable FlotillaException refusal(long group) {
     if (disks.isEmpty()) {
       return null;
@@ -342,7 +344,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     return now == null ? null : disks.refusal(now.nodeIds());
   }
 
-  /** Closes all partitions: their readers are told, their appends fail. */
+  /** Closes all partitions. Their readers are notified and their appends fail. */
   @Override
   public void close() {
     closed = true;

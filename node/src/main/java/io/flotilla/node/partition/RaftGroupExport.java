@@ -22,15 +22,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot of a Raft group's rows, served in chunks. It can resume after a recent chunk. Safe by
- * its lock: one stream reads it at a time, the last one that came. Blocks on the disk.
+ * A snapshot of a Raft group's rows, sent in chunks to a node that rebuilds its replica. An
+ * interrupted transfer can resume after any recent chunk. Thread-safe, with one lock. Only the most
+ * recent stream reads it. Blocks on disk I/O.
  */
 public final class RaftGroupExport {
 
-  /** Chunks behind which it can go on: more than are in flight in a stream. */
+  /** How many chunks back an export can resume. This is more than a stream has in flight. */
   private static final int MARKS_MAX = 256;
 
-  /** Rows of one table, whose keys are sent without their first bytes. Immutable. */
+  /** Rows of one table, whose keys are sent without their prefix. Immutable. */
   private static final class Range {
     final Table table;
     final long partition;
@@ -47,7 +48,7 @@ public final class RaftGroupExport {
     }
   }
 
-  /** Behind a chunk: the totals, and where the next one begins. Immutable. */
+  /** The position after a chunk: the totals so far, and the start of the next chunk. Immutable. */
   private static final class Mark {
     final RaftGroupTotals totals;
     final int range;
@@ -98,7 +99,10 @@ public final class RaftGroupExport {
     return new RaftGroupExport(token, group, at, snapshot, List.of(range));
   }
 
-  /** Those that the group's log has commands of, whatever the metadata here say by now. */
+  /**
+   * Exports the partitions for which the group's log has commands, whatever the local metadata
+   * says.
+   */
   static RaftGroupExport ofPartitions(long token, long group, Applied at, Snapshot snapshot) {
     List<Range> ranges = new ArrayList<>();
     ranges.add(
@@ -117,7 +121,7 @@ public final class RaftGroupExport {
     return new RaftGroupExport(token, group, at, snapshot, ranges);
   }
 
-  /** Names it among this node's exports. */
+  /** Identifies this export on this node. */
   public long token() {
     return token;
   }
@@ -131,13 +135,13 @@ public final class RaftGroupExport {
     return at;
   }
 
-  /** What has been given out until now. */
+  /** The totals of the chunks returned so far. */
   public synchronized RaftGroupTotals totals() { // guards last
     return last.totals;
   }
 
   /**
-   * A new reader takes it over, behind a chunk. False when that is too long ago.
+   * Resumes the export for a new reader, after a chunk. False if that chunk is too far back.
    *
    * @param afterChunk 0 = from the start
    */
@@ -153,14 +157,14 @@ public final class RaftGroupExport {
     return false;
   }
 
-  /** Who reads it now. */
+  /** The number of the current reader. */
   public synchronized long reader() { // guards reader
     return reader;
   }
 
   /**
-   * The next chunk, of about so many bytes or one row; null at the end. Fails with
-   * OFFSET_NOT_AVAILABLE when another reader has taken it over, or it was given up.
+   * The next chunk, with about bytesMax or a single row; null at the end. Fails with
+   * OFFSET_NOT_AVAILABLE if another reader has taken over or the export was closed.
    */
   public synchronized @Nullable RaftGroupChunk next(long asReader, int bytesMax) { // guards all
     if (closed || asReader != reader) {
@@ -186,7 +190,7 @@ public final class RaftGroupExport {
     return null;
   }
 
-  /** Answers the key of the first row that had no room; null when there is none. */
+  /** Returns the key of the first row that did not fit; null if there is none. */
   private byte @Nullable [] fill(RowBlock block, Range range, byte[] from, int bytesMax) {
     try (View.Cursor rows = snapshot.scan(range.table, from, range.to)) {
       while (rows.next()) {
@@ -217,7 +221,7 @@ public final class RaftGroupExport {
     return chunk;
   }
 
-  /** Lets go of the moment; who still reads is refused. */
+  /** Releases the snapshot. Further reads fail. */
   synchronized void close() { // guards closed
     closed = true;
     snapshot.close();

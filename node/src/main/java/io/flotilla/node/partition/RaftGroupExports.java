@@ -23,26 +23,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The running exports of Raft groups to other nodes, which rebuild their replicas from them. A few
- * at a time; one whose stream broke can be resumed for a while. While one is open, and shortly
- * after, the group's log is kept from there on. Thread-safe.
+ * The running exports of Raft groups to other nodes, which rebuild their replicas from them. Only a
+ * few run at a time. An export whose stream was interrupted can be resumed for a while. While an
+ * export is open, and shortly after, the log entries after its snapshot are not purged.
+ * Thread-safe.
  */
 public final class RaftGroupExports implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftGroupExports.class);
 
-  /** Each keeps the store from freeing what is replaced meanwhile. */
+  /** The limit on open exports. Each one keeps the store from freeing rows replaced meanwhile. */
   private static final int OPEN_MAX = 8;
 
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
-  /** How long one waits whose stream broke. */
+  /** How long an export stays open after its stream broke. */
   private static final Duration PARKED_MAX = Duration.ofSeconds(60);
 
-  /** However it goes on: a node that takes longer begins anew. */
+  /** The time limit of an export, even with progress. A node that takes longer starts again. */
   private static final Duration OPEN_TIME_MAX = Duration.ofHours(6);
 
-  /** From the last chunk until the other node has switched and takes entries again. */
+  /** The time from the last chunk until the other node has switched and accepts entries again. */
   private static final Duration SWITCH_MAX = Duration.ofSeconds(60);
 
   private final RaftHost raft;
@@ -59,13 +60,13 @@ public final class RaftGroupExports implements AutoCloseable {
   }
 
   /**
-   * A group's rows of this moment, or those of an earlier call.
+   * Opens an export of a group's current rows, or resumes an earlier export.
    *
-   * @param minIndex the rows must hold the effects of this entry
-   * @param token which call's; 0, or one that is over: of this moment
-   * @param afterChunk where to go on with them
-   * @throws FlotillaException PARTITION_NOT_FOUND when the group is not here, OFFSET_NOT_AVAILABLE
-   *     when it has not applied that much, THROTTLED when too many are open
+   * @param minIndex the rows must include the effects of this entry
+   * @param token the export to resume; 0, or an export that has ended, opens a new one
+   * @param afterChunk the chunk after which to resume
+   * @throws FlotillaException PARTITION_NOT_FOUND if the group is not on this node,
+   *     OFFSET_NOT_AVAILABLE if it has not applied minIndex, THROTTLED if too many exports are open
    */
   public synchronized RaftGroupExport open(long group, long minIndex, long token, long afterChunk) {
     RaftGroupExport known = open.get(token); // guards open
@@ -102,7 +103,7 @@ public final class RaftGroupExports implements AutoCloseable {
   private RaftGroupExport export(
       long token, long group, Applied before, @Nullable RaftGroupInfo info) {
     Snapshot snapshot = store.snapshot();
-    // Entries that change no row, a new leader's first one say, are only known in memory.
+    // Entries that change no row, such as a new leader's first, are only tracked in memory.
     Applied written = AppliedRow.of(snapshot, group);
     boolean newer = written.term() > 0 && written.index() >= before.index();
     Applied at = newer ? written : before;
@@ -114,7 +115,7 @@ public final class RaftGroupExports implements AutoCloseable {
         : RaftGroupExport.ofPartitions(token, group, at, snapshot);
   }
 
-  /** Its stream broke: it waits to be gone on with by another one. */
+  /** Keeps an export open after its stream broke, so that another stream can resume it. */
   public void park(RaftGroupExport export) {
     long reader = export.reader();
     var unused =
@@ -128,7 +129,7 @@ public final class RaftGroupExports implements AutoCloseable {
                 });
   }
 
-  /** All of it has been given. */
+  /** Ends an export after all of it was sent. */
   public void complete(RaftGroupExport export) {
     LOG.info(
         "Raft group was exported group={} at={} MB={}",

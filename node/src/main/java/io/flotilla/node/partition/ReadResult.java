@@ -4,10 +4,10 @@ import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.List;
 
 /**
- * What a read found.
+ * The result of a read.
  *
- * @param batches stored batches in order; the first may begin before the offset asked for
- * @param nextOffset where to go on
+ * @param batches stored batches in order; the first may start before the requested offset
+ * @param nextOffset the offset for the next read
  * @param highWatermark the first offset not yet readable here; logStartOffset ≤ highWatermark
  * @param logStartOffset the first offset kept
  */

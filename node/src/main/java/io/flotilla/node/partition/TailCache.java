@@ -13,13 +13,14 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
- * The newest batches of partitions whose end is being read, as they were stored: readers there
- * share them and the store is not asked. One bound for all partitions of a node; the oldest batch
- * goes first, whosever it is. What nobody has read at the end lately is not kept. Thread-safe.
+ * Caches the newest stored batches of partitions that have readers at the end of the log. Those
+ * readers share the batches and do not access the store. All partitions of a node share one size
+ * limit, and the oldest batch of any partition is evicted first. Partitions without a recent read
+ * at the end are not cached. Thread-safe.
  */
 final class TailCache {
 
-  /** After the last reader was at the end: so long is it worth keeping what comes. */
+  /** New batches are cached for this long after a reader was last at the end of the log. */
   private static final long WANTED_NANOS = Duration.ofSeconds(10).toNanos();
 
   private final long bytesMax;
@@ -27,7 +28,7 @@ final class TailCache {
   private final ArrayDeque<Kept> order = new ArrayDeque<>(); // guarded by this
   private long bytes; // guarded by this
 
-  /** A batch, and whose it is. Immutable. */
+  /** A cached batch and its owner. Immutable. */
   private static final class Kept {
     final Tail tail;
     final long offset;
@@ -73,7 +74,9 @@ final class TailCache {
     tail.batches.clear();
   }
 
-  /** One partition's. What it has is without a gap: batches go from the front only, or all. */
+  /**
+   * The cache of one partition. It has no gaps: batches are evicted oldest first, or all together.
+   */
   final class Tail {
     private final PartitionId partition;
     private final ConcurrentSkipListMap<Long, StoredBatch> batches = new ConcurrentSkipListMap<>();
@@ -83,25 +86,25 @@ final class TailCache {
       this.partition = partition;
     }
 
-    /** A reader has reached the end. */
+    /** Records that a reader has reached the end of the log. */
     void wanted() {
       wantedNanos = time.nanos();
     }
 
-    /** Rows just appended, in order; on the thread that applies. */
+    /** Receives newly appended rows, in order. Called on the apply thread. */
     void appended(List<byte[]> rows) {
       if (time.nanos() - wantedNanos < WANTED_NANOS) {
         rows.forEach(row -> keep(this, BatchRows.decode(partition, row), row.length));
       } else if (!batches.isEmpty()) {
-        drop(this); // Or there would be a gap.
+        drop(this); // Otherwise the cache would have a gap.
       }
     }
 
     /**
-     * The batches from the one that holds an offset on; empty when that one is not here.
+     * The batches from the one that contains an offset on; empty if that batch is not cached.
      *
-     * @param end no batch that begins there or later
-     * @param maxBytes of all together; the first one is given even if it is larger
+     * @param end batches that start here or later are not returned
+     * @param maxBytes limit on the total size; the first batch is returned even if it is larger
      */
     List<StoredBatch> read(long from, long end, int maxBytes) {
       Map.Entry<Long, StoredBatch> holder = batches.floorEntry(from);
@@ -113,7 +116,7 @@ final class TailCache {
       long next = holder.getKey();
       for (StoredBatch batch : batches.subMap(holder.getKey(), end).values()) {
         size += batch.getSerializedSize();
-        // Batches that go meanwhile are missed by the iteration, and must not be read across.
+        // The iteration misses batches that are evicted meanwhile. Stop at such a gap.
         if (batch.getBaseOffset() != next || (size > maxBytes && !found.isEmpty())) {
           break;
         }
@@ -123,7 +126,7 @@ final class TailCache {
       return found;
     }
 
-    /** Forgets everything: what was stored has changed, or nobody will ask again. */
+    /** Clears the cache, because the stored rows have changed or will not be read again. */
     void clear() {
       drop(this);
     }

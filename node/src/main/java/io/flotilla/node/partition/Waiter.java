@@ -1,8 +1,8 @@
 package io.flotilla.node.partition;
 
-/** A registration that can be cancelled. */
+/** A handle to cancel a reader's wait for new events. */
 @FunctionalInterface
 public interface Waiter {
-  /** Forgets the signal; it may be in flight already. */
+  /** Cancels the signal. It may already be in flight. */
   void cancel();
 }

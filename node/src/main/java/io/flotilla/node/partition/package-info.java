@@ -1,6 +1,6 @@
 /**
- * A topic partition as this node hosts it: append with group commit, read, wait for more;
- * PartitionSet opens and closes them. Layer 3.
+ * A topic partition hosted on this node: appends with group commit, reads, and waits for new
+ * events. PartitionSet opens and closes partitions. Layer 3.
  */
 @NullMarked
 package io.flotilla.node.partition;

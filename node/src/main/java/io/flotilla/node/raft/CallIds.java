@@ -3,8 +3,8 @@ package io.flotilla.node.raft;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Numbers for requests to Ratis: never used twice in a process, since Ratis would answer the second
- * with the outcome of the first.
+ * Call ids for requests to Ratis. They are unique within a process, because Ratis would answer a
+ * repeated id with the outcome of the first request.
  */
 final class CallIds {
   private static final AtomicLong NEXT = new AtomicLong(1);

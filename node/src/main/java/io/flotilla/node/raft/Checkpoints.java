@@ -12,15 +12,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Flushes the store once for all groups, by bytes and by time, then lets every group purge its Raft
- * log up to what was applied before the flush began. One thread; applying goes on meanwhile.
+ * Flushes the store once for all Raft groups, triggered by bytes written and by time. Each group
+ * may then purge its Raft log up to the index that was applied before the flush started. Runs on
+ * one thread; entries are still applied during a flush.
  */
 final class Checkpoints implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Checkpoints.class);
   private static final Duration LOOK_EVERY = Duration.ofMillis(500);
 
-  /** Entries after which a purge is tried; whole files go, so most tries cost nothing. */
+  /** New entries needed to try a purge. Only whole files are deleted, so most tries are free. */
   private static final long PURGE_GAP = 1;
 
   private final RaftConfig config;
@@ -49,15 +50,15 @@ final class Checkpoints implements AutoCloseable {
     long waited = System.nanoTime() - lastNanos;
     boolean due = waited >= config.checkpointInterval().toNanos();
     if (bytes >= config.checkpointBytes() || (bytes > 0 && due)) {
-      run(); // Should it fail, the Raft log keeps everything until a later one succeeds.
+      run(); // On failure, the Raft log keeps everything until a later checkpoint succeeds.
     } else if (due) {
-      // Nothing new, but a replica that lagged may have caught up, or be gone for good.
+      // Nothing to flush, but a lagging replica may have caught up or been removed.
       lastNanos = System.nanoTime();
       host.purge(PURGE_GAP);
     }
   }
 
-  synchronized void run() { // guards the order: captured before flushed before told
+  synchronized void run() { // guards the order: read indexes, flush, notify
     long started = System.nanoTime();
     Map<Long, Applied> stored = host.storedByGroup();
     Set<Long> removed = removals.pending();

@@ -13,7 +13,9 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The state of the divisions of a Raft server, as Ratis calls its replicas. Stateless. */
+/**
+ * Reads the state of a Raft server's divisions. "Division" is Ratis' term for a replica. Stateless.
+ */
 final class DivisionState {
 
   private static final Logger LOG = LoggerFactory.getLogger(DivisionState.class);
@@ -33,13 +35,13 @@ final class DivisionState {
           ? RaftMemberState.LED
           : RaftMemberState.OUTSIDE;
     }
-    // Without a leader nothing is applied after a restart, the entry with the members neither.
+    // After a restart nothing is applied without a leader, not even the configuration entry.
     boolean empty =
         lastApplied < 0 && division.getRaftLog().getNextIndex() <= RaftLog.LEAST_VALID_LOG_INDEX;
     return member && !empty ? RaftMemberState.LEADERLESS : RaftMemberState.OUTSIDE;
   }
 
-  /** How complete its copy of the group is. */
+  /** The replica's log position and known members. */
   static CopyState copy(RaftServer.Division division) {
     DivisionInfo info = division.getInfo();
     TermIndex applied = division.getStateMachine().getLastAppliedTermIndex();
@@ -54,7 +56,7 @@ final class DivisionState {
         last.getIndex());
   }
 
-  /** How many of them run. */
+  /** Counts the server's groups, and how many of them are running. */
   static OpenRaftGroups opened(RaftServer server) {
     int open = 0;
     int all = 0;
@@ -74,7 +76,7 @@ final class DivisionState {
     }
   }
 
-  /** The last entry of the group's Raft log that is on disk; negative when it is not open here. */
+  /** The last flushed index of the group's Raft log; negative if the group is not open here. */
   static long flushedIndex(RaftServer server, RaftGroupId group) {
     try {
       return server.getDivision(group).getRaftLog().getFlushIndex();

@@ -11,12 +11,13 @@ import org.apache.ratis.protocol.RaftClientRequest;
 /**
  * Entries that this replica proposed as the leader and has not applied yet. They stay here when
  * leadership is lost, because the next leader may still commit them. Terms never decrease along a
- * log (Raft, section 5.3), so once an entry of a later term is applied, the missing ones will never
- * be. Thread-safe; bounded by the requests that Ratis allows in flight.
+ * log (Raft, section 5.3). So once an entry of a later term is applied, pending proposals of
+ * earlier terms will never be applied. Thread-safe; bounded by the requests that Ratis allows in
+ * flight.
  */
 final class PendingProposals {
 
-  /** A term that no entry reaches: its proposal is never called lost. */
+  /** A term that no entry reaches, so a proposal with it is never reported as lost. */
   static final long TERM_NOT_KNOWN = Long.MAX_VALUE;
 
   private record Open(Proposal proposal, long term) {}
@@ -24,13 +25,13 @@ final class PendingProposals {
   private final Map<ClientInvocationId, Open> open = new ConcurrentHashMap<>();
   private volatile boolean closed;
 
-  /** The newest term of what was applied. Written by the thread that applies. */
+  /** The highest term of any applied entry. Written by the apply thread. */
   private long reached;
 
   /**
-   * A request is about to enter the log.
+   * Registers a request that is about to be appended to the log.
    *
-   * @param term the entry's
+   * @param term the entry's term
    */
   void append(RaftClientRequest request, long term) {
     if (request.getMessage() instanceof Proposal proposal) {
@@ -42,7 +43,7 @@ final class PendingProposals {
     }
   }
 
-  /** An entry has been applied. On the thread that applies. */
+  /** Completes the proposal of an applied entry. Called on the apply thread. */
   void applied(StateMachineLogEntryProto entry, ByteString outcome) {
     Open mine = open.remove(ClientInvocationId.valueOf(entry));
     if (mine != null) {
@@ -50,7 +51,7 @@ final class PendingProposals {
     }
   }
 
-  /** An entry of this term, of whatever kind, has been applied. On the thread that applies. */
+  /** Called on the apply thread after an entry of this term, of any kind, has been applied. */
   void reached(long term) {
     if (term > reached) {
       reached = term;
@@ -66,7 +67,7 @@ final class PendingProposals {
     return true;
   }
 
-  /** Nothing more is applied here. */
+  /** Fails all pending proposals, because this replica applies no more entries. */
   void close() {
     closed = true;
     open.values()

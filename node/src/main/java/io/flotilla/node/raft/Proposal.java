@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 final class Proposal implements Message {
 
   /**
-   * For what was in flight when leadership was lost. The next leader's first entry settles it, a
-   * round of votes later; a replica that is cut off never hears of it.
+   * How long to wait for the outcome after leadership was lost. The next leader's first entry
+   * decides it, one election later. A replica that is cut off never receives that entry.
    */
   private static final long SETTLE_MS_MAX = 1_000;
 
@@ -34,22 +34,22 @@ final class Proposal implements Message {
     return command;
   }
 
-  /** It is about to enter the log. */
+  /** Records that the entry is about to be appended to the log. */
   void append() {
     appended = true;
   }
 
-  /** It has been applied here, whoever led then. */
+  /** Called when this replica has applied the entry, under any leader. */
   void applied(ByteString outcome) {
     fate.complete(outcome);
   }
 
-  /** It is known never to be applied, or nothing more will be known of it here. */
+  /** Called when the entry will never be applied, or this replica cannot learn its outcome. */
   void failed(ProposalException.Kind kind, String message, @Nullable Throwable cause) {
     fate.completeExceptionally(new ProposalException(kind, message, cause));
   }
 
-  /** Ratis has answered: with a reply once the command was applied, or with a fault. */
+  /** Handles Ratis' response: a reply after the command was applied, or an error. */
   void settle(@Nullable Throwable fault) {
     if (fault == null) {
       failed(

@@ -15,13 +15,13 @@ import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
  * How far a group's Raft log may be purged. Entries that every replica has are purged once they are
- * durable in the store. For a replica that is behind, the last {@code raft.log-keep-bytes} are
- * kept, more while it answers. For a replica that is rebuilt from here, all entries after its rows
- * are kept. Thread-safe.
+ * durable in the store. For a lagging replica, the last {@code raft.log-keep-bytes} are kept. A
+ * leader keeps 16 times as much while all its followers respond. For a replica that is rebuilt from
+ * this node, all entries after the exported snapshot are kept. Thread-safe.
  */
 final class PurgeLimit {
 
-  /** A lagging replica that answers is catching up: it would be a pity to pull the log away. */
+  /** Keeps more log for a lagging follower that responds, so it can catch up without a rebuild. */
   private static final long ANSWERING_FACTOR = 16;
 
   private static final long ANSWERING_MS_MAX = 10_000;
@@ -35,7 +35,10 @@ final class PurgeLimit {
     this.keepBytes = keepBytes;
   }
 
-  /** Until then the group's log is kept from the entry on, in the name of the token. */
+  /**
+   * Keeps the group's log from the index on, for at most the given time. The token identifies the
+   * hold.
+   */
   void hold(long group, long token, long index, Duration atMost) {
     holds
         .computeIfAbsent(group, g -> new ConcurrentHashMap<>())
@@ -43,10 +46,10 @@ final class PurgeLimit {
   }
 
   /**
-   * The last entry that may be purged; one entry less than every replica has: a leader needs the
-   * entry before the first one that it sends, and without it would have the follower rebuilt.
+   * The last index that may be purged: one less than the index that every replica has. A leader
+   * needs the entry before the first one that it sends. Without it, the follower would be rebuilt.
    *
-   * @param folder where the log's files are
+   * @param folder the folder of the log's files
    */
   long last(long group, RaftServer.Division division, Path folder, long durable)
       throws IOException {
@@ -63,7 +66,7 @@ final class PurgeLimit {
     return Math.min(Math.min(last, durable), held(group));
   }
 
-  /** A leader knows who answers; a follower keeps the short tail. */
+  /** Bytes of log to keep. Only a leader whose followers all respond keeps the larger amount. */
   private long tailBytes(DivisionInfo info) {
     boolean answering =
         info.isLeader()

@@ -15,19 +15,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Running replicas whose rows were found to be corrupt. Their Raft logs are whole, so they go on
- * voting and applying; they serve no reader, give up leading, and have their rows pulled from a
- * peer, again and again until that has worked. Thread-safe; never blocks.
+ * Running replicas whose rows were found to be corrupt. Their Raft logs are intact, so they
+ * continue to vote and apply. They serve no reads and give up leadership. Their rows are fetched
+ * from a peer, with retries until that succeeds. Thread-safe; never blocks.
  */
 final class Quarantine {
 
   private static final Logger LOG = LoggerFactory.getLogger(Quarantine.class);
   private static final GrowingPause PAUSE = new GrowingPause(500, 1_000);
 
-  /** In whose name the log is kept; the tokens of others are never 0. */
+  /** The token of the quarantine's hold on the log. Other holds never use 0. */
   private static final long TOKEN = 0;
 
-  /** Longer than any rebuild; it ends with the quarantine. */
+  /** Longer than any rebuild. The hold is released when the quarantine ends. */
   private static final Duration HOLD_MAX = Duration.ofDays(30);
 
   private final LongFunction<@Nullable Replica> replicas;
@@ -38,8 +38,8 @@ final class Quarantine {
   private final Map<Long, List<String>> peers = new ConcurrentHashMap<>();
 
   /**
-   * @param replicas a group's replica here; null when there is none any more
-   * @param applied the last entry that the group's replica here has applied
+   * @param replicas returns a group's local replica; null if it was removed
+   * @param applied returns the last entry that a group's local replica has applied
    */
   Quarantine(
       LongFunction<@Nullable Replica> replicas,
@@ -55,15 +55,15 @@ final class Quarantine {
   }
 
   /**
-   * Begins unless it has begun already.
+   * Quarantines a replica, unless it is already quarantined.
    *
-   * @param from the peers that are right, the best one first
+   * @param from the peers with intact rows, best first
    */
   void begin(long group, List<String> from) {
     Replica replica = replicas.apply(group);
     if (replica != null && peers.putIfAbsent(group, List.copyOf(from)) == null) {
       replica.quarantined(true);
-      // Closed once and opened again: whoever reads there looks for another replica.
+      // Close and reopen it for readers, so that they switch to another replica.
       listener.rebuilding(group);
       listener.rebuilt(group);
       attempt(group, 1);
@@ -77,7 +77,7 @@ final class Quarantine {
       end(group, replica);
       return;
     }
-    // What is applied from here on must still be there to be applied again to the rebuilt rows.
+    // Keep the entries applied from now on: they must be replayed on the rebuilt rows.
     purgeLimit.hold(group, TOKEN, 0, HOLD_MAX);
     long index = applied.apply(group).index();
     purgeLimit.hold(group, TOKEN, index, HOLD_MAX);

@@ -37,7 +37,7 @@ final class RaftGroupLifecycle implements RebuildSwitch.Divisions {
   private final LongFunction<@Nullable Replica> replicas;
 
   /**
-   * @param replicas a group's replica here; null when there is none
+   * @param replicas returns a group's local replica; null if there is none
    */
   RaftGroupLifecycle(
       Supplier<RaftServer> server,
@@ -53,9 +53,9 @@ final class RaftGroupLifecycle implements RebuildSwitch.Divisions {
   }
 
   /**
-   * Opens a group. Open already: nothing happens.
+   * Opens a group. Does nothing if it is already open.
    *
-   * @param fresh there is nothing of it on disk
+   * @param fresh the group has no data on disk
    */
   void add(RaftGroup group, boolean fresh) {
     closedGroups.shut(group.getGroupId());
@@ -68,7 +68,7 @@ final class RaftGroupLifecycle implements RebuildSwitch.Divisions {
     }
   }
 
-  /** Closes a group and deletes its log. Not there: nothing happens. */
+  /** Closes a group and deletes its log. Does nothing if the group does not exist here. */
   void remove(long group) {
     stopEviction(group);
     manage(
@@ -76,11 +76,11 @@ final class RaftGroupLifecycle implements RebuildSwitch.Divisions {
             clientId, server.get().getId(), CallIds.next(), ids.of(group), true, false));
   }
 
-  /** Before the group is closed; see {@link LogCacheEviction}. */
+  /** Call before the group is closed; see {@link LogCacheEviction}. */
   void stopEviction(long group) {
     try {
       LogCacheEviction.stop(division(group));
-    } catch (IOException | IllegalStateException e) { // It has no log before it is open.
+    } catch (IOException | IllegalStateException e) { // A group that is not open has no log.
       LOG.debug("group {} is not open", group, e);
     }
   }
@@ -103,7 +103,7 @@ final class RaftGroupLifecycle implements RebuildSwitch.Divisions {
     }
   }
 
-  /** What was to be done had been done before: fine. */
+  /** Ignores an error that means the request was already carried out. Throws for any other. */
   private static void accept(GroupManagementRequest request, @Nullable Throwable fault) {
     if (fault instanceof AlreadyExistsException || fault instanceof GroupMismatchException) {
       LOG.debug("{}: already done", request, fault);
@@ -144,7 +144,7 @@ final class RaftGroupLifecycle implements RebuildSwitch.Divisions {
       RaftServer.Division division = division(group);
       RaftLog log = division.getRaftLog();
       RaftGroup members = division.getGroup();
-      closedGroups.shut(members.getGroupId()); // Until it is open again.
+      closedGroups.shut(members.getGroupId()); // Until the group is reopened.
       LogCacheEviction.stop(division);
       manage(
           GroupManagementRequest.newRemove(

@@ -46,8 +46,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's Raft server with all its groups. Groups of earlier runs come back when it starts;
- * others are added and removed while it runs. Thread-safe; adding, removing and closing block.
+ * This node's Raft server with all its groups. Groups from earlier runs are reopened at startup;
+ * others are added and removed at runtime. Thread-safe; adding, removing and closing block.
  */
 public final class RaftHost implements AutoCloseable {
 
@@ -79,9 +79,9 @@ public final class RaftHost implements AutoCloseable {
   private final RaftTls tls;
 
   /**
-   * @param addresses where the peers are; may change at any time
-   * @param opener opens the pure state machine of a group on the store
-   * @param security how the nodes know each other
+   * @param addresses the peers' addresses; may change at any time
+   * @param opener opens a group's state machine on the store
+   * @param security how the nodes authenticate each other
    */
   public RaftHost(
       RaftConfig config,
@@ -140,7 +140,7 @@ public final class RaftHost implements AutoCloseable {
                       id -> DivisionState.flushedIndex(server(), id),
                       leaderWatch.filter(),
                       tls))
-              // The default formats, which must never happen to a log that is there.
+              // The default option formats the storage, which would wipe an existing log.
               .setOption(RaftStorage.StartupOption.RECOVER)
               .build();
     } catch (IOException e) {
@@ -157,7 +157,7 @@ public final class RaftHost implements AutoCloseable {
     return server;
   }
 
-  /** Starts the server with the groups of earlier runs, and the checkpoints. */
+  /** Starts the server with the groups found on disk, and starts the checkpoints. */
   public void start() {
     try {
       tls.start(() -> PeerConnections.replace(server));
@@ -172,7 +172,7 @@ public final class RaftHost implements AutoCloseable {
     durableIndexes.start();
   }
 
-  /** How many groups run; rises while the server starts. */
+  /** How many groups are running. Increases while the server starts. */
   public OpenRaftGroups opened() {
     return DivisionState.opened(server);
   }
@@ -191,17 +191,17 @@ public final class RaftHost implements AutoCloseable {
     return List.copyOf(replicas.keySet());
   }
 
-  /** How many groups this node is to hold: what is opened from now on gets its share of memory. */
+  /** Sets the expected group count, which sizes the memory of groups opened from now on. */
   public void expectGroups(int groups) {
     RatisSettings.divide(properties, config, groups);
   }
 
-  /** Who the members of the groups are, and how to change them. */
+  /** Reads and changes the groups' membership. */
   public RaftMembership members() {
     return members;
   }
 
-  /** How replicas here are given up, and opened again. */
+  /** Deletes and reopens local replicas. */
   public ReplicaCopies copies() {
     return copies;
   }
@@ -212,10 +212,10 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
-   * Makes this node a member of a new group; with no peers it has no vote and waits until the
-   * group's leader lets it in. Done already: nothing happens, but a founder that was stopped before
-   * its log had an entry is told its peers again: Ratis keeps them in the log only, and the group
-   * would never elect anyone if that befell a majority. What it voted stays.
+   * Adds a group to this node; idempotent. With no peers, the replica does not vote until the
+   * leader adds it. A founder that stopped with an empty log gets its initial configuration again,
+   * and keeps its vote. Ratis stores the configuration only in the log, so a majority of such
+   * founders could never elect a leader.
    *
    * @param recoveries how often the group was recovered from a single copy
    */
@@ -228,7 +228,7 @@ public final class RaftHost implements AutoCloseable {
       copies.giveUp(group);
     }
     if (isStillborn(group)) {
-      synchronized (rebuildSwitch) { // or it would be closed twice
+      synchronized (rebuildSwitch) { // prevents closing the group twice
         lifecycle.close(group);
         lifecycle.add(raftGroup, false);
       }
@@ -240,24 +240,27 @@ public final class RaftHost implements AutoCloseable {
     LOG.info("group added group={} recoveries={} peers={}", group, recoveries, peers);
   }
 
-  /** How often the group was recovered from a single copy, as far as this node has followed. */
+  /** How often the group was recovered from a single copy, as known to this node. */
   public int recoveries(long group) {
     return RaftGroupIds.recoveries(ids.of(group));
   }
 
   /**
-   * Makes this node the only member of a group of which it has a replica; see {@link
-   * SingleCopyRecovery}. A fault ends the process, whose next start does the rest.
+   * Makes the local replica the only member of its group; see {@link SingleCopyRecovery}. A failure
+   * stops the process, and the next start completes the recovery.
    *
-   * @param recoveries how often the group was recovered, this time included
+   * @param recoveries how often the group was recovered, including this time
    */
   public void recover(long group, int recoveries) {
-    synchronized (rebuildSwitch) { // against a removal, and against a rebuild
+    synchronized (rebuildSwitch) { // excludes removals and rebuilds
       if (recoveries <= recoveries(group)) {
-        return; // Done before.
+        return; // Already done.
       }
       RaftGroupId id = RaftGroupIds.toRatis(group, recoveries);
-      LOG.warn("this node becomes the only member group={} recoveries={}", group, recoveries);
+      LOG.warn(
+          "recovering a Raft group with this node as its only member group={} recoveries={}",
+          group,
+          recoveries);
       listener.rebuilding(group);
       try {
         lifecycle.close(group);
@@ -275,7 +278,7 @@ public final class RaftHost implements AutoCloseable {
     }
   }
 
-  /** Whether the group's replica here was stopped before its log had an entry, and its members. */
+  /** Whether the local replica was stopped with an empty log, and so has no configuration. */
   public boolean isStillborn(long group) {
     try {
       RaftServer.Division division = server.getDivision(ids.of(group));
@@ -288,9 +291,9 @@ public final class RaftHost implements AutoCloseable {
     }
   }
 
-  /** Closes the group's replica here and deletes its log. Not there: nothing happens. */
+  /** Closes the group's local replica and deletes its log. Does nothing if there is none. */
   public void removeGroup(long group) {
-    synchronized (rebuildSwitch) { // or it would open again what is gone
+    synchronized (rebuildSwitch) { // or a rebuild could reopen the removed group
       replicas.remove(group);
       removals.begin(group);
       lifecycle.remove(group);
@@ -300,14 +303,14 @@ public final class RaftHost implements AutoCloseable {
     LOG.info("group removed group={}", group);
   }
 
-  /** How far each group has been committed to the store, durable or not. */
+  /** Each group's last entry that was committed to the store, durable or not. */
   Map<Long, Applied> storedByGroup() {
     Map<Long, Applied> stored = new ConcurrentHashMap<>();
     adapters.forEach((group, adapter) -> stored.put(group, adapter.stored()));
     return stored;
   }
 
-  /** The store holds these durably: tell the groups, and let them purge their logs behind it. */
+  /** Notifies the groups that these entries are durable, and lets them purge their logs. */
   void durable(Map<Long, Applied> durable, long gapMin) {
     durable.forEach(
         (group, at) -> {
@@ -319,7 +322,7 @@ public final class RaftHost implements AutoCloseable {
     purge(gapMin);
   }
 
-  /** Lets the groups purge their logs whose last purge lies so many entries behind. */
+  /** Purges the log of each group whose last purge is at least {@code gapMin} entries behind. */
   void purge(long gapMin) {
     adapters.forEach(
         (group, adapter) -> {
@@ -335,14 +338,14 @@ public final class RaftHost implements AutoCloseable {
     checkpoints.run();
   }
 
-  /** From where replicas are rebuilt; before {@link #start}. Without it they wait. */
+  /** Sets the source for rebuilds, which wait until it is set. Call before {@link #start}. */
   public void rebuildFrom(RebuildSource source) {
     rebuilds.source(source);
   }
 
   /**
-   * The group's rows here turned out to be wrong: has its replica give up leading and serving, and
-   * rebuilds it from peers that are right, the best one first. Never blocks.
+   * Handles corrupt rows: the local replica stops leading and serving reads, and is rebuilt from
+   * the given intact peers, best first. Never blocks.
    */
   public void quarantine(long group, List<String> peers) {
     quarantine.begin(group, peers);
@@ -354,7 +357,7 @@ public final class RaftHost implements AutoCloseable {
     return adapter == null ? Applied.NONE : adapter.applied();
   }
 
-  /** Keeps the group's log from an entry on, for a replica that is rebuilt from here. */
+  /** Keeps the group's log from an index on, for a replica that is rebuilt from this node. */
   public void holdLog(long group, long token, long index, Duration atMost) {
     purgeLimit.hold(group, token, index, atMost);
   }
@@ -363,7 +366,7 @@ public final class RaftHost implements AutoCloseable {
     return peerId;
   }
 
-  /** Applies what is committed, and closes all groups; flushing the store is its owner's. */
+  /** Applies committed entries and closes all groups. The store's owner must flush the store. */
   @Override
   public void close() {
     tls.close();

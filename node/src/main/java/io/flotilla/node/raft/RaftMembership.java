@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Who is a member of the groups on this node, as Raft has it, and the change of one member at a
- * time, on the leader. Thread-safe; futures complete on Ratis's threads.
+ * Reads the Raft configuration of the groups on this node. On the leader, changes it by one member
+ * at a time. Thread-safe; futures complete on Ratis's threads.
  */
 public final class RaftMembership {
 
@@ -48,8 +48,8 @@ public final class RaftMembership {
   }
 
   /**
-   * Raft's index of the entry that made them members; negative while a change is not complete,
-   * which could still be lost with its leader.
+   * The Raft index of the current configuration. Negative while a change is incomplete, because it
+   * could still be lost if the leader fails.
    */
   public long index(long group) {
     try {
@@ -66,10 +66,10 @@ public final class RaftMembership {
   }
 
   /**
-   * Replaces a member by another one, which must have opened the group without members and is given
-   * everything before it counts. Fails when this node does not lead, when another change is under
-   * way, when the members are others meanwhile, and when the new one does not catch up; then
-   * nothing has changed, or the change is completed by the next leader.
+   * Replaces a member. The successor must have opened the group without members, and catches up
+   * before it votes. Fails if this node is not the leader, another change is in flight, the
+   * membership has changed meanwhile, or the successor does not catch up. After a failure, either
+   * nothing has changed or the next leader completes the change.
    */
   public CompletableFuture<Void> replace(long group, String gone, String successor) {
     List<String> now = of(group);
@@ -77,13 +77,13 @@ public final class RaftMembership {
         group, now, now.stream().map(peer -> peer.equals(gone) ? successor : peer).toList());
   }
 
-  /** Adds a member, under the same conditions. */
+  /** Adds a member, under the same conditions as {@link #replace}. */
   public CompletableFuture<Void> add(long group, String member) {
     List<String> now = of(group);
     return change(group, now, Stream.concat(now.stream(), Stream.of(member)).toList());
   }
 
-  /** Removes a member, which must not lead, under the same conditions. */
+  /** Removes a member that is not the leader, under the same conditions as {@link #replace}. */
   public CompletableFuture<Void> remove(long group, String member) {
     List<String> now = of(group);
     return change(group, now, now.stream().filter(peer -> !peer.equals(member)).toList());

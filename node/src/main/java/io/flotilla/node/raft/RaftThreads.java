@@ -20,13 +20,15 @@ final class RaftThreads extends ThreadGroup {
   @Override
   public void uncaughtException(Thread thread, Throwable fault) {
     if (metClosedLog(fault)) {
-      LOG.debug("thread {} ends with its group", thread.getName(), fault);
+      LOG.debug("thread {} stopped because its Raft log is closed", thread.getName(), fault);
     } else {
       super.uncaughtException(thread, fault);
     }
   }
 
-  /** The cause is where the log was closed; one that was never open has another cause. */
+  /**
+   * Whether the error comes from a closed log. A log that was never opened has a different cause.
+   */
   private static boolean metClosedLog(Throwable fault) {
     return fault instanceof IllegalStateException
         && fault.getCause() != null

@@ -10,14 +10,14 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bytes from protobuf to the copy of protobuf that Ratis has under another name, and back: the same
- * array under another wrapper, since neither ever changes it. Stateless.
+ * Converts byte strings between protobuf and Ratis' shaded copy of protobuf. The array is wrapped
+ * and not copied, since neither library modifies it. Stateless.
  */
 final class RatisByteStrings {
 
   private RatisByteStrings() {}
 
-  /** For Ratis. */
+  /** Converts to Ratis' shaded type. */
   static org.apache.ratis.thirdparty.com.google.protobuf.ByteString toRatis(ByteString bytes) {
     Array array = new Array(bytes.size());
     try {
@@ -29,7 +29,7 @@ final class RatisByteStrings {
         array.bytes(), array.from(), array.length());
   }
 
-  /** From Ratis. */
+  /** Converts from Ratis' shaded type. */
   static ByteString ofRatis(org.apache.ratis.thirdparty.com.google.protobuf.ByteString bytes) {
     RatisArray array = new RatisArray(bytes.size());
     try {
@@ -42,7 +42,7 @@ final class RatisByteStrings {
     return UnsafeByteOperations.unsafeWrap(found.bytes(), found.from(), found.length());
   }
 
-  /** Takes the array behind bytes that come in one piece; of several pieces it makes one. */
+  /** Captures the backing array of a contiguous byte string. Joins several pieces into one. */
   private static final class Array extends ByteOutput {
     private final int size;
     private byte @Nullable [] array;
@@ -108,7 +108,7 @@ final class RatisByteStrings {
     }
   }
 
-  /** The same, called by Ratis' protobuf. */
+  /** The same for Ratis' shaded protobuf. */
   private static final class RatisArray
       extends org.apache.ratis.thirdparty.com.google.protobuf.ByteOutput {
     private final Array to;

@@ -16,15 +16,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One rebuild of a group: pulls its rows from a peer into the staging, checks every chunk and the
- * sum. A stream that broke is gone on with; what does not agree is dropped and pulled again from
- * another peer. Confined to the thread that rebuilds.
+ * One rebuild of a group's replica. Fetches the rows from a peer into the staging area, and
+ * verifies every chunk and the totals. An interrupted stream is resumed. Data that fails a check is
+ * discarded and fetched again from another peer. Confined to the rebuild thread.
  */
 final class Rebuild implements RebuildSource.Sink {
 
   private static final Logger LOG = LoggerFactory.getLogger(Rebuild.class);
 
-  /** Attempts one after the other that brought nothing. */
+  /** Maximum consecutive attempts without progress. */
   private static final int VAIN_ATTEMPTS_MAX = 3;
 
   private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -42,7 +42,7 @@ final class Rebuild implements RebuildSource.Sink {
   private long toldNanos = started;
 
   /**
-   * @param minIndex the rows must hold the effects of this entry
+   * @param minIndex the copied rows must include the effects of this entry
    */
   Rebuild(long group, long minIndex, Staging staging, ByteRateLimiter pace) {
     this.group = group;
@@ -52,10 +52,10 @@ final class Rebuild implements RebuildSource.Sink {
   }
 
   /**
-   * Pulls until everything is staged; answers the last entry whose effects that holds.
+   * Fetches rows until all are staged. Returns the last entry that they include.
    *
-   * @param peers whom to ask, in this order and round again
-   * @throws RebuildSourceException after some attempts in vain
+   * @param peers the peers to try, round-robin in this order
+   * @throws RebuildSourceException after several attempts without progress
    */
   Applied pull(RebuildSource source, List<String> peers) {
     int turn = 0;
@@ -67,14 +67,14 @@ final class Rebuild implements RebuildSource.Sink {
         if (ended) {
           return at;
         }
-        throw new RebuildSourceException("the stream had no end");
+        throw new RebuildSourceException("the stream ended without an end marker");
       } catch (RebuildSourceException e) {
         if (Thread.currentThread().isInterrupted()) {
           throw e;
         }
-        LOG.info("rebuild is interrupted group={} peer={} why={}", group, peer, e.getMessage());
+        LOG.info("rebuild interrupted group={} peer={} why={}", group, peer, e.getMessage());
         if (totals.chunks() > before) {
-          vain = -1; // Goes on with the same stream; that there is an end is for the sender to see.
+          vain = -1; // Resume the same stream. The sender must ensure that it ends.
         } else {
           turn++;
         }
@@ -102,13 +102,14 @@ final class Rebuild implements RebuildSource.Sink {
   @Override
   public void started(long newToken, Applied newAt) {
     if (newAt.index() < minIndex) {
-      throw new RebuildSourceException("it has applied " + newAt + " only, not " + minIndex);
+      throw new RebuildSourceException(
+          "the peer applied " + newAt + ", but the rebuild needs index " + minIndex);
     }
     if (newToken != token) {
       startOver();
       token = newToken;
       at = newAt;
-      LOG.info("rebuild begins group={} at={} needed={}", group, at, minIndex);
+      LOG.info("rebuild begins group={} at={} minIndex={}", group, at, minIndex);
     }
   }
 
@@ -121,7 +122,7 @@ final class Rebuild implements RebuildSource.Sink {
     try {
       table = Table.valueOf(chunk.table());
     } catch (IllegalArgumentException e) {
-      throw new RebuildSourceException("it has a table that is not known here", e);
+      throw new RebuildSourceException("the peer sent an unknown table", e);
     }
     try {
       pace.take(chunk.block().size());
@@ -149,7 +150,7 @@ final class Rebuild implements RebuildSource.Sink {
     return new FlotillaException(ErrorReason.ERROR_REASON_CORRUPT_DATA, what);
   }
 
-  /** How much and how fast, for the log. */
+  /** The amount copied and the rate, for log messages. */
   String progress() {
     double seconds = (System.nanoTime() - started) / 1e9;
     double megabytes = totals.bytes() / MEGA;

@@ -10,28 +10,29 @@ import io.flotilla.node.store.WriteBatch;
 import java.nio.file.Path;
 
 /**
- * Replaces a group's rows with the staged ones, and restarts its Raft log after them. The group is
- * closed meanwhile and opened again, as after a crash, which it must stand anyway.
+ * The last step of a rebuild: replaces a group's rows with those copied from a peer. The Raft log
+ * then continues after the copy's applied index. The group is closed for this, and reopened in the
+ * same way as after a crash.
  *
  * <ol>
- *   <li>one write: the rows, the index up to which they go, and that the log is to be discarded
- *   <li>the log's files are deleted: all of it is older than the rows
- *   <li>one write: nothing is to be discarded any more; only then may the group be opened
+ *   <li>One write stores the rows, their applied index, and a marker to discard the log.
+ *   <li>The log's files are deleted, since all its entries are older than the rows.
+ *   <li>One write removes the marker. Only then may the group be opened.
  * </ol>
  *
- * Each step is durable before the next; {@link RaftLogFiles#finishDiscards} does the rest at the
- * next start. Ratis itself cannot open a log whose last file ends before the snapshot: it appends
- * to that file and finds a gap. A log that reaches beyond the rows is kept, and Ratis goes on with
- * it.
+ * Each step is durable before the next starts. After a crash, {@link RaftLogFiles#finishDiscards}
+ * completes the remaining steps at startup. Ratis cannot open a log whose last file ends before the
+ * snapshot: it appends to that file and finds a gap. A log with entries after the copy's applied
+ * index is kept, and Ratis continues it.
  */
 final class RebuildSwitch {
 
   /** The groups of the running server. */
   interface Divisions {
-    /** Hands leadership on if the replica here has it. Fails when it cannot. */
+    /** Transfers leadership away if the local replica is the leader. Throws if it cannot. */
     void follow(long group);
 
-    /** Fails when it is not here, or lacks what it would have to apply behind the rows. */
+    /** Throws if the replica is missing, or lacks the entries to apply after the copied rows. */
     void check(long group, Applied at);
 
     /** Closes the group. */
@@ -42,7 +43,7 @@ final class RebuildSwitch {
    * A group that was closed.
    *
    * @param logEnd the last entry that its log holds on disk
-   * @param reopen opens it on what the store and its log hold by then
+   * @param reopen reopens the group with the current contents of the store and its log
    */
   record Closed(long logEnd, Runnable reopen) {}
 
@@ -61,16 +62,17 @@ final class RebuildSwitch {
     this.listener = listener;
   }
 
-  /** Gives up leading, as a replica has to that is to be rebuilt. Fails when it cannot. */
+  /** Gives up leadership, which a replica must do before a rebuild. Throws if it cannot. */
   void follow(long group) {
     divisions.follow(group);
   }
 
   /**
-   * Switches; until the first write the group is as it was. A fault behind it ends the process,
-   * whose next start completes the switch: a group that stays closed would be found by nobody.
+   * Performs the switch. The group is unchanged until the first write. A failure after that write
+   * stops the process, and the next start completes the switch. Otherwise the group could stay
+   * closed unnoticed.
    */
-  synchronized void run(long group, Applied at, Staging staging) { // also against removal
+  synchronized void run(long group, Applied at, Staging staging) { // excludes removals too
     divisions.follow(group);
     divisions.check(group, at);
     listener.rebuilding(group);

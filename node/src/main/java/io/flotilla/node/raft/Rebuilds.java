@@ -30,10 +30,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rebuilds this node's replicas from peers when the entries that they miss are purged: the rows are
- * pulled beside those in use, then switched in one write. At most one rebuild for each group and
- * {@code raft.rebuilds-max} for the node; together they keep to {@code
- * raft.rebuild-bytes-per-second}. Threads {@code flotilla-rebuild}. Thread-safe.
+ * Rebuilds this node's replicas from peers when the entries that they lack have been purged. The
+ * copied rows are stored next to the live rows, and then replace them in one write. At most one
+ * rebuild runs per group, and {@code raft.rebuilds-max} per node. Together they are limited to
+ * {@code raft.rebuild-bytes-per-second}. They run on the {@code flotilla-rebuild} threads.
+ * Thread-safe.
  */
 final class Rebuilds implements AutoCloseable {
 
@@ -68,18 +69,18 @@ final class Rebuilds implements AutoCloseable {
     return closed.getCount() == 0;
   }
 
-  /** Deletes what was staged when an earlier run of this node ended. */
+  /** Deletes staged rows left by an earlier run of this node. */
   void dropLeftovers() {
     LogStaging.dropLeftovers(store);
   }
 
   /**
-   * Rebuilds a group unless that is being done already. Completes with the entry up to which it is
-   * rebuilt, on another thread; fails when no peer could give it. Never blocks.
+   * Starts a rebuild of a group, unless one is running. Completes on another thread with the last
+   * entry that the copy includes. Fails if no peer could supply it. Never blocks.
    *
-   * @param peers whom to ask, the best one first
-   * @param minIndex up to which entry it has to be rebuilt at least
-   * @param why for the log
+   * @param peers the peers to try, best first
+   * @param minIndex the copy must include at least this entry
+   * @param why the reason, for log messages
    */
   CompletableFuture<Applied> begin(long group, List<String> peers, long minIndex, String why) {
     RebuildSource from = source;
@@ -123,7 +124,7 @@ final class Rebuilds implements AutoCloseable {
   }
 
   /**
-   * The group's replica here is given up, and what is staged with it: nothing of it may be used.
+   * Invalidates a running rebuild and its staged rows, because the local replica is being deleted.
    */
   void outdate(long group) {
     if (running.containsKey(group)) {
@@ -150,7 +151,7 @@ final class Rebuilds implements AutoCloseable {
     boolean switched = false;
     try {
       Applied at = pull(rebuild, from, peers);
-      synchronized (rebuildSwitch) { // guards against a replica that is given up meanwhile
+      synchronized (rebuildSwitch) { // excludes a concurrent deletion of the replica
         if (outdated.contains(group)) {
           throw new RebuildSource.RebuildSourceException("group " + group + " has left this node");
         }
@@ -166,10 +167,10 @@ final class Rebuilds implements AutoCloseable {
     }
   }
 
-  /** Only pulling may be interrupted, never a switch. */
+  /** Fetches the rows. Only this phase may be interrupted, never the switch. */
   private Applied pull(Rebuild rebuild, RebuildSource from, List<String> peers)
       throws InterruptedException {
-    synchronized (pulling) { // guards against an interrupt that comes late
+    synchronized (pulling) { // guards against a late interrupt
       if (closed()) {
         throw new InterruptedException("closed");
       }
@@ -184,7 +185,7 @@ final class Rebuilds implements AutoCloseable {
     }
   }
 
-  /** Ends what pulls, and waits for what switches; the old state of the others is as it was. */
+  /** Interrupts fetches, which leaves their replicas unchanged. Waits for running switches. */
   @Override
   public void close() {
     closed.countDown();

@@ -41,8 +41,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A Raft group's replica on this node. Thread-safe. Futures complete on Ratis threads, those of
- * proposals on the thread that applies or on the JDK's timer: callbacks must only hand off.
+ * A Raft group's replica on this node. Thread-safe. Futures complete on Ratis threads; for
+ * proposals, on the apply thread or the JDK's timer. Callbacks must not block.
  */
 public final class Replica {
 
@@ -70,15 +70,15 @@ public final class Replica {
     return group;
   }
 
-  /** Within this time a follower hears of what its leader has committed, as a rule much sooner. */
+  /** A follower learns of its leader's commits within this time, usually much sooner. */
   public Duration heartbeat() {
     return config.heartbeat();
   }
 
   /**
-   * Proposes an entry; the caller fixes the order by calling from one thread at a time. Completes
-   * with the outcome, also when leadership was lost meanwhile and the next leader committed it, or
-   * fails with a {@link ProposalException} that says whether it may have happened.
+   * Proposes an entry. The caller sets the order by calling from one thread at a time. Completes
+   * with the outcome, even if leadership was lost and the next leader committed the entry.
+   * Otherwise fails with a {@link ProposalException} that says whether it may have been committed.
    */
   public CompletableFuture<ByteString> propose(ByteString command) {
     if (!isLeader()) {
@@ -93,14 +93,14 @@ public final class Replica {
   }
 
   /**
-   * Completes when this replica has applied what the leader had committed; on any replica. Fresh,
-   * but not linearizable: Ratis takes a confirmation by a majority for good as long as the commit
-   * index stands still, so a leader that is cut off without knowing still answers.
+   * Completes when this replica, leader or not, has applied all that the leader had committed. This
+   * is not linearizable: Ratis reuses a majority's confirmation while the commit index does not
+   * change. So a leader that has not yet noticed a network partition still responds.
    */
   public CompletableFuture<Void> readBarrier() {
     try {
       return submit(Message.EMPTY, RaftClientRequest.readRequestType()).thenApply(reply -> null);
-    } catch (RuntimeException e) { // Ratis 3.3.0 has no connection yet to a leader that is new.
+    } catch (RuntimeException e) { // Ratis 3.3.0 has no connection yet to a new leader.
       return CompletableFuture.failedFuture(e);
     }
   }
@@ -127,8 +127,8 @@ public final class Replica {
   }
 
   /**
-   * The division takes requests on the caller's thread; the server's own entry point would block it
-   * and hop twice. The division's class is hidden, the interface that it implements is not.
+   * The division accepts requests on the caller's thread. The server's entry point would block that
+   * thread and switch threads twice. The division's class is not public, but its interface is.
    */
   private RaftClientAsynchronousProtocol division() throws IOException {
     RaftServer.Division division = server.getDivision(id);
@@ -143,7 +143,7 @@ public final class Replica {
     Throwable fault = thrown != null || reply == null ? thrown : reply.getException();
     Throwable cause = fault != null && fault.getCause() != null ? fault.getCause() : fault;
     if (cause instanceof LeaderNotReadyException || cause instanceof LeaderSteppingDownException) {
-      // Refused before it was appended.
+      // Rejected before it was appended.
       throw new ProposalException(
           ProposalException.Kind.NOT_READY, "the leader is not ready", cause);
     }
@@ -151,7 +151,7 @@ public final class Replica {
       throw new ProposalException(
           ProposalException.Kind.THROTTLED, "too many entries are pending in the group", cause);
     }
-    // Also "not leader": it may have been appended before leadership was lost, and commit yet.
+    // Includes "not leader": the entry may have been appended earlier and may still commit.
     throw new ProposalException(
         ProposalException.Kind.UNKNOWN, "leadership was lost while the entry was in flight", cause);
   }
@@ -161,7 +161,7 @@ public final class Replica {
     return info != null && info.isLeader();
   }
 
-  /** It leads, and has applied an entry of its own term. */
+  /** Whether this replica is the leader and has applied an entry of its own term. */
   public boolean isLeaderReady() {
     DivisionInfo info = info();
     return info != null && info.isLeaderReady();
@@ -185,7 +185,7 @@ public final class Replica {
         leader == null ? "" : leader.toString());
   }
 
-  /** Negative when there is none. Ratis itself fails when it is asked while the group opens. */
+  /** The last applied index; negative if none. Ratis' own getter fails while the group opens. */
   private long lastApplied() {
     try {
       RaftServer.Division division = server.getDivision(id);
@@ -196,7 +196,7 @@ public final class Replica {
     }
   }
 
-  /** It is open here, but no member of its group: it has not been let in yet. */
+  /** Whether this replica is open but has not been added to its group yet. */
   public boolean isJoining() {
     try {
       RaftServer.Division division = server.getDivision(id);
@@ -208,8 +208,8 @@ public final class Replica {
   }
 
   /**
-   * It is open, and a member of its group by a change of members that is complete: one that is in
-   * flight could still be lost with its leader. Also false while its rows are switched.
+   * Whether this replica is open and a member by a completed membership change. A change in flight
+   * could still be lost with its leader. Also false while the replica's rows are being replaced.
    */
   public boolean isMember() {
     try {
@@ -224,7 +224,7 @@ public final class Replica {
     }
   }
 
-  /** Its state as a member of its group. */
+  /** This replica's membership state in its group. */
   public RaftMemberState memberState() {
     try {
       RaftServer.Division division = server.getDivision(id);
@@ -237,17 +237,17 @@ public final class Replica {
     }
   }
 
-  /** How complete its copy of the group is; null while it is closed. */
+  /** This replica's log position and known members; null while the replica is closed. */
   public @Nullable CopyState copy() {
     try {
       return DivisionState.copy(server.getDivision(id));
-    } catch (IOException | IllegalStateException e) { // Its log may be closed by Ratis itself.
+    } catch (IOException | IllegalStateException e) { // Ratis itself may have closed the log.
       LOG.trace("group {} is not open here", group, e);
       return null;
     }
   }
 
-  /** Its rows turned out to be wrong, and are being rebuilt. */
+  /** Whether this replica's rows were found to be wrong and are being rebuilt. */
   public boolean isQuarantined() {
     return quarantined;
   }
@@ -256,7 +256,7 @@ public final class Replica {
     quarantined = is;
   }
 
-  /** On the leader: the follower answered within the given time and has nearly everything. */
+  /** On the leader: whether the follower responded within the given time and is nearly in sync. */
   public boolean isCaughtUp(String follower, long withinMs, long entriesMax) {
     return followers().stream()
         .anyMatch(
@@ -266,7 +266,7 @@ public final class Replica {
                     && one.behindEntries() <= entriesMax);
   }
 
-  /** On the leader: its followers; none elsewhere. */
+  /** The followers if this replica is the leader; otherwise empty. */
   public List<Follower> followers() {
     DivisionInfo info = info();
     if (info == null || !info.isLeader()) {
@@ -274,7 +274,7 @@ public final class Replica {
     }
     LeaderInfoProto leader = LeaderInfo.of(info);
     long[] matches = info.getFollowerMatchIndices();
-    if (matches == null) { // It has just stopped leading.
+    if (matches == null) { // This replica has just lost leadership.
       return List.of();
     }
     int known = Math.min(matches.length, leader.getFollowerInfoCount());
@@ -301,14 +301,14 @@ public final class Replica {
     }
   }
 
-  /** Asks the leader here to hand leadership to a peer. True when it did. */
+  /** Asks the local leader to transfer leadership to a peer. True if it did. */
   public CompletableFuture<Boolean> transferLeadership(String peerId) {
     return transfer(RaftPeerId.valueOf(peerId))
         .handle(
             (reply, fault) -> {
               boolean done = fault == null && reply.isSuccess();
               if (!done && reply != null && isStuck(reply.getException())) {
-                LOG.warn("leader steps down after a transfer that failed group={}", group);
+                LOG.warn("leader steps down after a failed transfer group={}", group);
                 var unused = transfer(null);
               }
               return done;
@@ -316,8 +316,8 @@ public final class Replica {
   }
 
   /**
-   * In Ratis 3.3.0 a transfer that fails as soon as it begins, to a node killed just now, say,
-   * leaves the leader "stepping down", refusing every write, until somebody is elected.
+   * In Ratis 3.3.0, a transfer may fail immediately, for example if the target was just killed. The
+   * leader then stays "stepping down" and rejects every write until a leader is elected.
    */
   private boolean isStuck(@Nullable Throwable fault) {
     return fault instanceof TransferLeadershipException
@@ -327,9 +327,9 @@ public final class Replica {
   }
 
   /**
-   * Hands leadership on.
+   * Transfers leadership.
    *
-   * @param to null = to whoever is elected
+   * @param to the new leader; null for whichever replica is elected
    */
   private CompletableFuture<RaftClientReply> transfer(@Nullable RaftPeerId to) {
     try {
@@ -341,16 +341,16 @@ public final class Replica {
     }
   }
 
-  /** On the leader: the peer answers and has nearly everything, so it could lead soon. */
+  /** On the leader: whether the peer responds and is nearly in sync, so it could lead soon. */
   public boolean isCaughtUp(String follower) {
-    // To a new leader a dead peer looks freshly heard. But it has confirmed no entry at all.
+    // A new leader sees a dead peer as recently active. But that peer has acknowledged no entry.
     long behindMax = Math.min(BEHIND_ENTRIES_MAX, lastApplied());
     return isCaughtUp(follower, config.heardWithin().toMillis(), behindMax);
   }
 
   /**
-   * Hands leadership to a peer that has nearly everything, if this replica has it. Completes, after
-   * seconds at most, with whether this replica does not lead now.
+   * If this replica leads, transfers leadership to a peer that is nearly in sync. Completes within
+   * seconds, with true if this replica is not the leader then.
    */
   public CompletableFuture<Boolean> handOver() {
     if (!isLeader()) {
@@ -358,14 +358,14 @@ public final class Replica {
     }
     return followers().stream()
         .filter(one -> isCaughtUp(one.peer()))
-        .min(Comparator.comparingLong(Follower::heardMs)) // One that hangs was heard long ago.
+        .min(Comparator.comparingLong(Follower::heardMs)) // A hung peer last responded long ago.
         .map(one -> transferLeadership(one.peer()))
         .orElse(CompletableFuture.completedFuture(false))
         .completeOnTimeout(false, 2 * TRANSFER_TIMEOUT_MS, TimeUnit.MILLISECONDS)
         .thenApply(done -> !isLeader());
   }
 
-  /** Has Ratis take the adapter's snapshot, which writes nothing, and purge the log behind it. */
+  /** Makes Ratis take the adapter's snapshot, which writes nothing, and purge the log up to it. */
   void purge() {
     var unused =
         server

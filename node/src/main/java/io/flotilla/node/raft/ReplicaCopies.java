@@ -7,9 +7,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Discards replicas on this node whose groups continue elsewhere, and reopens those that Ratis
- * closed by itself. Each under the lock of the rebuilds, which switch replicas, too. Thread-safe;
- * blocks.
+ * Deletes a local replica when its Raft group has moved to other nodes, or was recovered from
+ * another node's replica. Also reopens replicas that Ratis closed by itself. Both operations run
+ * under the rebuild lock, because rebuilds also replace replicas. Thread-safe; blocks.
  */
 public final class ReplicaCopies {
 
@@ -35,13 +35,13 @@ public final class ReplicaCopies {
   }
 
   /**
-   * Gives up the replica here of a group that was recovered from another node's, and waits for that
-   * node to let this one in and to give it everything.
+   * Deletes the local replica of a group that was recovered from another node's replica. The new,
+   * empty replica waits for that node to add it and send it all data.
    */
   public void joinRecovered(long group, int recoveries) {
-    synchronized (rebuildSwitch) { // against a removal, and against a rebuild
+    synchronized (rebuildSwitch) { // excludes removals and rebuilds
       if (host.replica(group) != null && recoveries <= host.recoveries(group)) {
-        return; // Done before.
+        return; // Already done.
       }
       LOG.warn("discarding the local replica in favour of the recovered one group={}", group);
       listener.rebuilding(group);
@@ -54,41 +54,41 @@ public final class ReplicaCopies {
     }
   }
 
-  /** Deletes the replica here, log and rows, of a group that has moved to other nodes. */
+  /** Deletes the local replica (log and rows) of a group that has moved to other nodes. */
   public void leave(long group) {
-    synchronized (rebuildSwitch) { // likewise
+    synchronized (rebuildSwitch) { // excludes removals and rebuilds
       listener.rebuilding(group);
       try {
-        host.checkpoint(); // Or a start could find older metadata, by which it may begin the log.
+        host.checkpoint(); // Otherwise older metadata could make a restart bootstrap the log.
         giveUp(group);
       } finally {
         listener.rebuilt(group);
       }
     }
-    LOG.info("replica removed: its Raft group has moved group={}", group);
+    LOG.info("local replica removed: its Raft group has moved to other nodes group={}", group);
   }
 
   void giveUp(long group) {
     rebuilds.outdate(group);
     host.removeGroup(group);
-    host.checkpoint(); // Or the next start would take a new log for what is left of the old one.
+    host.checkpoint(); // Otherwise a restart would mistake a new log for a remnant of the old one.
   }
 
   /**
-   * Opens a replica again that Ratis closed by itself, as it does when the replica was replaced,
-   * sometimes before its vote is no longer needed. Open: nothing happens.
+   * Reopens a replica that Ratis closed by itself. Ratis does that when the replica is replaced,
+   * sometimes while its vote is still needed. Does nothing if the replica is open.
    */
   public void reopen(long group) {
     if (!isClosed(group)) {
-      return; // Without the lock, which a rebuild may hold for a while.
+      return; // Checked without the lock, which a rebuild may hold for a while.
     }
-    synchronized (rebuildSwitch) { // likewise
+    synchronized (rebuildSwitch) { // excludes removals and rebuilds
       if (isClosed(group)) {
-        LOG.info("replica is opened again group={}", group);
+        LOG.info("reopening a replica that Ratis closed group={}", group);
         listener.rebuilding(group);
         try {
           lifecycle.close(group).reopen().run();
-        } catch (RuntimeException e) { // Ratis has forgotten it then; the next start opens it.
+        } catch (RuntimeException e) { // Ratis has dropped the group; a restart opens it.
           listener.fatal("group " + group + " could not be opened again", e);
           throw e;
         } finally {

@@ -34,14 +34,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adapts a pure state machine to Ratis; the same class serves all machines. Applying runs on the
- * group's own Ratis thread, the only writer of the group's rows: each Raft entry is one atomic
- * write that also holds the applied index, then readers are shown it, then the proposer hears of
- * it. A command at or below the stored index is skipped, so replay after a crash is harmless. An
- * exception stops the replica: it must never be caught here.
+ * Adapts a pure state machine to Ratis; the same class serves all machines. Entries are applied on
+ * the group's own Ratis thread, the only writer of the group's rows. Each Raft entry is one atomic
+ * write that includes the applied index. After the write, the entry becomes visible to readers, and
+ * then the proposer is notified. A command at or below the stored index is skipped, so replay after
+ * a crash is harmless. An exception stops the replica and must never be caught here.
  *
- * <p>Its "snapshot" is the store itself: a snapshot index says up to which entry the store is
- * durable (see {@link Checkpoints}), nothing is written for it.
+ * <p>The Ratis "snapshot" is the store itself, so no snapshot file is written. The snapshot index
+ * is the entry up to which the store is durable (see {@link Checkpoints}).
  */
 final class StateMachineAdapter extends BaseStateMachine {
 
@@ -80,7 +80,7 @@ final class StateMachineAdapter extends BaseStateMachine {
   private void open() {
     Applied found = AppliedRow.of(store, group);
     if (found.term() > 0) {
-      // What the store holds when it is opened has been flushed: it is durable.
+      // The contents of a newly opened store have been flushed, so they are durable.
       stored = found;
       durable = found;
       snapshot = TermIndex.valueOf(found.term(), found.index());
@@ -97,7 +97,7 @@ final class StateMachineAdapter extends BaseStateMachine {
     getLifeCycle().startAndTransition(() -> {});
   }
 
-  /** Called while nobody else can change the term, so that it is the entry's. */
+  /** Called while the term cannot change, so the current term is the entry's term. */
   @Override
   public TransactionContext preAppendTransaction(TransactionContext trx) {
     RaftClientRequest request = trx.getClientRequest();
@@ -124,7 +124,7 @@ final class StateMachineAdapter extends BaseStateMachine {
     return CompletableFuture.completedFuture(Message.EMPTY);
   }
 
-  /** An entry that is not a command: the first one of a leader, its members. */
+  /** Called for an entry that is not a command, such as a leader's first entry with the members. */
   @Override
   public void notifyTermIndexUpdated(long term, long index) {
     proposals.reached(term);
@@ -142,7 +142,7 @@ final class StateMachineAdapter extends BaseStateMachine {
       AppliedRow.put(batch, group, at, false);
       store.commit(batch);
     } catch (CorruptStoreException e) {
-      // The node's next start has the others rebuild it; this one cannot go on.
+      // This process cannot continue. After a restart, the store is rebuilt from other nodes.
       store.giveUp(String.valueOf(e.getMessage()));
       listener.fatal("an entry of group " + group + " met damaged rows in the store", e);
       throw e;
@@ -160,32 +160,36 @@ final class StateMachineAdapter extends BaseStateMachine {
     return outcome;
   }
 
-  /** What has been applied and committed to the store, durable or not. */
+  /** The last entry that was applied and committed to the store, durable or not. */
   Applied stored() {
     return stored;
   }
 
-  /** The same, with the entries behind it that change nothing in the store. */
+  /** Like {@link #stored}, but includes later entries that change nothing in the store. */
   Applied applied() {
     TermIndex at = getLastAppliedTermIndex();
     return at.getTerm() == 0 ? Applied.NONE : new Applied(at.getTerm(), at.getIndex());
   }
 
-  /** The store has been flushed since it held this, or an older one before a rebuild. */
+  /**
+   * Records that the store is flushed up to this entry. A value from before a rebuild may be older,
+   * and is then ignored.
+   */
   void durable(Applied at) {
     if (at.index() > durable.index()) {
       durable = at;
     }
   }
 
-  /** How far the last snapshot lies behind what is durable. */
+  /** How many entries the last snapshot is behind the last durable entry. */
   long snapshotGap() {
     return durable.index() - snapshot.getIndex();
   }
 
   /**
-   * Names an entry up to which the log is purged; see {@link PurgeLimit}. None while the store has
-   * no word of the group: an idle group's only entry is its members, and nothing else tells them.
+   * Returns the index up to which the log is purged; see {@link PurgeLimit}. Returns no index while
+   * the store has nothing of the group. An idle group's only entry lists its members, and they are
+   * recorded nowhere else.
    */
   @Override
   public long takeSnapshot() throws java.io.IOException {
@@ -204,10 +208,10 @@ final class StateMachineAdapter extends BaseStateMachine {
   }
 
   /**
-   * The leader has purged entries that this replica lacks: it is rebuilt. By the time the future
-   * could complete well the group has been closed and opened anew, so it only ever fails, and then
-   * Ratis asks again. (Ratis's own way of going on, reloading within the open group, waits for ever
-   * when the leader changes to one that has purged less.)
+   * Rebuilds this replica, because the leader has purged entries that it lacks. The rebuild closes
+   * and reopens the group before the future could succeed. So Ratis only ever sees the future fail,
+   * and then calls again. (Ratis' own method is to reload within the open group. That hangs forever
+   * if leadership moves to a replica that has purged less.)
    */
   @Override
   public CompletableFuture<TermIndex> notifyInstallSnapshotFromLeader(
@@ -226,7 +230,7 @@ final class StateMachineAdapter extends BaseStateMachine {
         .begin(
             group,
             peers,
-            // An older copy would be followed by old members, among which this one may have been.
+            // After an older copy, old memberships would be replayed, and may include this replica.
             Math.max(first.getIndex() - 1, listener.votesFrom(group)),
             "the leader has purged entries that are missing here")
         .thenApply(at -> TermIndex.valueOf(at.term(), at.index()));
@@ -240,7 +244,7 @@ final class StateMachineAdapter extends BaseStateMachine {
 
   @Override
   public CompletableFuture<Message> query(Message request) {
-    // A barrier: by the time it is called, what was committed before the request has been applied.
+    // A read barrier: all entries committed before the request have been applied by now.
     return CompletableFuture.completedFuture(Message.EMPTY);
   }
 
@@ -281,7 +285,7 @@ final class StateMachineAdapter extends BaseStateMachine {
     }
   }
 
-  /** The store up to an index; there are no files to ship. */
+  /** A snapshot that represents the store up to an index. It has no files to transfer. */
   private record DurableState(TermIndex at) implements SnapshotInfo {
     @Override
     public TermIndex getTermIndex() {

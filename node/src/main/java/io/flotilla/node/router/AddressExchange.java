@@ -34,9 +34,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Exchanges addresses and status ({@link PeerReports}) with every other node each second. An
- * unreachable node is tried at all addresses that it ever had. So a node that moved is found, and a
- * cluster that moved finds itself before it has a leader. Works on a thread of its own, which never
- * waits.
+ * unreachable node is tried at all addresses that it ever had. So a node with a new address is
+ * found. Even if all addresses have changed, the nodes find each other before there is a leader.
+ * Runs on its own thread, which never blocks.
  */
 public final class AddressExchange implements AutoCloseable {
 
@@ -59,7 +59,7 @@ public final class AddressExchange implements AutoCloseable {
   private final AtomicBoolean twinTold = new AtomicBoolean();
   private final AtomicBoolean strangerTold = new AtomicBoolean();
 
-  /** Which nodes say that another process has this one's id. */
+  /** The nodes that report another process with this node's id. */
   private final Set<Integer> twinTellers = ConcurrentHashMap.newKeySet();
 
   private volatile long twinSince;
@@ -69,8 +69,9 @@ public final class AddressExchange implements AutoCloseable {
           "flotilla-addresses", "could not send this node's address to other nodes; retrying");
 
   /**
-   * @param recovery told how many recoveries of the metadata others have followed; closed with this
-   * @param reports told what others answer, and when they do not
+   * @param recovery receives the number of forced metadata recoveries that other nodes report;
+   *     closed with this object
+   * @param reports receives the responses of other nodes, and their failures to respond
    */
   public AddressExchange(
       Supplier<NodeIdentity> identity,
@@ -90,7 +91,10 @@ public final class AddressExchange implements AutoCloseable {
     this.channels = channels;
   }
 
-  /** Told once, on a thread of gRPC, that this node was removed from its cluster: it is to end. */
+  /**
+   * Sets the listener for this node's removal from its cluster. It is called once, on a gRPC
+   * thread. The node must then stop.
+   */
   public void whenRemoved(Runnable listener) {
     whenRemoved.set(listener);
   }
@@ -99,30 +103,30 @@ public final class AddressExchange implements AutoCloseable {
     Runnable listener = whenRemoved.getAndSet(null);
     if (listener != null) {
       LOG.warn(
-          "this node was removed from the cluster, and ends; with an empty folder it may join again"
-              + " as a new node");
+          "this node was removed from the cluster and exits; with an empty data folder it can"
+              + " join again as a new node");
       listener.run();
     }
   }
 
-  /** What tells this process from all others. */
+  /** The number that distinguishes this process from all others. */
   public long process() {
     return process;
   }
 
-  /** How long ago another node answered last; null: it has not since this one started. */
+  /** The time since a node last responded; null if it has not since this node started. */
   public @Nullable Duration silence(int node) {
     return reports.silence(node);
   }
 
-  /** This node's part when groups go on from single copies. */
+  /** This node's part in a forced recovery. */
   public Recovery recovery() {
     return recovery;
   }
 
   /**
-   * Refuses a node that is not in this cluster, and takes down where another one is. Answers where
-   * this one is, and whether the caller's id is taken.
+   * Records the caller's address, or rejects a node that is not in this cluster. Returns this
+   * node's address, and whether the caller's id is in use.
    */
   public HelloResponse.Builder answer(HelloRequest hello) {
     NodeIdentity self = identity.get();
@@ -139,8 +143,9 @@ public final class AddressExchange implements AutoCloseable {
         && !hello.getClusterId().equals(self.clusterId())
         && strangerTold.compareAndSet(false, true)) {
       LOG.warn(
-          "node {} of another cluster, {}, expects one of its nodes here. If this node was one, and"
-              + " its disk was lost: stop it, empty its folder, and start it by --join",
+          "node {} of another cluster, {}, expects one of its nodes at this address. If this node"
+              + " was in that cluster and lost its disk: stop it, empty its data folder, and"
+              + " start it with --join",
           hello.getNodeId(),
           hello.getClusterId());
     }
@@ -160,7 +165,10 @@ public final class AddressExchange implements AutoCloseable {
     return answer;
   }
 
-  /** Nodes join before they register, or formed the cluster; until there is one anybody may ask. */
+  /**
+   * Rejects a node that neither founded nor joined the cluster. Accepts any node until the cluster
+   * is formed.
+   */
   public void demandMember(int nodeId) {
     List<Integer> founders = identity.get().nodes();
     MetadataImage now = images.get();
@@ -174,7 +182,7 @@ public final class AddressExchange implements AutoCloseable {
     }
   }
 
-  /** Where all nodes are, as a configuration names them. */
+  /** The addresses of all nodes, in the format of the configuration. */
   public List<String> all() {
     return addresses.nodes().stream()
         .map(addresses::of)
@@ -183,7 +191,7 @@ public final class AddressExchange implements AutoCloseable {
         .toList();
   }
 
-  /** Says who a node is, and where. */
+  /** Builds a Hello request with a node's identity and address. */
   public static HelloRequest hello(NodeIdentity identity, AddressBook addresses) {
     return HelloRequest.newBuilder()
         .setNodeId(identity.nodeId())
@@ -193,13 +201,13 @@ public final class AddressExchange implements AutoCloseable {
         .build();
   }
 
-  /** Takes down what a node said of itself. */
+  /** Records the identity and address that a node reported. */
   private static void heard(
       int nodeId, String incarnation, NodeAddress address, AddressBook addresses) {
     addresses.put(nodeId + "." + incarnation, address(nodeId, address));
   }
 
-  /** The same, of one that answers. */
+  /** Records the identity and address from a node's response. */
   public static void heard(HelloResponse answer, AddressBook addresses) {
     heard(answer.getNodeId(), answer.getIncarnation(), answer.getAddress(), addresses);
   }
@@ -221,10 +229,10 @@ public final class AddressExchange implements AutoCloseable {
   }
 
   /**
-   * Begins; the cluster is formed.
+   * Starts the exchange, once the cluster is formed.
    *
-   * @param known the metadata as this node had it when it stopped: the others go by the same names,
-   *     most probably, and are where the configuration has them by now
+   * @param known the metadata from before this node stopped. The other nodes probably still have
+   *     the same peer ids, but the configured addresses are newer.
    */
   public void start(MetadataImage known) {
     for (NodeInfo node : known.nodes().values()) {
@@ -239,7 +247,7 @@ public final class AddressExchange implements AutoCloseable {
     return images.get().removed().contains(peerId);
   }
 
-  /** Who has not said hello yet has registered at least. */
+  /** Takes addresses from the metadata, for nodes that have not sent a Hello yet. */
   private void registered() {
     MetadataImage now = images.get();
     now.nodes().values().forEach(node -> addresses.suggest(node.peerId(), address(node)));
@@ -257,7 +265,7 @@ public final class AddressExchange implements AutoCloseable {
   private void greet(int nodeId, HelloRequest hello) {
     ClusterNode known = Objects.requireNonNull(addresses.of(nodeId));
     Set<ClusterNode> places = new LinkedHashSet<>(Set.of(known));
-    if (!silent.add(nodeId)) { // It did not answer the last time.
+    if (!silent.add(nodeId)) { // The previous attempt failed, too.
       reports.missed(nodeId);
       NodeInfo registered = images.get().node(nodeId);
       Stream.of(addresses.configured(nodeId), registered == null ? null : address(registered))
@@ -301,8 +309,9 @@ public final class AddressExchange implements AutoCloseable {
   }
 
   /**
-   * One that came while this process was not heard for a while. After a quick restart at another
-   * address the others remember this very node, for some seconds.
+   * Detects a second process that took this node's id while this one was unreachable. Waits before
+   * it logs, because after a quick restart at a new address, other nodes remember the old process
+   * for a few seconds.
    */
   private void watchForTwin(int nodeId, HelloResponse answer) {
     long now = System.nanoTime();
@@ -313,8 +322,8 @@ public final class AddressExchange implements AutoCloseable {
     } else if (now - twinSince > 2 * NodeProcesses.SILENT_MAX.toNanos()
         && twinTold.compareAndSet(false, true)) {
       LOG.error(
-          "another process has this node's id, at {}:{}: stop one of the two, and give each node an"
-              + " id and a data folder of its own",
+          "another process has this node's id, at {}:{}: stop one of the two, and give each node"
+              + " its own id and its own data folder",
           answer.getIdTakenAt().getHost(),
           answer.getIdTakenAt().getGrpcPort());
     }

@@ -14,7 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who coordinates a consumer group; its coordinator is made when it is first needed. Thread-safe.
+ * Finds the coordinator of a consumer group. A coordinator is created when it is first needed.
+ * Thread-safe.
  */
 public final class CoordinatorRoutes {
 
@@ -31,7 +32,7 @@ public final class CoordinatorRoutes {
     this.addresses = addresses;
   }
 
-  /** Whether a coordinator has been made, also if this node has not heard of it yet. */
+  /** Whether a coordinator has been created, even if the local metadata does not show it yet. */
   public CompletableFuture<Boolean> isMade(long coordinator) {
     return isKnown(coordinator)
         ? CompletableFuture.completedFuture(true)
@@ -41,7 +42,7 @@ public final class CoordinatorRoutes {
   private boolean isMade(long coordinator, @Nullable Throwable fault) {
     boolean known = isKnown(coordinator);
     if (!known && fault != null) {
-      // To say no would be to say that its groups have committed nothing.
+      // Returning false would imply that its consumer groups have no committed offsets.
       throw FlotillaException.notLeader(
           "whether coordinator " + coordinator + " is made is not known here yet", null);
     }
@@ -70,7 +71,7 @@ public final class CoordinatorRoutes {
     return channels.forSession(at.host(), at.grpcPort(), sessionToken);
   }
 
-  /** Makes the coordinator of a consumer group; completes at once when there is one. */
+  /** Creates the coordinator of a consumer group. Completes immediately if it exists. */
   public CompletableFuture<Void> make(String consumerGroup) {
     long coordinator = Coordinators.of(consumerGroup);
     if (isKnown(coordinator)) {
@@ -79,7 +80,7 @@ public final class CoordinatorRoutes {
     MetadataImage image = router.image();
     int expected = Math.min(REPLICAS, addresses.nodes().size());
     if (image.nodes().size() < expected) {
-      // It would get the replicas that it lacks only after a while.
+      // A coordinator created now would get its missing replicas only after a delay.
       return CompletableFuture.failedFuture(
           FlotillaException.notLeader(
               "coordinator " + coordinator + " waits for " + expected + " nodes to register",

@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the metadata which groups this node leads, so that every node and every watching client
- * knows where to go. All that differ go in one command. A hint, never relied on for safety: who
- * leads is Raft's to say. One thread.
+ * Reports to the metadata which Raft groups this node leads, so that all nodes and watching clients
+ * can route requests. All changes are sent in one command. The reported leader is only a hint,
+ * never relied on for safety: Raft decides who leads. Uses one thread.
  */
 public final class LeaderReports implements AutoCloseable {
 
@@ -40,7 +40,7 @@ public final class LeaderReports implements AutoCloseable {
     thread.repeat(Duration.ZERO, LOOK_EVERY, this::report);
   }
 
-  /** A role changed: report soon. Does not block. */
+  /** Schedules a report after a Raft role has changed. Does not block. */
   public void rolesChanged() {
     thread.execute(this::report);
   }
@@ -61,7 +61,7 @@ public final class LeaderReports implements AutoCloseable {
                 (outcome, fault) -> {
                   underWay.set(false);
                   if (fault == null) {
-                    rolesChanged(); // What changed while this report was in flight.
+                    rolesChanged(); // Report changes made while this report was in flight.
                   } else {
                     LOG.debug("could not report leaders; retrying", fault);
                   }

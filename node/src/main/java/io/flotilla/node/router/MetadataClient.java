@@ -25,8 +25,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs idempotent metadata commands on the metadata's leader, with retries until one is answered or
- * refused, or the timeout is over. Thread-safe; no thread waits.
+ * Runs idempotent metadata commands on the metadata leader. Retries a command until it succeeds, is
+ * rejected or times out. Thread-safe; non-blocking.
  */
 final class MetadataClient {
 
@@ -86,14 +86,14 @@ final class MetadataClient {
   }
 
   /**
-   * Why the call to a node failed. A refusal of the command or of this node's certificate is passed
-   * on. Everything else may pass, and is tried again.
+   * Converts the failure of a call to a node. A rejection of the command or of this node's
+   * certificate is passed on. All other errors may be temporary, and are retried.
    */
   static FlotillaException refusal(MetadataCommand command, int node, Throwable fault) {
     Status status = Status.fromThrowable(fault);
     ErrorReason reason =
         switch (status.getCode()) {
-          // A node with old metadata does not know those that joined since; the leader does.
+          // A node with stale metadata does not know nodes that joined later. The leader does.
           case INVALID_ARGUMENT ->
               command.hasRegisterNode() && command.getRegisterNode().getJoinsAbove() == 0
                   ? ErrorReason.ERROR_REASON_LEADER_UNKNOWN

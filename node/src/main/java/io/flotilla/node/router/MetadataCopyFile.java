@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The file in which an observer keeps its copy of the metadata: the rows, then their CRC-32C. A
- * node that has this file is an observer, and never founds the metadata's Raft group. Blocks.
+ * node that has this file is an observer, and never bootstraps the metadata's Raft group. Blocks.
  */
 public final class MetadataCopyFile {
 
@@ -43,7 +43,7 @@ public final class MetadataCopyFile {
     return copy.revision() > stored.revision() ? copy : stored;
   }
 
-  /** Empty when there is no file, or when it is damaged: the voters have all that it had. */
+  /** Empty if the file is missing or damaged. The voters still have all of its data. */
   MetadataCopy read() {
     if (!exists()) {
       return MetadataCopy.getDefaultInstance();

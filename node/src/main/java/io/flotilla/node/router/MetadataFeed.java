@@ -18,13 +18,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A voter's side of {@link MetadataObserver}: answers FetchMetadata, after a majority has confirmed
- * what is committed. Each revision is serialised once for all observers. Thread-safe; a call that
- * waits holds no thread.
+ * Runs on a voter and serves FetchMetadata calls from {@link MetadataObserver}. It responds only
+ * after a majority has confirmed the commit index. Each revision is serialised once for all
+ * observers. Thread-safe; a waiting call holds no thread.
  */
 public final class MetadataFeed {
 
-  /** For a newer revision. */
+  /** The longest time that a fetch waits for a newer revision. */
   static final Duration WAIT_MAX = Duration.ofMillis(500);
 
   private final RaftHost raft;
@@ -40,9 +40,9 @@ public final class MetadataFeed {
   }
 
   /**
-   * Answers an observer.
+   * Serves an observer's fetch.
    *
-   * @param executor reads the store
+   * @param executor runs reads of the store
    */
   public CompletableFuture<FetchMetadataResponse> fetch(
       FetchMetadataRequest request, Executor executor) {
@@ -59,7 +59,7 @@ public final class MetadataFeed {
         .thenApplyAsync(confirmed -> answer(request, replica.status()), executor);
   }
 
-  /** Completes with a newer revision, or after the longest wait. */
+  /** Completes when there is a newer revision, or after the maximum wait. */
   private CompletableFuture<Boolean> newerThan(long revision) {
     CompletableFuture<Boolean> newer = new CompletableFuture<>();
     Runnable look =

@@ -13,18 +13,18 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this node knows of the metadata's Raft group. A voter knows it from its own replica, an
- * observer from what a voter said last. Thread-safe.
+ * This node's view of the metadata's Raft group. A voter reads it from its own replica, an observer
+ * from the last response of a voter. Thread-safe.
  *
- * @param feed gives the metadata to observers
+ * @param feed serves the metadata to observers
  */
 public record MetadataGroup(
     RaftHost raft, MetadataImages images, MetadataObserver observer, MetadataFeed feed) {
 
-  /** For a fetch by an observer, which writes it to disk. */
+  /** The time allowed for an observer's fetch, including its write to disk. */
   private static final Duration FETCH_TIME = Duration.ofMillis(800);
 
-  /** The replica here, if it is what this node goes by. */
+  /** The local replica, if this node takes its metadata from it; otherwise null. */
   private @Nullable Replica replica() {
     Replica replica = raft.replica(RaftGroupIds.METADATA);
     return replica != null
@@ -33,7 +33,7 @@ public record MetadataGroup(
         : null;
   }
 
-  /** Who leads it. */
+  /** The route to the metadata leader. */
   Route leader(Router router) {
     Replica replica = replica();
     if (replica == null && !observer.isObserving()) {
@@ -54,13 +54,13 @@ public record MetadataGroup(
         : router.there(leader, term(), "the metadata");
   }
 
-  /** The term in which its leader leads. */
+  /** The term of the metadata leader. */
   public long term() {
     Replica replica = replica();
     return replica == null ? observer.heard().getTerm() : replica.status().term();
   }
 
-  /** Completes when this node has what the leader had committed by now. */
+  /** Completes when this node has all metadata that the leader has committed so far. */
   CompletableFuture<Void> catchUp() {
     Replica replica = replica();
     if (replica != null) {
@@ -72,13 +72,13 @@ public record MetadataGroup(
             FlotillaException.notLeader("the cluster is not formed yet", null));
   }
 
-  /** How long catching up takes at most while all is well. */
+  /** The longest time that catching up takes in a healthy cluster. */
   Duration catchUpTime() {
     Replica replica = replica();
     return replica == null ? FETCH_TIME : replica.heartbeat();
   }
 
-  /** The nodes whose votes count, in ascending order. */
+  /** The voters' node ids, in ascending order. */
   public List<Integer> voters() {
     List<String> members =
         observer.isObserving()
@@ -90,7 +90,7 @@ public record MetadataGroup(
         .toList();
   }
 
-  /** A peer's vote counts, or may be needed. An observer leaves the answer to the voters. */
+  /** Whether a peer's vote counts, or may be needed. An observer cannot know, and returns true. */
   public boolean mayNeed(String peerId) {
     return observer.isObserving()
         || raft.members().index(RaftGroupIds.METADATA) < 0

@@ -5,8 +5,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
 /**
- * The current metadata image of this node, and its listeners. Thread-safe. Listeners run on the
- * thread that applies, so they must pass their work to another thread.
+ * This node's current metadata image (an immutable snapshot of the metadata), and its listeners.
+ * Thread-safe. Listeners run on the thread that applies the metadata, so they must pass their work
+ * to another thread.
  */
 public final class MetadataImages implements Consumer<MetadataImage> {
 
@@ -15,7 +16,7 @@ public final class MetadataImages implements Consumer<MetadataImage> {
 
   @Override
   public void accept(MetadataImage next) {
-    synchronized (this) { // guards the order: never an older one after a newer one
+    synchronized (this) { // guards the order, so that an older image never follows a newer one
       if (next.revision() < image.revision()) {
         return;
       }
@@ -28,7 +29,7 @@ public final class MetadataImages implements Consumer<MetadataImage> {
     return image;
   }
 
-  /** Calls the listener after each new image; the returned Runnable ends that. */
+  /** Calls the listener after each new image. The returned Runnable unregisters it. */
   public Runnable listen(Runnable listener) {
     listeners.add(listener);
     return () -> listeners.remove(listener);

@@ -34,13 +34,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the metadata on a node that has no vote on it. Asks the metadata's leader again and again
- * for a newer copy ({@link MetadataFeed}), and writes that to disk before anybody sees it.
+ * Follows the metadata on a node that is not a voter. Polls the metadata leader for a newer copy
+ * ({@link MetadataFeed}), and writes it to disk before publishing it.
  *
- * <p>A voter that became an observer deletes its replica of the metadata once Raft has taken it
- * out. An observer that became a voter opens an empty replica, and goes on fetching until that is a
- * member and has caught up. So the node serves all the time. Thread-safe; answers are taken on a
- * thread of its own, which a node that never observes does not start.
+ * <p>A voter that became an observer deletes its replica of the metadata once it is removed from
+ * the Raft group. An observer that became a voter opens an empty replica, and keeps fetching until
+ * that replica is a member and has caught up. So the node serves without interruption. Thread-safe.
+ * Responses are handled on its own thread, which starts only if the node is ever an observer.
  */
 public final class MetadataObserver implements AutoCloseable {
 
@@ -50,7 +50,7 @@ public final class MetadataObserver implements AutoCloseable {
   private static final int COPY_BYTES_MAX = 64 << 20;
   private static final int ANY_NODE_EVERY = 4;
 
-  /** Between two fetches: changes that follow each other quickly share one copy. */
+  /** The pause between two fetches, so that changes in quick succession share one copy. */
   private static final Duration FETCH_INTERVAL = Duration.ofMillis(50);
 
   private static final GrowingPause PAUSE = new GrowingPause(50, 150);
@@ -63,7 +63,7 @@ public final class MetadataObserver implements AutoCloseable {
   private final MetadataCopyFile file;
   private final int nodeId;
 
-  /** Taken until the start, and while fetches follow each other. */
+  /** True before the start, and while the fetch loop runs. */
   private final AtomicBoolean busy = new AtomicBoolean(true);
 
   private volatile boolean observing;
@@ -100,10 +100,10 @@ public final class MetadataObserver implements AutoCloseable {
   }
 
   /**
-   * Publishes the stored copy, and begins to fetch if this node is an observer.
+   * Publishes the stored copy, and starts fetching if this node is an observer.
    *
-   * @param recoveries how often the metadata went on from a single copy, as other nodes say; a copy
-   *     of before that is not used
+   * @param recoveries the number of forced recoveries that other nodes report; a copy from before
+   *     the last one is not used
    */
   public void start(int recoveries) {
     if (recoveries() < recoveries) {
@@ -118,34 +118,36 @@ public final class MetadataObserver implements AutoCloseable {
     }
   }
 
-  /** Another node says that this one is an observer: asks a voter whether that is so. */
+  /** Checks with a voter whether this node is an observer. Called when another node reports so. */
   public void wake() {
     if (busy.compareAndSet(false, true)) {
       thread.execute(() -> follow(0));
     }
   }
 
-  /** This node gets the metadata by fetching, not by Raft. */
+  /** Whether this node gets the metadata by fetching instead of through Raft. */
   public boolean isObserving() {
     return observing;
   }
 
-  /** The index that the metadata's log here must reach before this node votes; -1 = any. */
+  /**
+   * The index that the local metadata log must reach before this node votes; -1 if there is none.
+   */
   public long votesFrom() {
     return copy.getVotesFrom() > 0 ? copy.getVotesFrom() : -1;
   }
 
-  /** How often the metadata went on from a single copy, by the copy here. */
+  /** The number of forced metadata recoveries, according to the local copy. */
   int recoveries() {
     return copy.getCounters().getRecoveries();
   }
 
-  /** What a voter said last; it names no leader while none answers. */
+  /** The last response from a voter. It names no leader while no voter responds. */
   FetchMetadataResponse heard() {
     return heard;
   }
 
-  /** Completes when this node has all that was committed to the metadata by now. */
+  /** Completes when this node has all metadata that has been committed so far. */
   CompletableFuture<Void> catchUp() {
     return fetch(false);
   }
@@ -189,8 +191,8 @@ public final class MetadataObserver implements AutoCloseable {
   }
 
   /**
-   * A voter, and now and then any node: the voters may be others by now. Rarely the leader that
-   * failed last: one that hangs would cost seconds each time.
+   * Picks a random voter, and occasionally any node, since the voters may have changed. Avoids the
+   * leader that failed last, since a hung node would cost seconds on each attempt.
    */
   private int anyVoter() {
     Random random = ThreadLocalRandom.current();
@@ -220,12 +222,12 @@ public final class MetadataObserver implements AutoCloseable {
       CompletableFuture<Void> taken) {
     try {
       FetchMetadataResponse answer = Objects.requireNonNull(Futures.getDone(call));
-      if (answer.getRevision() < revision) { // Lost nodes that came back, and know of no recovery.
+      if (answer.getRevision() < revision) { // A lost node came back and missed the recovery.
         taken.completeExceptionally(
             noAnswer(asked, "it has the old revision " + answer.getRevision()));
         return;
       }
-      if (answer.getRevision() >= copy.getCounters().getRevision()) { // Or it was overtaken.
+      if (answer.getRevision() >= copy.getCounters().getRevision()) { // Otherwise the copy is newer
         take(answer);
       }
       taken.complete(null);
@@ -248,7 +250,7 @@ public final class MetadataObserver implements AutoCloseable {
     boolean settled = answer.getMembersIndex() >= 0;
     boolean member = answer.getMembersList().contains(raft.peerId());
     boolean out = settled && !member && image.isObserver(nodeId);
-    // A recovery may have cut the log short.
+    // A recovery may have truncated the log.
     long votesFrom =
         out || (settled && answer.getMembersIndex() < copy.getVotesFrom())
             ? answer.getMembersIndex()
@@ -260,7 +262,7 @@ public final class MetadataObserver implements AutoCloseable {
     }
     heard = answer.toBuilder().clearCopy().build();
     if (!observing) {
-      LOG.info("node observes the metadata, without a vote");
+      LOG.info("node is an observer: it fetches the metadata from a voter");
       observing = true;
     }
     if (newer) {
@@ -270,8 +272,8 @@ public final class MetadataObserver implements AutoCloseable {
   }
 
   /**
-   * @param out Raft does not count on this node
-   * @param member Raft has let this node in
+   * @param out whether this node is an observer and no longer in the Raft configuration
+   * @param member whether this node is in the Raft configuration
    */
   private void changeRole(boolean out, boolean member, int recoveries) {
     NodeInfo self = images.get().node(nodeId);
@@ -285,16 +287,16 @@ public final class MetadataObserver implements AutoCloseable {
     } else if (member
         && replica.isMember()
         && MetadataReader.revision(store) >= copy.getCounters().getRevision()) {
-      raft.checkpoint(); // Or the next start could find older metadata than this node acted on.
+      raft.checkpoint(); // Otherwise a restart could find older metadata than this node used.
       file.delete();
       observing = false;
       copy = MetadataCopy.getDefaultInstance();
       heard = NOTHING;
-      LOG.info("node votes on the metadata");
+      LOG.info("node is now a voter in the metadata Raft group");
     }
   }
 
-  /** Waits for an answer that is being taken. */
+  /** Waits until the current response has been processed. */
   @Override
   public void close() {
     thread.finish();

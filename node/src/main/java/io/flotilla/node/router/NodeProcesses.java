@@ -9,14 +9,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which process each other node id belongs to. An id can be given to two processes by mistake, and
- * a node's disk can be copied; the second process must not act as that node, for it could vote a
- * second time. The one that is heard first keeps the id until it has been silent for some seconds.
- * Safe for use by several threads.
+ * Tracks, for each of the other nodes, which process owns its node id. Two processes can get the
+ * same id by mistake, or from a copied disk. The second process must not act as that node, since it
+ * could vote a second time. The process that is seen first keeps the id until it has been silent
+ * for some seconds. Thread-safe.
  */
 final class NodeProcesses {
 
-  /** Nodes say hello every second. */
+  /** Nodes send a Hello every second. */
   static final Duration SILENT_MAX = Duration.ofSeconds(5);
 
   private final Map<Integer, Heard> byId = new ConcurrentHashMap<>();
@@ -28,7 +28,7 @@ final class NodeProcesses {
       return incarnation.equals(other.incarnation) && address.equals(other.address);
     }
 
-    /** Who has the id when the next one is heard. */
+    /** Returns the process that owns the id after the next report: this one or the next one. */
     Heard or(Heard next) {
       return sameProcess(next) || next.at - at > SILENT_MAX.toNanos() ? next : this;
     }
@@ -39,8 +39,8 @@ final class NodeProcesses {
   }
 
   /**
-   * Where another process runs that has the caller's node id; null = there is none. One that only
-   * asks takes no id by that.
+   * The address of another process with the caller's node id; null if there is none. A caller that
+   * is still starting does not take ownership of the id.
    */
   @Nullable NodeAddress other(HelloRequest caller) {
     Heard now = new Heard(caller.getIncarnation(), caller.getAddress(), time.nanos());

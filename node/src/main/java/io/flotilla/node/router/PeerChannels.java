@@ -14,15 +14,16 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shared connection to each other node's client port, and a few for the sessions of members,
- * which are many and long. Thread-safe.
+ * The gRPC channels to the client ports of the other nodes. Each node has one shared channel, and a
+ * few more for the sessions of consumer group members, which are numerous and long-lived.
+ * Thread-safe.
  */
 public final class PeerChannels implements AutoCloseable {
 
   private static final long KEEP_ALIVE_SECONDS = 10;
   private static final long KEEP_ALIVE_TIMEOUT_SECONDS = 5;
 
-  /** A connection carries so many calls; a node more sessions. */
+  /** The number of session channels per node. One connection allows too few concurrent calls. */
   private static final int SESSION_LANES = 8;
 
   private final int messageBytesMax;
@@ -42,7 +43,7 @@ public final class PeerChannels implements AutoCloseable {
     return channel(host + ":" + port, host, port);
   }
 
-  /** One of the channels for sessions; the same key has the same one. */
+  /** One of the channels for sessions. The same key always gets the same channel. */
   ManagedChannel forSession(String host, int port, String key) {
     int lane = Math.floorMod(key.hashCode(), SESSION_LANES);
     return channel(host + ":" + port + "/" + lane, host, port);
@@ -57,8 +58,8 @@ public final class PeerChannels implements AutoCloseable {
         channels.computeIfAbsent(
             tls == null ? key : key + "/tls", missing -> open(host, port, tls, peer));
     if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
-      // Who asks again pauses by itself; gRPC's own pause would grow to two minutes, and a node
-      // that is back would be called lost for as long.
+      // Callers have their own backoff. gRPC's backoff would grow to two minutes, and a node that
+      // is back would appear unreachable for that long.
       channel.resetConnectBackoff();
     }
     return channel;
@@ -80,7 +81,7 @@ public final class PeerChannels implements AutoCloseable {
         .build();
   }
 
-  /** Nobody is to be called any more. */
+  /** Whether the channels are closed, so that no more calls may be made. */
   boolean closed() {
     return closed;
   }

@@ -22,9 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether calls to one other node's client port are encrypted. A node that enforces always
- * encrypts. One that observes begins in plain text, and learns from the answers what the other
- * takes. Thread-safe.
+ * Decides whether calls to one other node's client port are encrypted. A node that enforces
+ * security always encrypts. In the mode {@code observe} it starts in plaintext, and learns from the
+ * responses what the other node accepts. Thread-safe.
  */
 final class PeerEncryption implements ClientInterceptor {
 
@@ -62,8 +62,9 @@ final class PeerEncryption implements ClientInterceptor {
       security.peerModes().heard(address, mode);
     } else if (!warned.getAndSet(true)) {
       LOG.warn(
-          "the node at {} has security.mode {}, and this one {}: they cannot talk. To change the"
-              + " mode of a running cluster, first restart each node with observe",
+          "the node at {} has security.mode {}, but this node has {}: they cannot connect. To"
+              + " change the mode of a running cluster, first restart each node with security.mode"
+              + " observe",
           address,
           mode.word(),
           security.mode().word());
@@ -105,8 +106,7 @@ final class PeerEncryption implements ClientInterceptor {
       if (refused && !encrypted) {
         heard(Mode.ENFORCE);
       }
-      if (refused
-          && security.observes()) { // The next attempt is encrypted; no client must give up.
+      if (refused && security.observes()) { // Clients should retry: the next attempt is encrypted.
         super.onClose(Status.UNAVAILABLE.withDescription(status.getDescription()), new Metadata());
       } else {
         super.onClose(status, trailers);

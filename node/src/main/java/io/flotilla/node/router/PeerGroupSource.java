@@ -19,10 +19,13 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Pulls groups from other nodes. Thread-safe; a pull runs on the caller's thread. */
+/**
+ * Downloads snapshots of Raft groups from other nodes. Thread-safe; a download runs on the caller's
+ * thread.
+ */
 public final class PeerGroupSource implements RebuildSource {
 
-  /** A peer that gives nothing for so long is given up. */
+  /** A download fails if the peer sends nothing for this long. */
   private static final long SILENCE_SECONDS_MAX = 30;
 
   private final Router router;
@@ -57,7 +60,7 @@ public final class PeerGroupSource implements RebuildSource {
     }
   }
 
-  /** False after the end. */
+  /** Passes one message to the sink. Returns false after the last one. */
   private static boolean hand(StreamGroupResponse part, Sink sink) {
     switch (part.getPartCase()) {
       case START -> {
@@ -80,12 +83,12 @@ public final class PeerGroupSource implements RebuildSource {
         return false;
       }
       case PART_NOT_SET ->
-          throw new RebuildSourceException("it sent a part of a kind that is not known here");
+          throw new RebuildSourceException("the peer sent an unknown message type");
     }
     return true;
   }
 
-  /** What has come and was not taken yet: as much as was asked for. */
+  /** Buffers the messages that were received and not yet read, at most as many as requested. */
   private static final class Inbox
       implements ClientResponseObserver<StreamGroupRequest, StreamGroupResponse> {
 
@@ -94,7 +97,7 @@ public final class PeerGroupSource implements RebuildSource {
 
     private record Item(@Nullable StreamGroupResponse part, @Nullable Throwable fault) {}
 
-    // At most AHEAD parts and the end.
+    // Holds at most AHEAD messages and the end marker.
     private final BlockingQueue<Item> items = new LinkedBlockingQueue<>();
     private volatile @Nullable ClientCallStreamObserver<StreamGroupRequest> call;
 
@@ -113,7 +116,7 @@ public final class PeerGroupSource implements RebuildSource {
         throw new RebuildSourceException("the node stops", e);
       }
       if (item == null) {
-        throw new RebuildSourceException("nothing came for " + SILENCE_SECONDS_MAX + " s");
+        throw new RebuildSourceException("no data for " + SILENCE_SECONDS_MAX + " s");
       }
       StreamGroupResponse part = item.part();
       if (part == null) {

@@ -12,10 +12,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last report of each other node: its clock and its disk. Nodes report in their answers to
- * {@link AddressExchange}, which asks every second; whoever needs to know reads it here and asks
- * nobody. A node that is silent for a while counts as not full: it takes nothing anyway, and must
- * not stop the others. Thread-safe; never blocks.
+ * Caches the time and disk status that each of the other nodes last reported. Nodes report in their
+ * responses to {@link AddressExchange}, which polls every second. So readers of the cache need no
+ * remote call. The disk of a node that is silent for a while counts as not full. That node accepts
+ * no writes anyway, and must not block the others. Thread-safe; never blocks.
  */
 public final class PeerReports {
 
@@ -28,14 +28,14 @@ public final class PeerReports {
   private final Map<Integer, Report> last = new HashMap<>(); // guarded by this
 
   /**
-   * @param disks is told of them
+   * @param disks receives the reported disk statuses
    */
   public PeerReports(FullDisks disks, Time time) {
     this.disks = disks;
     this.time = time;
   }
 
-  /** A node answered. */
+  /** Records a node's response. */
   synchronized void heard(HelloResponse report) { // guards last
     last.put(report.getNodeId(), new Report(report.getTimeUnixMs(), time.nanos()));
     NodeDisk disk = report.getDisk();
@@ -48,7 +48,7 @@ public final class PeerReports {
             disk.getRefuseBelowBytes()));
   }
 
-  /** A node did not answer this time. */
+  /** Records that a node did not respond to this poll. */
   synchronized void missed(int node) { // guards last
     Duration silence = silence(node);
     if (silence != null && silence.compareTo(SILENT_AFTER) > 0) {
@@ -56,13 +56,13 @@ public final class PeerReports {
     }
   }
 
-  /** How long ago a node answered last; null: it has not since this one started. */
+  /** The time since a node last responded; null if it has not since this node started. */
   public synchronized @Nullable Duration silence(int node) { // guards last
     Report report = last.get(node);
     return report == null ? null : Duration.ofNanos(time.nanos() - report.nanos);
   }
 
-  /** What time it is by the clocks of the nodes that are heard, in milliseconds since 1970. */
+  /** The current time on each responsive node's clock, in milliseconds since 1970. */
   public synchronized Map<Integer, Long> clocks() { // guards last
     Map<Integer, Long> clocks = new HashMap<>();
     long now = time.nanos();

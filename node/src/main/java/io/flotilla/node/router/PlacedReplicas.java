@@ -8,7 +8,10 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** Compares this node's replicas with those that the metadata places here. Thread-safe. */
+/**
+ * Reports to {@link Readiness} which Raft groups the metadata assigns to this node, and the state
+ * of their local replicas. Thread-safe.
+ */
 record PlacedReplicas(Router router, RaftHost raft) implements Readiness.Replicas {
 
   @Override

@@ -7,9 +7,10 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Gives producers their identities. Anonymous ids come from blocks that this node takes from the
- * metadata, so that a thousand new producers cost one entry; what is left of a block is lost when
- * the node stops. Named ones ask the metadata each time, since their epoch must grow. Thread-safe.
+ * Assigns identities to producers. Ids of anonymous producers come from blocks that this node
+ * reserves in the metadata, so a thousand new producers cost one entry. The rest of a block is lost
+ * when the node stops. Named producers need a metadata command each time, since their epoch must
+ * increase. Thread-safe.
  */
 final class ProducerIds {
 

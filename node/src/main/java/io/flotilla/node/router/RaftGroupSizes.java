@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks all nodes how many bytes their Raft groups have stored. Blocks until the last one has
- * answered, for two seconds at most. Thread-safe.
+ * Queries all nodes for the stored bytes of their Raft groups. Blocks until all have responded, for
+ * at most two seconds. Thread-safe.
  */
 public record RaftGroupSizes(Router router, Recovery recovery)
     implements Supplier<Map<Long, RaftGroupBytes>> {
@@ -55,7 +55,7 @@ public record RaftGroupSizes(Router router, Recovery recovery)
     return sizes;
   }
 
-  /** Not one whose partitions are still being opened. */
+  /** Whether the replica has opened all of its partitions. */
   private boolean isWhole(GroupCopy copy) {
     RaftGroupInfo group = router.image().group(copy.getGroup());
     return group != null && copy.getPartitionsCount() >= group.partitions().size();

@@ -15,10 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides when {@code /ready} first answers 200, so that the next node may be taken down. By then
- * this node has heard from the metadata's leader. It is a permanent member of each Raft group that
- * was placed on it, and has caught up once with each leader. Topics created later and lost leaders
- * do not change the result. Checks on its own thread until then; reading the result is thread-safe.
+ * Decides when {@code /ready} first returns 200, which lets a rolling restart continue with the
+ * next node. By then this node has been in contact with the metadata leader. It is a committed
+ * member of each Raft group that is assigned to it, and has caught up once with each leader. Topics
+ * created later and lost leaders do not change the result. Checks on its own thread until the node
+ * is ready; reading the result is thread-safe.
  */
 public final class Readiness implements AutoCloseable {
 
@@ -26,47 +27,49 @@ public final class Readiness implements AutoCloseable {
   private static final Duration LOOK_EVERY = Duration.ofMillis(100);
 
   /**
-   * Any election is over by then. A replica that has data and still knows no leader has nobody to
-   * catch up with; waiting on, the nodes of a cluster that starts would wait for each other.
+   * Any election has ended after this time. A replica with data that still knows no leader cannot
+   * catch up. If it kept waiting, the nodes of a starting cluster would wait for each other.
    */
   static final Duration ELECTION_MAX = Duration.ofSeconds(10);
 
-  /** Groups that are asked at once how far they are. */
+  /** The limit on Raft groups that are queried for their progress concurrently. */
   private static final int ASKED_MAX = 32;
 
-  /** Of one that does not answer. */
+  /** The timeout for a Raft group that does not respond. */
   private static final Duration ANSWER_MAX = Duration.ofSeconds(10);
 
   private static final String NO_METADATA = "starting: waits for the metadata's leader";
 
-  /** What this node has and should have. Thread-safe; never blocks. */
+  /** The replicas that this node has and should have. Thread-safe; never blocks. */
   interface Replicas {
-    /** Completes when this node has applied what the metadata's leader had committed by now. */
+    /** Completes when this node has applied all that the metadata leader has committed so far. */
     CompletableFuture<Void> hearMetadata();
 
-    /** The groups that the metadata places here, its own included on a voter. */
+    /**
+     * The Raft groups that are assigned to this node. On a voter, this includes the metadata group.
+     */
     Set<Long> placed();
 
     RaftMemberState memberState(long group);
 
-    /** It is a member, and nothing could take that back. */
+    /** Whether this node is a member of the group, and that can no longer be rolled back. */
     boolean isMember(long group);
 
-    /** Completes when the replica has applied what the group's leader had committed by now. */
+    /** Completes when the replica has applied all that the group's leader has committed so far. */
     CompletableFuture<Void> catchUp(long group);
   }
 
   private final Replicas replicas;
   private final Time time;
 
-  /** Groups that are not whole yet. Confined to the thread, as all that follows. */
+  /** Groups that have not caught up yet. Confined to the thread, like all fields below. */
   private final Set<Long> missing = new HashSet<>();
 
   private final Set<Long> asked = new HashSet<>();
   private final Map<Long, Long> leaderlessSince = new HashMap<>();
   private boolean asksMetadata;
 
-  /** How many groups were placed here when the metadata was heard; negative until then. */
+  /** The number of groups assigned here when the metadata caught up; negative until then. */
   private int all = -1;
 
   private Runnable whenReady = () -> {};
@@ -80,22 +83,22 @@ public final class Readiness implements AutoCloseable {
     this.time = time;
   }
 
-  /** Tells there, once. Before start. */
+  /** Sets a callback that runs once, when the node becomes ready. Call before start. */
   public void whenReady(Runnable told) {
     whenReady = told;
   }
 
-  /** Begins to look; this node finds itself in the metadata. */
+  /** Starts the checks. Called once this node is registered in the metadata. */
   void start() {
     thread.repeat(Duration.ZERO, LOOK_EVERY, this::look);
   }
 
-  /** What this node waits for, in words; empty = it is whole, or has been. */
+  /** Why this node is not ready; empty once it has become ready. */
   public String obstacle() {
     return obstacle;
   }
 
-  /** It has been whole since its start, and is a member, for good, of all groups placed here. */
+  /** Whether this node has become ready, and is a committed member of all groups assigned to it. */
   public boolean isSettled() {
     return obstacle.isEmpty() && replicas.placed().stream().allMatch(replicas::isMember);
   }
@@ -137,7 +140,7 @@ public final class Readiness implements AutoCloseable {
     } else if (memberState == RaftMemberState.LEADERLESS) {
       long since = leaderlessSince.computeIfAbsent(group, g -> time.nanos());
       if (time.nanos() - since >= ELECTION_MAX.toNanos()) {
-        LOG.warn("group has no leader to catch up with group={}", group);
+        LOG.warn("Raft group has no leader; readiness no longer waits for it group={}", group);
         missing.remove(group);
       }
     }
@@ -178,7 +181,7 @@ public final class Readiness implements AutoCloseable {
             .whenCompleteAsync(
                 (done, fault) -> {
                   next.accept(fault == null);
-                  if (fault == null) { // Otherwise it is asked again at the next look.
+                  if (fault == null) { // After a failure, the next check tries again.
                     look();
                   }
                 },

@@ -18,10 +18,11 @@ import java.util.Comparator;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * This node's part in a forced recovery after the loss of a majority. It reports how complete its
- * replicas are. It makes its copy of the metadata the only one when asked, or follows when another
- * node's copy was chosen. (What the metadata says of other groups is followed by {@link
- * PartitionSet}.) Thread-safe.
+ * This node's part in a forced recovery after the loss of a majority. It reports the log position
+ * and known members of each local replica. On request it makes this node the only member of the
+ * metadata's Raft group. If another node was chosen, this node rejoins the group and takes that
+ * node's metadata. The recovery of the other Raft groups is recorded in the metadata, and {@link
+ * PartitionSet} applies it. Thread-safe.
  */
 public final class Recovery implements AutoCloseable {
 
@@ -42,12 +43,12 @@ public final class Recovery implements AutoCloseable {
     this.partitions = partitions;
   }
 
-  /** How often the metadata went on from a single copy, as far as this node has followed. */
+  /** The number of forced metadata recoveries that this node has applied. */
   public int metadataRecoveries() {
     return Math.max(raft.recoveries(RaftGroupIds.METADATA), metadata.observer().recoveries());
   }
 
-  /** How complete the copies here are. */
+  /** The log position and known members of each local replica. */
   public DescribeGroupsResponse copies() {
     MetadataImage image = metadata.images().get();
     DescribeGroupsResponse.Builder copies =
@@ -87,7 +88,7 @@ public final class Recovery implements AutoCloseable {
         .build();
   }
 
-  /** Makes this node the only member of the metadata's group. Blocks for moments. */
+  /** Makes this node the only member of the metadata's Raft group. Blocks briefly. */
   public void recoverMetadata(int recoveries) {
     if (raft.replica(RaftGroupIds.METADATA) == null) {
       throw new FlotillaException(
@@ -96,7 +97,7 @@ public final class Recovery implements AutoCloseable {
     raft.recover(RaftGroupIds.METADATA, recoveries);
   }
 
-  /** Another node has followed so many recoveries of the metadata. Never blocks. */
+  /** Handles another node's count of forced metadata recoveries. Never blocks. */
   void heard(int recoveries) {
     boolean behind = recoveries > raft.recoveries(RaftGroupIds.METADATA);
     boolean open = raft.replica(RaftGroupIds.METADATA) != null || interrupted;
@@ -110,14 +111,14 @@ public final class Recovery implements AutoCloseable {
       raft.copies().joinRecovered(RaftGroupIds.METADATA, recoveries);
       interrupted = false;
     } catch (RuntimeException e) {
-      interrupted = true; // The old copy may be gone already.
+      interrupted = true; // The old copy may already be deleted.
       throw e;
     } finally {
       following.set(false);
     }
   }
 
-  /** Waits for what is being followed. */
+  /** Waits until a recovery in progress has been applied. */
   @Override
   public void close() {
     thread.finish();

@@ -46,7 +46,7 @@ public final class Registration implements AutoCloseable {
             .build();
   }
 
-  /** Returns when this node finds itself in the metadata, or is closed. */
+  /** Returns when this node appears in the metadata, or is closed. */
   public void await() throws InterruptedException {
     Runnable forget = router.onImage(this::look);
     look();
@@ -71,8 +71,8 @@ public final class Registration implements AutoCloseable {
   }
 
   /**
-   * After a crash this node's metadata may be older than what it had told last: it looks again when
-   * it has caught up.
+   * Checks the registration again after catching up. After a crash, the local metadata may be older
+   * than this node's last registration.
    */
   private void compare(int attempt) {
     var unused =
@@ -89,7 +89,7 @@ public final class Registration implements AutoCloseable {
                 });
   }
 
-  /** What the cluster decides stays as it is. */
+  /** This node's expected entry. Fields that the cluster controls keep their current values. */
   private NodeInfo expected(NodeInfo now) {
     return new NodeInfo(
         self.getNodeId(),

@@ -8,9 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns when nodes are configured to keep events for different times. Leaders remove events by
- * their own configuration, so a change of leader would remove more. Safe for use by several
- * threads.
+ * Warns when nodes have different retention settings. Leaders delete events by their own
+ * configuration, so a change of leader could delete more. Thread-safe.
  */
 final class RetentionCheck {
 
@@ -25,18 +24,21 @@ final class RetentionCheck {
             .formatted(topics.retentionTime(), topics.retentionBytes());
   }
 
-  /** What this node's configuration keeps, as it tells the others. */
+  /** This node's retention settings, as it reports them to other nodes. */
   String own() {
     return own;
   }
 
-  /** Compares what another node keeps, and warns once for each difference; empty = not said. */
+  /**
+   * Compares another node's retention settings, and warns once for each difference. An empty string
+   * means that the node did not report them.
+   */
   void heard(int nodeId, String other) {
     @Nullable String before = others.put(nodeId, other.isEmpty() ? own : other);
     if (!other.isEmpty() && !other.equals(own) && !other.equals(before)) {
       LOG.warn(
-          "node {} has {}, this one {}: retention depends on which node leads; use the "
-              + "same value on all",
+          "node {} has {}, but this node has {}: retention depends on which node leads; use the"
+              + " same value on all nodes",
           nodeId,
           other,
           own);

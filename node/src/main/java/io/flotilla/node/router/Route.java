@@ -11,15 +11,15 @@ public sealed interface Route {
   /** Another node. */
   record There(Leader leader) implements Route {}
 
-  /** Nobody that this node knows of, at the moment. */
+  /** No responsible node is currently known. */
   record Nowhere(String why) implements Route {}
 
   /**
-   * The node to which a call is passed on that this one cannot answer. Throws NOT_LEADER, which
-   * names that node, if the call must not be passed on, and LEADER_UNKNOWN if there is none.
+   * The node to forward a call to. Throws NOT_LEADER, which names that node, if the call must not
+   * be forwarded. Throws LEADER_UNKNOWN if there is no such node.
    *
-   * @param what is asked for, such as "partition orders-1"
-   * @param direct the call must not be passed on
+   * @param what the requested resource, such as "partition orders-1"
+   * @param direct whether forwarding is forbidden
    */
   default int nodeToAsk(String what, boolean direct) {
     if (this instanceof There there) {

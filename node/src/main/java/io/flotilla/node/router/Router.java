@@ -38,14 +38,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the node that is responsible for a partition or for the metadata: this one, or another.
- * Knows what Raft knows here first, then what the metadata says. Thread-safe.
+ * Uses the local Raft state first, then the metadata. Thread-safe.
  */
 public final class Router {
 
-  /** How long an unknown topic may wait for this node to hear of it, beyond a heartbeat. */
+  /** How long the lookup of an unknown topic may wait for metadata, in addition to a heartbeat. */
   private static final long REFRESH_SLACK_MS = 200;
 
-  /** Calls that may wait so at once: asking for what is not there must not hold up the others. */
+  /**
+   * How many calls may wait for metadata concurrently. Lookups of nonexistent topics must not block
+   * other calls.
+   */
   private static final int REFRESHES_MAX = 2;
 
   private static final Duration RETRY_AFTER = Duration.ofMillis(50);
@@ -95,15 +98,17 @@ public final class Router {
     return images.get();
   }
 
-  /** Calls the listener after each new image, on Raft's thread: hand off. */
+  /**
+   * Calls the listener after each new image. It runs on Raft's thread, so it must hand off work.
+   */
   public Runnable onImage(Runnable listener) {
     return images.listen(listener);
   }
 
   /**
-   * The topic of a name; topicId 0 = whichever has it. An unknown name, or an id newer than what
-   * this node has heard of, is looked up again after catching up with the metadata's leader; while
-   * that is not possible, nothing is said not to be there.
+   * Looks up a topic by name; topicId 0 matches any id. If the name is unknown, or the id is newer
+   * than the local one, catches up with the metadata leader and looks again. While this node cannot
+   * catch up, it never reports a topic as not found.
    */
   public TopicInfo topic(String name, long topicId) {
     TopicName.check(name);
@@ -131,12 +136,12 @@ public final class Router {
     return topic == null || (topicId != 0 && topic.topicId() != topicId);
   }
 
-  /** This node knows all that was committed to the metadata before it started. */
+  /** Whether this node has all metadata that was committed before it started. */
   public boolean isCaughtUp() {
     return caughtUp && image().revision() != 0;
   }
 
-  /** The metadata, for who is to be told of everything that there is. */
+  /** The metadata, for callers that need a complete listing. Catches up first if necessary. */
   public MetadataImage wholeImage() {
     if (!isCaughtUp()) {
       refresh();
@@ -144,7 +149,9 @@ public final class Router {
     return image();
   }
 
-  /** What was on its disk may be older than what this node had told before it stopped. */
+  /**
+   * Throws unless caught up: the metadata on disk may be older than what this node served before.
+   */
   private void demandCaughtUp() {
     if (!isCaughtUp()) {
       throw new FlotillaException(
@@ -153,10 +160,11 @@ public final class Router {
     }
   }
 
-  /** Waits, briefly, until this node has applied what the metadata's leader had committed. */
+  /** Waits briefly until this node has applied all that the metadata leader had committed. */
   public void refresh() {
     if (!refreshes.tryAcquire()) {
-      throw FlotillaException.throttled("many ask for what node " + nodeId + " lacks", RETRY_AFTER);
+      throw FlotillaException.throttled(
+          "too many requests are waiting for metadata on node " + nodeId, RETRY_AFTER);
     }
     try {
       long waitMs = metadataGroup.catchUpTime().toMillis() + REFRESH_SLACK_MS;
@@ -164,18 +172,18 @@ public final class Router {
       demandCaughtUp();
     } catch (ExecutionException | TimeoutException | InterruptedException e) {
       demandCaughtUp();
-      throw FlotillaException.notLeader("the metadata's leader does not say what there is", null);
+      throw FlotillaException.notLeader("cannot catch up with the metadata leader", null);
     } finally {
       refreshes.release();
     }
   }
 
-  /** Completes when this node has applied what the metadata's leader had committed by now. */
+  /** Completes when this node has applied all that the metadata leader has committed so far. */
   public CompletableFuture<Void> catchUp() {
     return metadataGroup.catchUp().thenRun(() -> caughtUp = true);
   }
 
-  /** A partition of the topic. An unknown one may be new, so it is looked up as topics are. */
+  /** A partition of the topic. An unknown one may be new, so the metadata is refreshed first. */
   public PartitionId partition(TopicInfo topic, int partition) {
     if (partition >= now(topic).partitionCount()) {
       refresh();
@@ -187,7 +195,7 @@ public final class Router {
     return Objects.requireNonNullElse(image().topic(topic.topicId()), topic);
   }
 
-  /** Who appends to the partition. */
+  /** The route to the partition's leader. */
   public Route leaderOf(PartitionId id) {
     RaftGroupInfo group = group(id);
     return group == null
@@ -196,7 +204,7 @@ public final class Router {
   }
 
   /**
-   * @param readyHere this node may serve as the group's leader
+   * @param readyHere whether this node can serve as the group's leader
    */
   Route leaderOf(RaftGroupInfo group, String what, BooleanSupplier readyHere) {
     Replica replica = raft.replica(group.group());
@@ -219,7 +227,7 @@ public final class Router {
         : there(group.leaderNode(), group.leaderTerm(), what);
   }
 
-  /** Who serves readers of the partition: this node if it can, else the leader, else a replica. */
+  /** The route for reading the partition: this node if it can, else the leader, else a replica. */
   public Route readerOf(PartitionId id) {
     if (readable(id) != null) {
       return new Route.Here();
@@ -240,14 +248,14 @@ public final class Router {
     return new Route.Nowhere("the replica of " + image().nameOf(id) + " is not open yet");
   }
 
-  /** Who leads the metadata. */
+  /** The route to the metadata leader. */
   public Route metadataLeader() {
     return metadataGroup.leader(this);
   }
 
   /**
-   * Another node that may know better who leads the metadata, a different one each time; for a node
-   * that has not been let in yet. Nowhere when there is no other node.
+   * Another node that may know the metadata leader, a different one each time. Used by a node that
+   * has not joined yet. Returns Nowhere if there is no other node.
    */
   Route metadataGuess() {
     List<Integer> others = addresses.nodes().stream().filter(node -> node != nodeId).toList();
@@ -258,17 +266,17 @@ public final class Router {
     return there(others.get(next), 0, "the metadata, perhaps");
   }
 
-  /** Whether this node is whole. */
+  /** This node's readiness check. */
   public Readiness readiness() {
     return readiness;
   }
 
-  /** How this node leaves. */
+  /** Delays this node's graceful shutdown. */
   public ShutdownDelay departure() {
     return departure;
   }
 
-  /** What this node knows of the metadata's Raft group. */
+  /** This node's view of the metadata Raft group. */
   public MetadataGroup metadataGroup() {
     return metadataGroup;
   }
@@ -288,28 +296,28 @@ public final class Router {
   }
 
   /**
-   * The partition, if it is hosted and open here. Not while it is being rebuilt: it may be far
-   * behind what its readers have seen.
+   * The partition, if it is hosted and open here. Null while it is being rebuilt, because it may be
+   * far behind what its readers have seen.
    */
   public @Nullable Partition local(PartitionId id) {
     Partition open = partitions.get(id);
     return open == null || open.joining() ? null : open;
   }
 
-  /** The same for readers: not while its rows are known to be wrong, either. */
+  /** Like {@link #local}, for readers: also null while its rows are known to be wrong. */
   public @Nullable Partition readable(PartitionId id) {
     Partition open = local(id);
     return open == null || open.quarantined() ? null : open;
   }
 
-  /** The groups of this node as other nodes take them. */
+  /** The exports through which other nodes copy this node's Raft groups. */
   public RaftGroupExports exports() {
     return partitions.exports();
   }
 
   /**
-   * Has this node's replica of a partition rebuilt from other nodes, the best one first. Answers
-   * before that is done.
+   * Starts to rebuild this node's replica of a partition from the given nodes, the best one first.
+   * Returns before the rebuild has finished.
    */
   public void rebuild(PartitionId id, List<Integer> from) {
     RaftGroupInfo group = group(id);
@@ -354,12 +362,12 @@ public final class Router {
     return proposer.propose(command);
   }
 
-  /** Runs a metadata command wherever the leader is, again until the timeout or this node's end. */
+  /** Runs a metadata command on the leader. Retries until the timeout or until this node stops. */
   public CompletableFuture<MetadataOutcome> propose(MetadataCommand command, Duration timeout) {
     return metadata.propose(command, timeout);
   }
 
-  /** An identity for a producer; an empty name = anonymous. */
+  /** An identity for a producer. An empty name means an anonymous producer. */
   public CompletableFuture<ProducerIdentity> openProducer(String name) {
     return producerIds.open(name);
   }

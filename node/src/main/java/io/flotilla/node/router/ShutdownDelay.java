@@ -23,32 +23,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delays a graceful shutdown until the replicas of other nodes have caught up. One may be
- * rebuilding from this node, and without both their groups have no majority. So nodes that are
- * restarted in turn, or all at the same moment, stop one after the other, and publishing goes on.
- * When all nodes are asked to stop, none waits. Nor is a node awaited that has been silent for
- * long. Blocks the thread that stops the node, which serves meanwhile.
+ * Delays a graceful shutdown until the replicas of other nodes have caught up. While another node
+ * rebuilds its replicas, stopping this node could leave Raft groups without a majority. So nodes
+ * that are restarted in turn, or at the same moment, stop one after the other, and publishing
+ * continues. When all nodes are asked to stop, none waits. It also does not wait for a node that
+ * has long been silent. Blocks the thread that stops the node; the node keeps serving meanwhile.
  */
 public final class ShutdownDelay {
 
   private static final Logger LOG = LoggerFactory.getLogger(ShutdownDelay.class);
   private static final Duration ASK_EVERY = Duration.ofMillis(200);
 
-  /** When all are being stopped they know it by then. */
+  /** The wait is logged after this time. By then, a shutdown of all nodes has been detected. */
   private static final Duration SAY_AFTER = Duration.ofSeconds(1);
 
-  /** One that hangs must not cost this node the time that it has to stop. */
+  /** A hung node must not use up this node's time for shutting down. */
   private static final Duration ANSWER_MAX = Duration.ofMillis(500);
 
-  /** Who was not seen to stop, and is silent for longer, is lost. */
+  /** A node that is unresponsive for longer counts as lost, unless it announced a shutdown. */
   private static final Duration SILENT_MAX = Duration.ofSeconds(25);
 
-  /** Without a leader of the metadata for so long nobody is let in: waiting would not help. */
+  /**
+   * Stop waiting after this long without a metadata leader, since no node can rejoin without one.
+   */
   private static final Duration LEADERLESS_MAX = Duration.ofSeconds(3);
 
   private final Router router;
 
-  /** Other nodes that were asked to stop, and have not come back. Confined to the thread. */
+  /** Other nodes that began to shut down, and have not come back. Confined to the thread. */
   private final Set<Integer> leaving = new HashSet<>();
 
   private volatile boolean begun;
@@ -58,20 +60,20 @@ public final class ShutdownDelay {
     this.router = router;
   }
 
-  /** This node was asked to stop. */
+  /** Whether this node's shutdown has begun. */
   public boolean begun() {
     return begun;
   }
 
-  /** It waits for nobody any more, so nobody may count on it. */
+  /** Whether this node has stopped waiting. Other nodes must then no longer rely on it. */
   public boolean isDecided() {
     return decided;
   }
 
   /**
-   * Returns when no other node needs this one any more, or after this time.
+   * Returns when no other node needs this one, or after the timeout.
    *
-   * @param silence how long ago another node answered last; null: it has not since the start
+   * @param silence the time since a node last responded; null if it has not since startup
    */
   public void await(Duration atMost, IntFunction<@Nullable Duration> silence) {
     begun = true;
@@ -84,15 +86,15 @@ public final class ShutdownDelay {
       if (!told && now - begin > SAY_AFTER.toNanos()) {
         told = true;
         LOG.warn(
-            "node stops when the replicas of others have caught up, in {} s at most " + "nodes={}",
+            "delaying shutdown for at most {} s until other replicas catch up nodes={}",
             atMost.toSeconds(),
             awaited);
       }
       ledAt = router.metadataLeader() instanceof Route.Nowhere ? ledAt : now;
       if (now - begin >= atMost.toNanos() || now - ledAt > LEADERLESS_MAX.toNanos()) {
         LOG.warn(
-            "node stops before the replicas of others have caught up: partitions may have "
-                + "no majority until it is back nodes={}",
+            "shutting down before other replicas have caught up: partitions may have no majority"
+                + " until this node is back nodes={}",
             awaited);
         decided = true;
         return;
@@ -108,8 +110,8 @@ public final class ShutdownDelay {
   }
 
   /**
-   * Asks again once the others can see that this node stops: one that decided at the same moment
-   * sees it, or is seen.
+   * Queries the other nodes again after making the decision visible. So if two nodes decide at the
+   * same time, at least one of them sees the other's decision.
    */
   private Set<Integer> decide(IntFunction<@Nullable Duration> silence) {
     Set<Integer> awaited = awaited(silence);
@@ -121,7 +123,7 @@ public final class ShutdownDelay {
     return awaited;
   }
 
-  /** The nodes that are not whole while this one is needed. */
+  /** The nodes that must catch up or come back before this one may stop. */
   private Set<Integer> awaited(IntFunction<@Nullable Duration> silence) {
     List<HelloResponse> others = ask();
     Set<Integer> away = new HashSet<>(router.image().nodes().keySet());
@@ -134,7 +136,7 @@ public final class ShutdownDelay {
         leaving.remove(other.getNodeId());
       }
     }
-    // Those that were lost before are not waited for, others that have left only if some stay.
+    // Do not wait for nodes that were already lost. Wait for stopped nodes only if some nodes stay.
     away.removeIf(node -> !leaving.contains(node) && !isShort(silence.apply(node)));
     if (leaving.containsAll(away) && others.stream().allMatch(HelloResponse::getLeaving)) {
       return Set.of(); // The whole cluster is being stopped.
@@ -166,8 +168,9 @@ public final class ShutdownDelay {
   }
 
   /**
-   * Of several nodes that are to stop the one with the lowest id goes first, and comes back; but
-   * before it one that is not whole, for nobody misses that.
+   * Whether this node can rely on the other one staying up. If several nodes are stopping, the one
+   * with the lowest id restarts first. A node that has not caught up goes even earlier, since no
+   * group depends on it.
    */
   private boolean stays(HelloResponse other) {
     return other.getSettled()
@@ -177,7 +180,7 @@ public final class ShutdownDelay {
             || !router.readiness().isSettled());
   }
 
-  /** The nodes of each Raft group with a replica here, the metadata's included. */
+  /** The nodes of each Raft group with a replica here, including the metadata group. */
   private Set<Set<Integer>> groups() {
     MetadataImage image = router.image();
     Set<Set<Integer>> groups = new HashSet<>();
@@ -187,9 +190,9 @@ public final class ShutdownDelay {
     return groups;
   }
 
-  /** Asks now: what was reported last may be of before a restart. */
+  /** Queries the other nodes now, since their cached reports may predate a restart. */
   private List<HelloResponse> ask() {
-    HelloRequest request = HelloRequest.getDefaultInstance(); // A removed node may ask, too.
+    HelloRequest request = HelloRequest.getDefaultInstance(); // Works for a removed node, too.
     List<ListenableFuture<HelloResponse>> asked = new ArrayList<>();
     for (int node : router.image().nodes().keySet()) {
       if (node != router.nodeId()) {

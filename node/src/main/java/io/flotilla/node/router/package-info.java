@@ -1,4 +1,6 @@
-/** Who answers for a partition or for the metadata: this node, or which other. Layer 4. */
+/**
+ * Request routing: finds the node that is responsible for a partition or for the metadata. Layer 4.
+ */
 @NullMarked
 package io.flotilla.node.router;
 

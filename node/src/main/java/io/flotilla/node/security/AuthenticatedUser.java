@@ -9,16 +9,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * The authenticated identity of a caller. Immutable.
  *
- * @param name of a user; one for whom others vouch begins with {@code oidc:}, {@code k8s:} or
- *     {@code cert:}
- * @param roles that came with the proof, beside those that the cluster has given
- * @param tokenId of one of the cluster's own tokens; else empty
- * @param until when the proof ends; null: not by itself
+ * @param name the user's name; for an external identity it begins with {@code oidc:}, {@code k8s:}
+ *     or {@code cert:}
+ * @param roles the roles from the credential, in addition to those that the cluster has granted
+ * @param tokenId the id of the token if the cluster issued it; otherwise empty
+ * @param until when the credential expires; null if it does not
  */
 public record AuthenticatedUser(
     String name, List<String> roles, String tokenId, @Nullable Instant until) {
 
-  /** The caller is not known, or no longer. */
+  /** The error for a caller whose credentials are unknown or no longer valid. */
   public static FlotillaException refusal(String message) {
     return new FlotillaException(ErrorReason.ERROR_REASON_UNAUTHENTICATED, message);
   }

@@ -33,9 +33,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the tokens (JWT, RFC 7519) of one identity provider. Keys come from the address in the
- * node's settings, never from a token. The thread {@code flotilla-keys} reads them every five
- * minutes, and when a token names a new one. While the provider is down, the last keys stay.
+ * Verifies the tokens (JWT, RFC 7519) of one identity provider. Keys come from the address in the
+ * node's settings, never from a token. The thread {@code flotilla-keys} fetches them every five
+ * minutes, and when a token names a new key. While the provider is down, the last keys stay in use.
  * Thread-safe.
  */
 final class IdentityProvider implements AutoCloseable {
@@ -43,14 +43,14 @@ final class IdentityProvider implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(IdentityProvider.class);
   private static final Duration READ_EVERY = Duration.ofMinutes(5);
 
-  /** Callers cannot make the node ask more often. */
+  /** Callers cannot make the node fetch the keys more often than this. */
   private static final Duration ASK_EVERY = Duration.ofSeconds(5);
 
   private static final Duration WAIT_MAX = Duration.ofSeconds(2);
   private static final int CLOCK_SKEW_SECONDS = 60;
   private static final int VERIFIED_MAX = 10_000;
 
-  /** Signatures by public keys alone: with HMAC, who knows the public key could sign. */
+  /** Only public-key signatures. With HMAC, anyone who knows the public key could sign a token. */
   private static final Set<JWSAlgorithm> ALGORITHMS =
       Set.of(
           JWSAlgorithm.RS256,
@@ -63,7 +63,9 @@ final class IdentityProvider implements AutoCloseable {
           JWSAlgorithm.ES384,
           JWSAlgorithm.ES512);
 
-  /** Keys, and the tokens that they have verified, by hash: a signature takes a millisecond. */
+  /**
+   * The keys, and a cache of verified tokens by hash. Verifying a signature takes a millisecond.
+   */
   private record Known(ProviderKeys keys, Cache<HashCode, AuthenticatedUser> verified) {}
 
   private final String url;
@@ -77,10 +79,10 @@ final class IdentityProvider implements AutoCloseable {
   private volatile @Nullable Known known;
   private volatile String fault = "";
 
-  /** When the last read began that succeeded. */
+  /** When the last successful read of the keys began. */
   private volatile long readNanos;
 
-  /** When tokens were first seen whose key is not known, by hash. */
+  /** When each token with an unknown key was first seen, by the token's hash. */
   private final Cache<HashCode, Long> firstSeenNanos =
       CacheBuilder.newBuilder()
           .maximumSize(VERIFIED_MAX)
@@ -88,7 +90,7 @@ final class IdentityProvider implements AutoCloseable {
           .build();
 
   /**
-   * @param user says who has a token with these claims, and until when
+   * @param user builds the user from a token's claims and expiry time
    */
   IdentityProvider(
       String url,
@@ -128,18 +130,18 @@ final class IdentityProvider implements AutoCloseable {
     }
   }
 
-  /** Why the keys were not read the last time; empty when they were. */
+  /** Why the last read of the keys failed; empty if it succeeded. */
   String fault() {
     return fault;
   }
 
-  /** As its tokens name it; null until it has answered. */
+  /** The issuer as it appears in tokens; null until the provider has responded. */
   @Nullable String issuer() {
     Known now = known;
     return now == null ? null : now.keys.issuer();
   }
 
-  /** Whose token it is; refuses one that is not valid. */
+  /** Returns the token's user. Rejects an invalid token. */
   AuthenticatedUser verify(SignedJWT token) {
     HashCode hash = Hashing.sha256().hashUnencodedChars(token.getParsedString());
     Known now = keysFor(token.getHeader().getKeyID(), hash);
@@ -155,7 +157,7 @@ final class IdentityProvider implements AutoCloseable {
     return proof;
   }
 
-  /** Keys that have this one, or that were read after the token was first seen. */
+  /** Returns keys that contain this key id, or that were read after the token was first seen. */
   private Known keysFor(@Nullable String keyId, HashCode token) {
     Known now = known;
     if (now != null && (keyId == null || now.keys.keys().getKeyByKeyId(keyId) != null)) {
@@ -176,12 +178,12 @@ final class IdentityProvider implements AutoCloseable {
     return now;
   }
 
-  /** Only the caller who makes the node ask waits for the answer. */
+  /** Fetches the keys. Only the caller that triggers the fetch waits for it. */
   private void ask() {
     long last = askedNanos.get();
     long now = time.nanos();
     if (now - last > ASK_EVERY.toNanos() && askedNanos.compareAndSet(last, now)) {
-      // A read that has not begun by then is dropped, so none pile up behind a slow one.
+      // A read that has not started by then is dropped, so reads do not queue behind a slow one.
       CompletableFuture.runAsync(this::read, thread)
           .completeOnTimeout(null, WAIT_MAX.toMillis(), TimeUnit.MILLISECONDS)
           .join();

@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The identity providers whose tokens are accepted: one of OpenID Connect, and Kubernetes. Each
- * puts its own prefix before names and roles, so nobody from outside can become one of the
+ * The identity providers whose tokens are accepted: one OpenID Connect provider, and Kubernetes.
+ * Each adds its own prefix to names and roles, so an external user cannot impersonate one of the
  * cluster's own users. Thread-safe.
  */
 public final class IdentityProviders implements AutoCloseable {
@@ -58,7 +58,7 @@ public final class IdentityProviders implements AutoCloseable {
     return new AuthenticatedUser(OIDC + name, each.map(role -> OIDC + role).toList(), "", until);
   }
 
-  /** A name with dots is a claim of its own, as with Auth0, or a path, as with Keycloak. */
+  /** A name with dots is either a single claim, as in Auth0, or a path, as in Keycloak. */
   private static @Nullable Object claim(Map<?, ?> claims, String name) {
     int dot = name.indexOf('.');
     return !claims.containsKey(name)
@@ -90,7 +90,7 @@ public final class IdentityProviders implements AutoCloseable {
     return token.startsWith("ey");
   }
 
-  /** Whose token it is; refuses one that is not valid. May wait two seconds for a new key. */
+  /** Returns the token's user. Rejects an invalid token. May wait two seconds for a new key. */
   public AuthenticatedUser verify(String token) {
     if (providers.isEmpty()) {
       throw AuthenticatedUser.refusal(

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The names and addresses under which a node may be called, for its certificate. Addresses are
- * looked up again and again, since a machine may get others. Stateless.
+ * The host names and addresses of a node, for its certificate. Addresses are looked up repeatedly,
+ * since they may change. Stateless.
  */
 final class NodeNames {
 
@@ -23,19 +23,18 @@ final class NodeNames {
 
   static Supplier<Set<String>> of(NodeConfig config) {
     if (config.security().clusterFile().isEmpty()) {
-      return Set::of; // It issues no certificate.
+      return Set::of; // Without a cluster file, the node issues no certificate.
     }
     String machine = machine();
     return () -> of(config, machine);
   }
 
-  /** Asked once: where DNS does not answer, this takes long, and connections would wait for it. */
+  /** This machine's name. Looked up only once, since unresponsive DNS would delay connections. */
   private static String machine() {
     try {
       return InetAddress.getLocalHost().getHostName();
     } catch (UnknownHostException e) {
-      LOG.info(
-          "this machine's own name is not known, so the certificate lacks it: {}", e.toString());
+      LOG.info("cannot resolve the local host name, so the certificate lacks it: {}", e.toString());
       return "localhost";
     }
   }
@@ -57,7 +56,7 @@ final class NodeNames {
     return names;
   }
 
-  /** Without the brackets of an IPv6 address. */
+  /** Removes the brackets of an IPv6 address. */
   private static String bare(String host) {
     return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;
   }

@@ -27,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's settings {@code security.*}, with the files and identity providers that they name.
+ * A node's {@code security.*} settings, with the files and identity providers that they name.
  * Thread-safe.
  */
 public final class NodeSecurity implements AutoCloseable {
@@ -35,9 +35,9 @@ public final class NodeSecurity implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeSecurity.class);
   private static final int METRICS_TOKEN_CHARS_MIN = 16;
   private static final String OPEN =
-      "security.mode is observe: everybody who reaches the node may still do everything";
+      "security.mode is observe: permissions are not enforced, so any client can do everything";
 
-  /** A certificate is warned of in the last tenth of its life; those who renew do so before. */
+  /** Warn in the last tenth of a certificate's lifetime. Normal renewal happens earlier. */
   private static final int LAST_PART = 10;
 
   private final Mode mode;
@@ -57,7 +57,7 @@ public final class NodeSecurity implements AutoCloseable {
     this(node.security(), NodeNames.of(node));
   }
 
-  /** That of a node whose mode is none. */
+  /** The settings of a node whose mode is none. */
   public static NodeSecurity none() {
     return new NodeSecurity(SecurityConfig.defaults(), Set::of);
   }
@@ -85,7 +85,7 @@ public final class NodeSecurity implements AutoCloseable {
         : NodeTls.of(Path.of(config.certificate()), Path.of(config.key()), Path.of(config.ca()));
   }
 
-  /** With what the node encrypts its connections; null where the mode is none. */
+  /** The node's TLS setup; null if the mode is none. */
   public @Nullable NodeTls tls() {
     return tls;
   }
@@ -99,14 +99,14 @@ public final class NodeSecurity implements AutoCloseable {
     return token;
   }
 
-  /** Says what is in force, and begins to read the keys of identity providers. */
+  /** Logs the effective settings, and starts reading the keys of identity providers. */
   public void start() {
     LOG.info("security mode={}", mode.word());
     warnings().forEach(warning -> LOG.warn("{}", warning));
     providers.start();
   }
 
-  /** Its path; empty: the node has none. */
+  /** The path of the cluster file; empty if the node has none. */
   public String clusterFile() {
     return clusterFile;
   }
@@ -115,12 +115,12 @@ public final class NodeSecurity implements AutoCloseable {
     return mode;
   }
 
-  /** Connections need not be encrypted, and refusals are only recorded. */
+  /** Whether the mode is observe: encryption is optional, and rejections are only recorded. */
   public boolean observes() {
     return mode == Mode.OBSERVE;
   }
 
-  /** Signs certificates of users; null: nobody does. */
+  /** The CAs that sign user certificates; null if there are none. */
   public @Nullable Supplier<Authorities> userCa() {
     return userCa;
   }
@@ -137,7 +137,7 @@ public final class NodeSecurity implements AutoCloseable {
     return peerModes;
   }
 
-  /** Whether a request with this header {@code Authorization} gets the metrics. */
+  /** Whether a request with this {@code Authorization} header may read the metrics. */
   public boolean mayReadMetrics(String header, String address) {
     if (tls == null) {
       return true;
@@ -161,7 +161,7 @@ public final class NodeSecurity implements AutoCloseable {
     return known || observes();
   }
 
-  /** What does not work, or soon will not: files that cannot be used, certificates that end. */
+  /** Current and upcoming problems: unusable files, and expiring certificates. */
   public List<String> faults() {
     List<String> faults = new ArrayList<>(providers.faults());
     Stream.of(userCa, metricsToken)
@@ -177,7 +177,7 @@ public final class NodeSecurity implements AutoCloseable {
     return faults;
   }
 
-  /** The faults, and that the node is still open. */
+  /** The {@link #faults}, and a warning if the node does not enforce security yet. */
   public List<String> warnings() {
     return Stream.concat(Stream.ofNullable(observes() ? OPEN : null), faults().stream()).toList();
   }

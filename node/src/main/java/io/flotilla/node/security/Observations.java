@@ -6,17 +6,17 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * What a node in the mode {@code observe} would have refused: the last {@value #KEPT_MAX} different
- * refusals. Thread-safe.
+ * Records the calls that a node in the mode {@code observe} would have rejected. Keeps the last
+ * {@value #KEPT_MAX} distinct rejections. Thread-safe.
  */
 public final class Observations {
 
-  /** Stands for callers who have not proved who they are. */
+  /** The user name for unauthenticated callers. */
   public static final String ANONYMOUS = "anonymous";
 
   private static final int KEPT_MAX = 500;
 
-  /** Who would be refused, and why. */
+  /** A caller that would be rejected, and the reason. */
   public record Observation(String user, String address, String message) {}
 
   private final Map<Observation, Instant> last = new LinkedHashMap<>(16, 0.75f, true);
@@ -33,7 +33,7 @@ public final class Observations {
     }
   }
 
-  /** When each was seen last. */
+  /** All observations, with the time when each was last seen. */
   public synchronized Map<Observation, Instant> all() { // guards last
     return new LinkedHashMap<>(last);
   }

@@ -7,10 +7,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The {@code security.mode} of the other nodes, as a node that observes has heard. Thread-safe. */
+/**
+ * The {@code security.mode} that each of the other nodes has reported. Used while this node is in
+ * the mode {@code observe}. Thread-safe.
+ */
 public final class PeerModes {
 
-  /** A node that is gone for good must not keep the others from encrypting. */
+  /** A node that is permanently gone must not keep the others from encrypting. */
   private static final Duration SILENT_MAX = Duration.ofSeconds(30);
 
   private record Heard(Mode mode, long nanos) {}
@@ -22,12 +25,15 @@ public final class PeerModes {
     this.time = time;
   }
 
-  /** The node at an address has answered. */
+  /** Records the mode that the node at an address reported. */
   public void heard(String address, Mode mode) {
     byAddress.put(address, new Heard(mode, time.nanos()));
   }
 
-  /** Some node is open, and none enforces: one that comes back open must not cut those off. */
+  /**
+   * Whether some node is in the mode none, and no node enforces. A node that comes back unsecured
+   * must not disconnect the enforcing nodes.
+   */
   public boolean needPlainText() {
     byAddress.values().removeIf(heard -> time.nanos() - heard.nanos > SILENT_MAX.toNanos());
     List<Mode> modes = byAddress.values().stream().map(Heard::mode).toList();

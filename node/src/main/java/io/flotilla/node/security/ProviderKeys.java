@@ -22,7 +22,7 @@ import javax.net.ssl.TrustManager;
 /**
  * The public keys of an identity provider, found by OpenID Connect Discovery 1.0. Immutable.
  *
- * @param issuer as its tokens name it
+ * @param issuer the issuer as it appears in the provider's tokens
  */
 record ProviderKeys(String issuer, JWKSet keys) {
 
@@ -41,7 +41,7 @@ record ProviderKeys(String issuer, JWKSet keys) {
         config.issuer(), JWKSet.parse(read(web, String.valueOf(found.get("jwks_uri")))));
   }
 
-  /** Asks the API server alone: the address that it names for its keys is often not reached. */
+  /** Queries only the API server, since the key address that it advertises is often unreachable. */
   static ProviderKeys ofKubernetes(SecurityConfig config) throws IOException, ParseException {
     Path account = Path.of(config.kubernetesAccounts());
     DefaultResourceRetriever web = web(account.resolve("ca.crt").toString());

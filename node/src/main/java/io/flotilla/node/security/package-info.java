@@ -1,6 +1,7 @@
 /**
- * What a node secures its ports with, whatever their protocol: certificates, identity providers,
- * and the record of what the mode {@code observe} would refuse. Start with {@code NodeSecurity}.
+ * Security for all of a node's ports, whatever their protocol: certificates, identity providers,
+ * and the record of calls that the mode {@code observe} would reject. Start with {@code
+ * NodeSecurity}.
  */
 @NullMarked
 package io.flotilla.node.security;

@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
  */
 public final class Keys {
 
-  /** Below every key. */
+  /** Sorts before every key. */
   public static final byte[] FIRST = {};
 
   private Keys() {}
@@ -29,7 +29,7 @@ public final class Keys {
         .array();
   }
 
-  /** Above every key that begins with a number which is not negative. */
+  /** Sorts after every key that starts with a non-negative number. */
   public static byte[] last() {
     return of(Long.MIN_VALUE);
   }

@@ -13,13 +13,13 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store in memory, for tests of everything above it. Thread-safe by one lock; a scan copies its
- * rows, so it is exact rather than fast. It forgets as a disk does: {@link #crash} is what a node
- * finds after its process died, which is what was flushed.
+ * An in-memory store, for tests of the layers above. Thread-safe, with one lock. A scan copies its
+ * rows, so it is correct but not fast. {@link #crash} simulates the death of the process: only
+ * flushed data survives.
  */
 public final class MemoryStore implements Store {
 
-  // Guarded by this, as is all else here.
+  // Guarded by this, like all other state here.
   private final Map<Table, NavigableMap<byte[], byte[]>> tables;
   private Map<Table, NavigableMap<byte[], byte[]>> flushed;
   private long bytesSinceFlush;
@@ -45,7 +45,7 @@ public final class MemoryStore implements Store {
     return to;
   }
 
-  /** A new store that holds what this one had flushed. */
+  /** Simulates a crash: returns a new store with only the data that this one had flushed. */
   public synchronized MemoryStore crash() {
     return new MemoryStore(flushed);
   }
@@ -117,11 +117,11 @@ public final class MemoryStore implements Store {
     return copy;
   }
 
-  /** Nothing to do: memory of deleted rows is free already. */
+  /** Does nothing: the memory of deleted rows is already free. */
   @Override
   public void reclaim(Table table, byte[] from, byte[] to, long bytes) {}
 
-  /** Nothing to do: it is never opened again. */
+  /** Does nothing: this store is never reopened. */
   @Override
   public void giveUp(String why) {}
 

@@ -9,8 +9,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of a store with a batch's changes over them, in one order. Confined to one thread.
- * Closing it closes the cursor below.
+ * Iterates in key order over the rows of a store, merged with the changes of a write batch.
+ * Confined to one thread. Closing it closes the underlying cursor.
  */
 final class MergedCursor implements View.Cursor {
 

@@ -9,20 +9,20 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write batch of every store: what was written lies in memory over a view of the store, until
- * the store takes it by {@link #writeTo}. Confined to one thread. Holds no native memory, so
- * forgetting to close it leaks nothing.
+ * The write batch of every store. It buffers writes in memory, on top of a view of the store, until
+ * the store collects them with {@link #writeTo}. Confined to one thread. Holds no native memory, so
+ * a batch that is not closed leaks nothing.
  *
- * <p>Only the last state is kept: a range clears the rows written before it, and a row written
- * after a range lies over it. Hence all ranges first, then all rows, gives the same as the calls in
- * their order.
+ * <p>Only the final state is kept. A range delete clears the rows written before it, and a row
+ * written later overrides the range. So applying all ranges first and then all rows has the same
+ * result as the calls in their original order.
  */
 public final class OverlayBatch implements WriteBatch {
 
-  /** What a row costs beside its bytes, about; so that many tiny rows are not free. */
+  /** The approximate overhead of a row, so that many tiny rows still count. */
   private static final int ROW_OVERHEAD_BYTES = 16;
 
-  /** Takes a batch's contents: all ranges before all rows. */
+  /** Receives a batch's contents: first all deleted ranges, then all rows. */
   public interface Sink {
     void deleteRange(Table table, byte[] from, byte[] to);
 
@@ -113,7 +113,7 @@ public final class OverlayBatch implements WriteBatch {
     if (changes == null || Arrays.compareUnsigned(from, to) >= 0) {
       return rows;
     }
-    // Copies, because writing goes on while the cursor walks.
+    // Copy the changes, because writes continue while the cursor iterates.
     TreeMap<byte[], byte @Nullable []> over = new TreeMap<>(changes.rows.subMap(from, to));
     List<Range> ranges = List.copyOf(changes.ranges);
     return new MergedCursor(
@@ -123,7 +123,7 @@ public final class OverlayBatch implements WriteBatch {
         backward);
   }
 
-  /** Hands over everything that was written. */
+  /** Passes all changes to the sink. */
   public void writeTo(Sink sink) {
     if (closed) {
       throw new IllegalStateException("write batch is closed: it was committed or given up before");

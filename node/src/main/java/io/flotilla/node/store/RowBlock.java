@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 import java.util.function.BiConsumer;
 
 /**
- * Rows on their way to another node, one behind the other in one array: length of the key, length
- * of the value (4 bytes each), key, value. Confined to one thread.
+ * Rows serialized into one array, for transfer to another node. Each row is: key length, value
+ * length (4 bytes each), key, value. Confined to one thread.
  */
 public final class RowBlock {
 
@@ -20,7 +20,7 @@ public final class RowBlock {
     return HEADER_BYTES + key.length - keyFrom + value.length;
   }
 
-  /** Adds a row, its key without its first bytes. */
+  /** Adds a row. The key's bytes before keyFrom are left out. */
   public void add(byte[] key, int keyFrom, byte[] value) {
     int keyLength = key.length - keyFrom;
     byte[] header =
@@ -43,10 +43,7 @@ public final class RowBlock {
     return bytes.toByteArray();
   }
 
-  /**
-   * Hands each row to the reader. Fails with an IllegalArgumentException when it is not such a
-   * block.
-   */
+  /** Passes each row to the consumer. Throws IllegalArgumentException if the block is malformed. */
   public static void read(ByteBuffer block, BiConsumer<byte[], byte[]> row) {
     ByteBuffer in = block.slice();
     while (in.hasRemaining()) {

@@ -1,12 +1,12 @@
 package io.flotilla.node.store;
 
 /**
- * The store as it was at one moment, while it is being written. Thread-safe. It keeps the store
- * from freeing what was replaced since: to be closed soon, and before the store is.
+ * A point-in-time view of the store, unaffected by later writes. Thread-safe. While it is open, the
+ * store cannot free overwritten data. Close it soon, and before the store.
  */
 public interface Snapshot extends View, AutoCloseable {
 
-  /** Done already: nothing happens. Its cursors may be closed later. */
+  /** A second call does nothing. The snapshot's cursors may be closed later. */
   @Override
   void close();
 }

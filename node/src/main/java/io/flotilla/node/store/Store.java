@@ -2,8 +2,8 @@ package io.flotilla.node.store;
 
 /**
  * A node's ordered key-value store. Committed batches are atomic and ordered, but only durable
- * after {@link #flush}: what was committed since may be lost by a crash, always as a suffix of
- * whole batches (the Raft log holds it and is replayed). Thread-safe.
+ * after {@link #flush}. A crash may lose the most recent unflushed batches, but never part of a
+ * batch. They are then replayed from the Raft log. Thread-safe.
  */
 public interface Store extends View, AutoCloseable {
 
@@ -15,32 +15,32 @@ public interface Store extends View, AutoCloseable {
    */
   void commit(WriteBatch batch);
 
-  /** What has been committed until now, for a reader that takes its time. Must be closed. */
+  /** A snapshot of all commits so far, for a long-running reader. Must be closed. */
   Snapshot snapshot();
 
-  /** Makes everything committed before the call durable, all tables at one point. Blocks. */
+  /** Makes all earlier commits durable, at the same point for all tables. Blocks. */
   void flush();
 
-  /** Bytes committed since the last flush, about: when to flush next. */
+  /** Approximate bytes committed since the last flush. Used to decide when to flush next. */
   long bytesSinceFlush();
 
   /**
    * Schedules a background compaction of a range to reclaim the disk space of deleted rows. Does
    * not block.
    *
-   * @param from the range in which much was deleted, from here
-   * @param to up to here, exclusive
-   * @param bytes how much was deleted there, about; {@link Long#MAX_VALUE} if nobody counted
+   * @param from the start of the range in which many rows were deleted
+   * @param to the end of the range, exclusive
+   * @param bytes the approximate bytes deleted there; {@link Long#MAX_VALUE} if unknown
    */
   void reclaim(Table table, byte[] from, byte[] to, long bytes);
 
   /**
-   * Gives the store up: what it holds cannot be trusted, and opening it again fails with {@link
-   * CorruptStoreException} until its files are gone. Goes on serving until it is closed.
+   * Marks the store as corrupt. Reopening it fails with {@link CorruptStoreException} until its
+   * files are deleted. The store keeps serving until it is closed.
    */
   void giveUp(String why);
 
-  /** How it is doing. Cheap enough for each second. */
+  /** The store's statistics. Cheap enough to call every second. */
   StoreStats numbers();
 
   @Override

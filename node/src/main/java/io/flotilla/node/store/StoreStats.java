@@ -3,13 +3,13 @@ package io.flotilla.node.store;
 /**
  * Statistics of a store, at one moment.
  *
- * @param stallMicros for how long writers were held back altogether, since it was opened
- * @param pendingCompactionBytes what compaction has still to rewrite, about
- * @param cacheBytes memory of cached blocks and of what is not yet flushed
- * @param cacheSizeBytes what that may grow to
- * @param tableBytes memory of open files' indexes beside it
- * @param fileBytes of all its files that are in use
- * @param jobs flushes and compactions that run now
+ * @param stallMicros total time of write stalls since the store was opened
+ * @param pendingCompactionBytes estimated bytes that compaction still has to rewrite
+ * @param cacheBytes memory used by cached blocks and unflushed data
+ * @param cacheSizeBytes the limit of that memory
+ * @param tableBytes additional memory used by the indexes of open files
+ * @param fileBytes total size of the files in use
+ * @param jobs running flushes and compactions
  */
 public record StoreStats(
     long stallMicros,
@@ -20,6 +20,6 @@ public record StoreStats(
     long fileBytes,
     long jobs) {
 
-  /** Of a store that has none to tell. */
+  /** For a store that has no statistics. */
   public static final StoreStats NONE = new StoreStats(0, 0, 0, 0, 0, 0, 0);
 }

@@ -5,8 +5,8 @@ public enum Table {
   /** How far each Raft group has been applied: group number (8) → AppliedState. */
   RAFT,
   /**
-   * Raft group (8), partition id (8) → nothing: what its log has a command of
-   * (core.log.CarriedPartitions).
+   * Raft group (8), partition id (8) → nothing: the partitions for which the group's log has a
+   * command (core.log.CarriedPartitions).
    */
   CARRIED,
   /** Partition id (8) → its place (8), if that is not the first one (core.log.LogPlace). */
@@ -25,11 +25,11 @@ public enum Table {
   KEYS,
   /** Place (8), first offset of a batch (8) → SupersededEvents, not yet removed from it. */
   SUPERSEDED,
-  /** Place (8), when it may go (8), offset of the tombstone (8) → its key. */
+  /** Place (8), when it may be deleted (8), offset of the tombstone (8) → its key. */
   TOMBSTONES,
-  /** Place (8), consumer group's name → OffsetState: how far the group is in the partition. */
+  /** Place (8), consumer group's name → OffsetState: the group's committed offset. */
   COMMITTED_OFFSETS,
-  /** Coordinator group (8), then as core.group.GroupKeys says: consumer groups and members. */
+  /** Coordinator group (8), then a key from core.group.GroupKeys: consumer groups and members. */
   GROUPS,
   /** The metadata group's own keys. */
   METADATA

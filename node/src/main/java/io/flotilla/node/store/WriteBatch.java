@@ -1,8 +1,8 @@
 package io.flotilla.node.store;
 
 /**
- * One atomic store write in the making; reads see it on top of the store. Confined to the thread
- * that made it. Ends by {@link Store#commit} or by close.
+ * Collects the changes of one atomic write. Reads see these changes on top of the store. Confined
+ * to the thread that created it. Ends with {@link Store#commit} or close.
  */
 public interface WriteBatch extends View, AutoCloseable {
 
@@ -14,7 +14,7 @@ public interface WriteBatch extends View, AutoCloseable {
   /** Deletes the rows with from ≤ key &lt; to. */
   void deleteRange(Table table, byte[] from, byte[] to);
 
-  /** Bytes gathered so far, about. */
+  /** The approximate bytes in the batch so far. */
   long bytes();
 
   @Override

@@ -1,6 +1,6 @@
 /**
- * The ordered key-value port: layer 0, pure. Tables enumerate the column families. Its two
- * implementations are store.MemoryStore and store.rocks.
+ * The interface of the ordered key-value store. Layer 0, pure. Table lists the column families. The
+ * two implementations are store.MemoryStore and store.rocks.
  */
 @NullMarked
 package io.flotilla.node.store;

@@ -1,8 +1,9 @@
 package io.flotilla.node.trace;
 
 /**
- * All names in a node's spans: those of OpenTelemetry's conventions for messaging at one version,
- * which are still "development", and our own, {@code flotilla.*}. A test holds them against it.
+ * The names used in a node's spans. They are either Flotilla's own ({@code flotilla.*}) or from one
+ * version of OpenTelemetry's messaging conventions. The conventions still have the status
+ * "development". A test checks the names against that version.
  */
 final class NodeSpanNames {
 

@@ -25,8 +25,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Spans to a collector, as OTLP over HTTP, on the library's own threads: gathered for a second, at
- * most {@link #QUEUE_MAX} of them; more, as when the collector does not answer, are dropped.
+ * Exports spans to a collector as OTLP over HTTP, on the library's own threads. Spans are batched
+ * for a second. At most {@link #QUEUE_MAX} are queued; more are dropped, for example when the
+ * collector does not respond.
  */
 final class OtlpTraces implements Traces {
 
@@ -71,7 +72,7 @@ final class OtlpTraces implements Traces {
     return Resource.create(attributes.build());
   }
 
-  /** As OpenTelemetry writes them in the environment: {@code name=value,name=value}, %-encoded. */
+  /** Parses OpenTelemetry's environment format: {@code name=value,name=value}, %-encoded. */
   private static Map<String, String> pairs(String variable) {
     Map<String, String> pairs = new LinkedHashMap<>();
     String text = System.getenv(variable);
@@ -143,7 +144,7 @@ final class OtlpTraces implements Traces {
         .startSpan();
   }
 
-  /** What has ended goes out, if the collector takes it within a second. */
+  /** Exports the finished spans, if the collector accepts them within a second. */
   @Override
   public void close() {
     provider.shutdown().join(CLOSE_MAX.toMillis(), TimeUnit.MILLISECONDS);

@@ -4,27 +4,27 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A W3C trace context, Level 1: whose trace, whose span, and whether anybody records it. Immutable.
+ * A W3C trace context, Level 1: the trace id, the span id and the sampled flag. Immutable.
  *
  * @param traceId 32 hexadecimal digits
  * @param spanId 16 hexadecimal digits
- * @param sampled the caller records its part
- * @param header the {@code traceparent} as it was given
- * @param state the {@code tracestate} that came with it; empty = none, or one too long to be kept
+ * @param sampled true if the caller records its part of the trace
+ * @param header the {@code traceparent} as it was received
+ * @param state the {@code tracestate} that came with it; empty if there was none or it was too long
  */
 public record TraceContext(
     String traceId, String spanId, boolean sampled, String header, String state) {
 
-  /** Name of the header of an event and of gRPC's metadata that says who is traced. */
+  /** The name of the event header and gRPC metadata key that carries the trace context. */
   public static final String PARENT = "traceparent";
 
-  /** The same, of what tracing systems add. */
+  /** The name of the header that carries vendor-specific trace data. */
   public static final String STATE = "tracestate";
 
-  /** What must be kept of a tracestate; more may be dropped. */
+  /** A tracestate up to this length must be kept. A longer one may be dropped. */
   static final int STATE_CHARS_MAX = 512;
 
-  /** A later version may have more behind: as much as this. */
+  /** The maximum length of a traceparent. Later versions of the format may append fields. */
   private static final int PARENT_CHARS_MAX = 128;
 
   private static final int PARENT_CHARS = 55;
@@ -32,7 +32,7 @@ public record TraceContext(
       Pattern.compile("([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(-.*)?");
   private static final Pattern ZEROS = Pattern.compile("0+");
 
-  /** Null when it is none: such a header is to be ignored. */
+  /** Returns null if the header is missing or invalid. Such a header must be ignored. */
   public static @Nullable TraceContext parse(@Nullable String parent, @Nullable String state) {
     if (parent == null || parent.length() < PARENT_CHARS || parent.length() > PARENT_CHARS_MAX) {
       return null;

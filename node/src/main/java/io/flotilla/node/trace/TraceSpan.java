@@ -2,10 +2,10 @@ package io.flotilla.node.trace;
 
 import org.jspecify.annotations.Nullable;
 
-/** Something a node does within a client's trace, until it has ended. Thread-safe; ends once. */
+/** A span: one operation of a node within a client's trace. Thread-safe; ends only once. */
 public interface TraceSpan {
 
-  /** Nobody records it. */
+  /** A span that is not recorded. */
   TraceSpan NONE =
       new TraceSpan() {
         @Override
@@ -20,28 +20,28 @@ public interface TraceSpan {
 
         @Override
         public void end(long offset) {
-          // Nothing was begun.
+          // No span was started.
         }
 
         @Override
         public void fail(String reason) {
-          // Nothing was begun.
+          // No span was started.
         }
       };
 
-  /** Whether anybody is told; if not, nothing need be computed for it. */
+  /** Whether the span is recorded. If not, callers need not compute anything for it. */
   boolean recorded();
 
-  /** What belongs below it; null when nobody records it. */
+  /** The context for child spans; null if the span is not recorded. */
   @Nullable TraceContext context();
 
   /**
-   * It is done.
+   * Ends the span successfully.
    *
-   * @param offset of the first event; negative: there is none to tell
+   * @param offset the offset of the first event; negative if there is none
    */
   void end(long offset);
 
-  /** It was refused, or its outcome is unknown. */
+  /** Ends the span after a rejection or an unknown outcome. */
   void fail(String reason);
 }

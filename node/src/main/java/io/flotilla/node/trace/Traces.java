@@ -4,12 +4,12 @@ import io.flotilla.node.config.TracingConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records a node's spans. It begins none of its own: it goes on with those that clients have and
- * record, so what it costs is what they sample. Thread-safe; never blocks.
+ * Records a node's spans. It starts no trace itself, and only continues traces that clients have
+ * sampled. So the clients' sampling rate determines the cost. Thread-safe; never blocks.
  */
 public interface Traces extends AutoCloseable {
 
-  /** Tells nobody. */
+  /** Records nothing. */
   Traces OFF =
       new Traces() {
         @Override
@@ -30,7 +30,7 @@ public interface Traces extends AutoCloseable {
         @Override
         public void delivered(
             TraceContext parent, String topic, int partition, long offset, String group) {
-          // Nobody listens.
+          // Tracing is off.
         }
 
         @Override
@@ -39,29 +39,34 @@ public interface Traces extends AutoCloseable {
         }
       };
 
-  /** As configured: off, or to a collector. */
+  /** Creates the configured tracer: disabled, or exporting to a collector. */
   static Traces of(TracingConfig config, int node, String version) {
     return config.pushes() ? new OtlpTraces(config, node, version) : OFF;
   }
 
-  /** Ask before doing anything for them: where it is false nothing may be computed. */
+  /**
+   * Whether tracing is enabled. Callers must check this before they compute anything for a span.
+   */
   boolean on();
 
   /**
-   * A publish begins here.
+   * Starts the span of a publish request.
    *
-   * @param parent null: it is in no trace
+   * @param parent null if the request is not part of a trace
    */
   TraceSpan publish(@Nullable TraceContext parent, String topic, int events);
 
-  /** Its events of one partition are handed to Raft; ends when they are committed and applied. */
+  /**
+   * Starts the span for proposing one partition's events. It ends when they are committed and
+   * applied.
+   */
   TraceSpan append(TraceSpan publish, String topic, int partition, int events);
 
   /**
-   * An event goes to a client.
+   * Records the delivery of an event to a client.
    *
-   * @param parent that of the event
-   * @param group whose member the client is; empty: of none
+   * @param parent the event's trace context
+   * @param group the client's consumer group; empty if it has none
    */
   void delivered(TraceContext parent, String topic, int partition, long offset, String group);
 

@@ -1,7 +1,7 @@
 /**
- * The only package of a node that uses OpenTelemetry's tracing: what a node says of its part in a
- * client's trace, and the W3C trace context that carries it. Where it is off, nothing of the
- * library is loaded.
+ * A node's spans in a client's trace, and the W3C trace context that links them. The only package
+ * of a node that uses OpenTelemetry's tracing. If tracing is off, no class of the library is
+ * loaded.
  */
 @NullMarked
 package io.flotilla.node.trace;

@@ -11,12 +11,13 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * In the place of Ratis 3.3.0's class of this name, which saves a replica's term and vote by a
- * rename that it never syncs: after a power cut the previous vote is back, and the replica may vote
- * twice in one term. Here the folder is synced before {@link #close} returns, so before the vote is
- * answered. ReplacedRatisClasses checks at each start that this class is the one that is loaded.
+ * Replaces the Ratis 3.3.0 class of this name, which saves a replica's term and vote by a rename
+ * that it never syncs. After a power cut the previous vote could return, and the replica could vote
+ * twice in one term. This class syncs the folder before {@link #close} returns, and so before the
+ * vote is sent. ReplacedRatisClasses checks at each start that this class is the one that is
+ * loaded.
  *
- * <p>The file appears, or changes, when the stream is closed; never half of it.
+ * <p>The file is created or replaced atomically when the stream is closed.
  */
 public final class AtomicFileOutputStream extends FilterOutputStream {
 
@@ -50,7 +51,7 @@ public final class AtomicFileOutputStream extends FilterOutputStream {
         StandardOpenOption.WRITE);
   }
 
-  /** Where the content of a file is gathered until it is complete. */
+  /** The temporary file that holds the content until it is complete. */
   public static File getTemporaryFile(File target) {
     return new File(target.getParentFile(), target.getName() + TMP_EXTENSION);
   }
@@ -64,7 +65,7 @@ public final class AtomicFileOutputStream extends FilterOutputStream {
     return closed;
   }
 
-  /** Makes the content durable under its name, or throws and leaves the file as it was. */
+  /** Durably replaces the target file, or throws and leaves it unchanged. */
   @Override
   public void close() throws IOException {
     if (closed) {
@@ -84,7 +85,7 @@ public final class AtomicFileOutputStream extends FilterOutputStream {
     }
   }
 
-  /** The first file of a group: also its two folders, {@code UUID/current}, are new. */
+  /** Syncs the parents of {@code UUID/current}. Both folders are new with a group's first file. */
   private void syncNewGroup() throws IOException {
     Path folder = target.toPath().toAbsolutePath().getParent();
     for (int level = 0; level < 2 && folder.getParent() != null; level++) {
@@ -93,7 +94,7 @@ public final class AtomicFileOutputStream extends FilterOutputStream {
     }
   }
 
-  /** Gives the content up; the file stays as it was. */
+  /** Discards the content. The target file is unchanged. */
   public void abort() throws IOException {
     if (!closed) {
       closed = true;

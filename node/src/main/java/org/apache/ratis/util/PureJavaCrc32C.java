@@ -5,11 +5,11 @@ import java.util.zip.CRC32C;
 import java.util.zip.Checksum;
 
 /**
- * In the place of Ratis 3.3.0's class of this name, which computes the same checksum (RFC 3720,
- * appendix B.4) with tables, in Java: the JDK has the processor's instruction for it, many times
- * faster. Every byte of every entry passes through here when it is written to the log and when it
- * is read again. ReplacedRatisClasses checks at each start that this class is the one that is
- * loaded. Confined to one thread.
+ * Replaces the Ratis 3.3.0 class of this name, which computes the same checksum (RFC 3720, appendix
+ * B.4) with lookup tables in Java. This class uses the JDK's version, which uses a CPU instruction
+ * and is many times faster. Every byte of every entry is checksummed when it is written to the log
+ * and when it is read back. ReplacedRatisClasses checks at each start that this class is the one
+ * that is loaded. Confined to one thread.
  */
 public final class PureJavaCrc32C implements Checksum {
 
@@ -35,7 +35,7 @@ public final class PureJavaCrc32C implements Checksum {
     checksum.update(bytes, offset, length);
   }
 
-  /** Ends with the buffer's position where it began, as the library's own does. */
+  /** Leaves the buffer's position unchanged, as Ratis' own class does. */
   @Override
   public void update(ByteBuffer bytes) {
     checksum.update(bytes.duplicate());

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Limits as people type them. */
+/** Tests quota limits as users type them. */
 class QuotaRowTest {
 
   private final QuotaRow.Size size = new QuotaRow.Size();

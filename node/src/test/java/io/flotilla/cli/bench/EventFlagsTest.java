@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** What a measurement publishes, as its options say. */
+/** Tests how the options of a benchmark determine the events that it publishes. */
 class EventFlagsTest {
 
   private final EventFlags flags = new EventFlags();

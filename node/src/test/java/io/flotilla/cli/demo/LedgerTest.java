@@ -8,7 +8,7 @@ import io.flotilla.client.ReceivedEvent;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
-/** The demo's judge must not be kind. */
+/** The demo's check of its results must be strict. */
 final class LedgerTest {
 
   private final Ledger ledger = new Ledger();

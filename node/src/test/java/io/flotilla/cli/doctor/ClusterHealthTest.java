@@ -18,7 +18,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Healthy is what serves with all replicas; what only wants doing within the day is healthy. */
+/** A cluster is healthy if it serves with all replicas, even if it needs attention within a day. */
 final class ClusterHealthTest {
 
   private static NodeDescription node(int id, State state, DiskState disk, int free) {

@@ -30,7 +30,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Each check finds what it is for, and nothing in a cluster that is well. */
+/** Each check finds its problem, and finds nothing in a healthy cluster. */
 final class DiagnosisTest {
 
   private final List<String> stuck = new ArrayList<>();

@@ -16,9 +16,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/**
- * Whoever asks why a group is behind learns the cause, and that nothing is wrong when it is not.
- */
+/** The cause of a group's lag is reported. A group without lag is reported as healthy. */
 final class GroupDiagnoserTest {
 
   private static final TopicPartition ORDERS = new TopicPartition("orders", 4);

@@ -20,7 +20,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** A partition is said to be well when it is, and else why not; whatever is wrong elsewhere. */
+/** A partition is reported as healthy, or with the cause if not. Problems elsewhere are ignored. */
 final class PartitionDiagnoserTest {
 
   private static final TopicPartition ORDERS = new TopicPartition("orders", 2);

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Every error says what was asked, where, why, and what to do. */
+/** Every error states what was requested, where and why it failed, and what to do. */
 final class FailuresTest {
 
   private static final Format JSON = Format.parse("json").orElseThrow();

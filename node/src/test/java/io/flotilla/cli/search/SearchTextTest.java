@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** A search always says what it has read, and what not. */
+/** A search always reports what it has read and what it has not. */
 final class SearchTextTest {
 
   private static final OffsetRange FIRST = new OffsetRange(0, 0, 0, 1_000);

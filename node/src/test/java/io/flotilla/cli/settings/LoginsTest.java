@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** As whom a command line speaks to a server. */
+/** Tests which identity the command line uses for a server. */
 class LoginsTest {
 
   private static final String LOCAL = "127.0.0.1:9105";

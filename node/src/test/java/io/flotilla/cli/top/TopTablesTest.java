@@ -9,7 +9,7 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What people see of a sample. */
+/** Tests how a sample is displayed. */
 final class TopTablesTest {
 
   @Test

@@ -8,7 +8,7 @@ import java.time.Instant;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine.TypeConversionException;
 
-/** Where to cut, as it is typed. */
+/** Tests the parsing of a trim position. */
 final class BeforeConverterTest {
 
   private final BeforeConverter converter = new BeforeConverter();

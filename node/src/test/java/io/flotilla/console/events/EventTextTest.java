@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
-/** Bytes in a line. */
+/** Tests how bytes are displayed in one line. */
 class EventTextTest {
 
   private static byte[] utf8(String text) {

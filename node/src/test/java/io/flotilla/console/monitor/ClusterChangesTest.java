@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.sampler.ClusterSample;
 import org.junit.jupiter.api.Test;
 
-/** What the console tells of the last hour. */
+/** Tests the changes that the console reports for the last hour. */
 final class ClusterChangesTest {
 
   @Test

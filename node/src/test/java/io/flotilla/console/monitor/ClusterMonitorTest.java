@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** What is seen of a cluster, and how often it is asked. */
+/** Tests what the monitor sees of a cluster, and how often it polls. */
 class ClusterMonitorTest {
 
   private static final Duration INTERVAL = Duration.ofMillis(5);

@@ -24,7 +24,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What pages say of a cluster, and that none grows with it. */
+/** Tests what pages show of a cluster, and that no page grows with the cluster's size. */
 class PagesTest {
 
   private static final int TOPICS = 1_000;

@@ -26,7 +26,7 @@ import java.util.Locale;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A cluster that is only told of, as large as one likes: three nodes, each with a replica. */
+/** The description of a fake cluster of any size: three nodes, each with a replica. */
 final class Seen {
 
   static final int NODES = 3;

@@ -21,9 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * {@code docs/reference/configuration.md} is generated: the keys from {@link ConfigLoader}, the
- * texts from the Javadoc of the configuration records, the defaults from the records themselves,
- * the allowed values from what the loader says to a value that is not allowed.
+ * {@code docs/reference/configuration.md} is generated. The keys come from {@link ConfigLoader},
+ * the defaults from the configuration records, and the texts from their Javadoc. The allowed values
+ * come from the loader's error for an invalid value.
  */
 class ConfigurationReferenceTest {
 

@@ -9,13 +9,13 @@ import java.util.regex.Pattern;
 
 /**
  * A setting as its Javadoc describes it: the {@code @param} text of a component of a configuration
- * record. The text says what the setting means, then {@code Default VALUE.}, or in words {@code
- * Default: WORDS.}, then why to change it, in a sentence that begins with Set, Raise, Lower or
- * Change.
+ * record. The text first says what the setting means. Then comes {@code Default VALUE.}, or in
+ * words {@code Default: WORDS.} The reason to change it follows, in a sentence that begins with
+ * Set, Raise, Lower or Change.
  *
  * @param key the key in the file, such as {@code raft.port}
  * @param meaning what it means
- * @param byDefault the default, as the text has it
+ * @param byDefault the default, as written in the text
  * @param inWords the default is described in words, not a value to compare with the code
  * @param reason why to change it
  * @param component the component of the record

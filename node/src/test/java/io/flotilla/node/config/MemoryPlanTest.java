@@ -36,8 +36,8 @@ class MemoryPlanTest {
     assertThat(plan.store()).isEqualTo(96 * MIB);
     assertThat(plan.writeBuffers()).isEqualTo(48 * MIB);
     assertThat(plan.warnings(node))
-        .anyMatch(warning -> warning.contains("may grow to 1376MiB, but there are 1024MiB"))
-        .anyMatch(warning -> warning.contains("no more than 212 connections have room"));
+        .anyMatch(warning -> warning.contains("may grow to 1376MiB, but total memory is 1024MiB"))
+        .anyMatch(warning -> warning.contains("no more than 212 connections are possible"));
   }
 
   /** Heap and direct memory as docker/entrypoint gives them: 30 % of the limit each. */

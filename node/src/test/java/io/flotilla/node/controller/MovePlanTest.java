@@ -31,7 +31,7 @@ import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Where replicas are to move, in clusters of which only the metadata exist. */
+/** Tests the planning of replica moves, on metadata without real nodes. */
 class MovePlanTest {
 
   private static final Duration LONG = Duration.ofHours(1);

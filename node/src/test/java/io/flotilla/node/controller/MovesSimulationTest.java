@@ -10,9 +10,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Clusters of made-up nodes grow, shrink, and lose nodes, for hours of virtual time. Metadata,
- * placement and plans are the product's. Raft is as MemberRepair has it: one member changes at a
- * time, after its rows were copied. {@code -Dflotilla.rounds} says how many clusters there are: one
+ * Simulated clusters grow, shrink and lose nodes, for hours of virtual time. Metadata, placement
+ * and plans use the production code. Raft is modelled as MemberRepair uses it: one member changes
+ * at a time, after its rows were copied. {@code -Dflotilla.rounds} sets the number of clusters: one
  * by default, 50 in {@code .ci/run night}.
  */
 class MovesSimulationTest {

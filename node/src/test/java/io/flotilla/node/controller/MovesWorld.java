@@ -31,7 +31,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** A cluster of {@link MovesSimulationTest}, and what becomes of it. */
+/** The state of one simulated cluster of {@link MovesSimulationTest}. */
 final class MovesWorld {
 
   static final int HOUR = 3_600;

@@ -21,7 +21,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Which operations there are, in clusters of which only the metadata exist. */
+/** Tests which operations are listed, on metadata without real nodes. */
 class OperationsTest {
 
   private static final Duration LONG = Duration.ofHours(1);

@@ -23,7 +23,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Which groups topics get; what is said of groups that are opened is said by their peers. */
+/** Tests which Raft groups topics are placed in. New groups are checked by their lists of peers. */
 class PlacementTest {
 
   /** Groups that a node opens before topics share them. */

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** What is written to a group counts as an average, which a new leader of the metadata soon has. */
+/** A group's write rate is an average, which a new metadata leader soon learns. */
 class RaftGroupTrafficTest {
 
   private static final Set<Long> GROUPS = Set.of(1000L, 1001L);

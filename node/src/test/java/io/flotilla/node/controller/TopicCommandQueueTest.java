@@ -17,7 +17,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Which creations and deletions of topics go together. The metadata are this test. */
+/** Tests which topic creations and deletions are batched together. The test fakes the metadata. */
 class TopicCommandQueueTest {
 
   private static final Duration SOON = Duration.ofSeconds(20);

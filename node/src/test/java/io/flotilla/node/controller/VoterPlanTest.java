@@ -15,7 +15,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Who gets a vote on the metadata, and whose. */
+/** Tests which nodes become voters of the metadata, and which voters they replace. */
 class VoterPlanTest {
 
   private static final Duration REPLACE_AFTER = Duration.ofMinutes(15);

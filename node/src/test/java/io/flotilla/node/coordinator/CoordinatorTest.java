@@ -33,9 +33,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * What a coordinator does when members of a consumer group join, leave and are lost. Members are
- * told their partitions by number: "0 (1)" = it has partition 0, and is to let go of partition 1.
- * The log and the clock are this test.
+ * Tests a coordinator when members of a consumer group join, leave and are lost. Assignments are
+ * written as partition numbers: "0 (1)" = the member has partition 0 and must release partition 1.
+ * The test fakes the log and the clock.
  */
 class CoordinatorTest {
 

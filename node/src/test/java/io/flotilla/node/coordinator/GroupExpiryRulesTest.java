@@ -8,7 +8,7 @@ import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.GroupTopic;
 import org.junit.jupiter.api.Test;
 
-/** What is forgotten of a consumer group that was partly or wholly unused for long. */
+/** Tests what expires when a consumer group is partly or completely unused for a long time. */
 class GroupExpiryRulesTest {
 
   private static final long NOW = 100;

@@ -11,7 +11,9 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** A node whose clock is wrong by weeks, from its start on, stamps and forgets by the others'. */
+/**
+ * A node whose clock is weeks off from the start uses the others' time for timestamps and expiry.
+ */
 class GroupTimeTest {
 
   private static final Duration WEEK = Duration.ofDays(7);

@@ -3,8 +3,8 @@ package io.flotilla.node.core;
 import java.util.stream.LongStream;
 
 /**
- * Seeds of randomised tests: a few new ones each run, printed, or the one of {@code
- * -Dflotilla.seed} to run a failure again.
+ * Seeds for randomised tests. Each run prints a few new ones. {@code -Dflotilla.seed} sets one, to
+ * reproduce a failure.
  */
 public final class Seeds {
 

@@ -50,7 +50,7 @@ class DiskThresholdsTest {
     DiskStatus filling = new DiskThresholds(CONFIG).next(WARN, 60 * MIB, 400 * MIB);
     assertThat(filling).hasToString("60 MiB of 400 MiB free (writes are refused below 50 MiB)");
     DiskStatus full = new DiskThresholds(CONFIG).next(FULL, 60 * MIB, 400 * MIB);
-    assertThat(full).hasToString("60 MiB of 400 MiB free (writes are taken again from 75 MiB)");
+    assertThat(full).hasToString("60 MiB of 400 MiB free (writes are accepted again at 75 MiB)");
   }
 
   @Test

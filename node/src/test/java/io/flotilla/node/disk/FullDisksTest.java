@@ -35,7 +35,7 @@ class FullDisksTest {
     assertThat(refusal)
         .hasMessage(
             "the disk of node 2 is full: 10 MiB of 100 MiB free"
-                + " (writes are taken again from 12 MiB)");
+                + " (writes are accepted again at 12 MiB)");
     assertThat(refusal.metadata())
         .containsEntry("node", "2")
         .containsEntry("free_bytes", "10485760");

@@ -33,7 +33,7 @@ import org.HdrHistogram.Histogram;
 
 /**
  * Measures a partition's log on a real disk, without Raft: {@code LogFigures times|space FOLDER
- * [MIB BATCH_BYTES SHARE]}. Not a test; the figures go into the change log of whoever changes the
+ * [MIB BATCH_BYTES SHARE]}. Not a test. If you change the log, put the figures into your change
  * log.
  */
 public final class LogFigures {

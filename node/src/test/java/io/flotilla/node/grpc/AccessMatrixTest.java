@@ -56,9 +56,9 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Calls every method of a running node with different rights. First without a token, and with wrong
- * ones. Then with each right that it needs but one, and with a rule that denies. At last with
- * exactly what it needs. The table of needs is written by hand, a second time.
+ * Calls every method of a running node with different permissions. First without a token, and with
+ * invalid ones. Then with all required permissions but one, and with a deny rule. Finally with
+ * exactly the required permissions. Their table is a second copy, written by hand.
  *
  * <p>Partitions have two replicas. So of the three nodes one leads, one follows, and one has none.
  */

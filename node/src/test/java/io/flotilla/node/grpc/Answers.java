@@ -11,7 +11,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
-/** Remembers what a stream answers; asks for answers only as told, when it is told so. */
+/** Records the responses of a stream. In slow mode it requests them only when the test does. */
 final class Answers<Q, A> implements ClientResponseObserver<Q, A> {
 
   private final List<A> seen = new CopyOnWriteArrayList<>();

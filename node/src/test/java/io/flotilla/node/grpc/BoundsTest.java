@@ -38,7 +38,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One node with small bounds: what happens at each of them. */
+/** Tests what happens at each limit, on one node with small limits. */
 class BoundsTest {
 
   private static final Duration SOON = Duration.ofSeconds(20);

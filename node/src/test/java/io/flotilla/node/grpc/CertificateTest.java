@@ -48,7 +48,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who connects to the ports of a secured node without being entitled to it. */
+/** Tests unauthorised connections to the ports of a secured node. */
 class CertificateTest {
 
   private static final int WAIT_MS = 5_000;

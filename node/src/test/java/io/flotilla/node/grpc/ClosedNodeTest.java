@@ -14,7 +14,7 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is left of a node in its process once it has closed. */
+/** Tests what a closed node leaves behind in its process. */
 class ClosedNodeTest {
 
   @TempDir Path folder;

@@ -36,8 +36,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three nodes for all tests of a class. Topics have three partitions of one replica each, so each
- * node holds one and has to ask the others for the rest.
+ * Three nodes for all tests of a class. Topics have three partitions of one replica each. So each
+ * node holds one partition and must forward requests for the other two.
  */
 abstract class ClusterFixture {
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** A machine was copied, disk and all: two processes must never vote as one member. */
+/** A machine is cloned with its disk. The two processes must never vote as the same member. */
 @Tag("long")
 class CopiedNodeTest extends ClusterFixture {
 

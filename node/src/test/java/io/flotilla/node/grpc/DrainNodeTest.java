@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes are taken away for a while, or for good, while events are published. */
+/** Nodes are removed temporarily or permanently while events are published. */
 @Tag("long")
 class DrainNodeTest {
 

@@ -17,7 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Streams of stored batches by credit, and of the topology. */
+/** Tests streams of stored batches with credit-based flow control, and topology streams. */
 class FetchStreamTest extends ClusterFixture {
 
   private static final Duration SOON = Duration.ofSeconds(20);

@@ -41,7 +41,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Health says of each service what is so: while a node starts, serves, leaves, and has failed. */
+/**
+ * The health check is correct for each service while a node starts, serves, stops, or has failed.
+ */
 class HealthTest {
 
   private static final Duration SOON = Duration.ofSeconds(30);

@@ -52,7 +52,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node takes the tokens of a provider of OpenID Connect, and those of Kubernetes. */
+/** A node accepts tokens from an OpenID Connect provider and from Kubernetes. */
 @Tag("long")
 class IdentityProviderTest {
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster of three nodes gets two more, and gives up three, while events are published. */
+/** Two nodes join a cluster of three, then three are removed, while events are published. */
 @Tag("long")
 class JoinedNodeTest {
 

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A node stops that serves a member, and no coordinator can say that the member has left. */
+/** A node that serves a member stops, and no coordinator can confirm that the member has left. */
 @Tag("long")
 class LeavingMemberTest extends ClusterFixture {
 

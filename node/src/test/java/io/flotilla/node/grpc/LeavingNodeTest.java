@@ -18,7 +18,9 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A node is stopped under load: its own streams are told, and those through others go on. */
+/**
+ * A node is stopped under load. Its own streams are notified, and streams on other nodes continue.
+ */
 @Tag("long")
 class LeavingNodeTest extends ClusterFixture {
 

@@ -42,7 +42,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Some real nodes in this process, formed and known to each other, and a channel to each. */
+/** A formed cluster of real nodes in this process, with a channel to each. */
 final class LocalCluster implements AutoCloseable {
 
   private final Map<Integer, NodeConfig> configs = new ConcurrentSkipListMap<>();

@@ -14,7 +14,7 @@ import io.grpc.StatusRuntimeException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** The call of one row of the access matrix, which may be a stream. Confined, but for futures. */
+/** The call of one access matrix row. It may be a stream. Not thread-safe, except its futures. */
 final class MatrixCall extends ClientCall.Listener<Message> implements AutoCloseable {
 
   static final int SECONDS_MAX = 60;

@@ -14,9 +14,10 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * One line of the access matrix: method | requests, with ";" between them | needs. Immutable.
+ * One line of the access matrix: method | requests, separated by ";" | required permissions.
+ * Immutable.
  *
- * @param apart "no rule" allows it: see JoinTokenTest
+ * @param apart the row says "no rule": no access rule allows the call; see JoinTokenTest
  */
 record MatrixRow(
     MethodDescriptor<Message, Message> method,

@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What the rows of the access matrix aim at. It all exists, so a call that got past its refusal
- * would change the {@link #state}. Stateless.
+ * The resources that the rows of the access matrix refer to. They all exist, so a call that is
+ * wrongly allowed would change the {@link #state}. Stateless.
  */
 record MatrixTargets(FlotillaClient client) {
 

@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Leaders go where they are told to, through any node, and stay there; writing goes on. */
+/** Leadership moves to the requested node, through any node, and stays there. Writes continue. */
 @Tag("long")
 class MoveLeaderTest extends ClusterFixture {
 

@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Nodes that are elsewhere after a restart are found, and go on with what they have. */
+/** Nodes that restart at a new address are found, and continue with their data. */
 @Tag("long")
 class MovedNodesTest extends ClusterFixture {
 

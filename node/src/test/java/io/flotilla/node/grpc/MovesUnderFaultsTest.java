@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Replicas move among five nodes, which are killed meanwhile, and nothing published is lost. */
+/** Replicas move among five nodes while nodes are killed, and no published event is lost. */
 @Tag("long")
 class MovesUnderFaultsTest {
 

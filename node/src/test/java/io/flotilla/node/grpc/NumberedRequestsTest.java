@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Stubs that know nothing of partitions: keys and no duplicates together, and what else they send.
+ * Tests stubs that are unaware of partitions: keys with deduplication, and their other requests.
  */
 @Tag("long")
 class NumberedRequestsTest extends ClusterFixture {

@@ -21,7 +21,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Five nodes vote on the metadata. Further ones observe it, and take over votes that are free. */
+/**
+ * Five nodes are voters of the metadata. Further nodes are observers, and fill vacant voter seats.
+ */
 @Tag("long")
 class ObserverNodeTest {
 

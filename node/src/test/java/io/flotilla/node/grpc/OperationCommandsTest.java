@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An operator looks at what moves, stops it, and waits for it. */
+/** An operator lists running moves, stops them, and waits for them. */
 @Tag("long")
 class OperationCommandsTest {
 

@@ -26,7 +26,9 @@ import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
 import org.bouncycastle.openssl.jcajce.JcaPKCS8Generator;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/** The CA of a company, by another library than ours: a root, and an intermediate CA that signs. */
+/**
+ * A company's CA, built with a different library than ours: a root, and a signing intermediate CA.
+ */
 final class OtherCa {
 
   /** A certificate with that of the intermediate CA, and its key; both PEM. */

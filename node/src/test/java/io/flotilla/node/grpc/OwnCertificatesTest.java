@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes with a certificate of a company's CA, and users with those of another one. */
+/** Three nodes have a certificate from a company's CA. Users have certificates from another CA. */
 @Tag("long")
 class OwnCertificatesTest {
 

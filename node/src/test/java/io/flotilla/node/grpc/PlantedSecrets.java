@@ -37,8 +37,8 @@ import javax.net.ssl.TrustManager;
 import org.slf4j.LoggerFactory;
 
 /**
- * Uses secrets of each kind, rightly and wrongly, and keeps all that is said meanwhile. Then it
- * searches that, and the files. Confined, but for the log.
+ * Uses each kind of secret, correctly and incorrectly, and captures all output meanwhile. Then
+ * searches that output and the files for the secrets. Not thread-safe, except for the log.
  */
 final class PlantedSecrets extends AppenderBase<ILoggingEvent> implements AutoCloseable {
 

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Publish streams, through nodes that lead some partitions and pass on the others. */
+/** Tests publish streams through nodes that lead some partitions and forward the others. */
 class PublishStreamTest extends ClusterFixture {
 
   private static PublishBatch batch(Topic topic, int partition, long id, int sequence) {

@@ -54,7 +54,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a user with a quota notices. A slow machine makes nothing here faster than its quota. */
+/** Tests the effects of a quota on a user. A slow machine cannot make a test exceed its quota. */
 class QuotaTest {
 
   private static final Duration SOON = Duration.ofSeconds(60);

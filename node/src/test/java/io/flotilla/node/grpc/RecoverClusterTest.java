@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Two of three nodes are lost for good; what the third one has goes on. */
+/** Two of three nodes are lost permanently. The cluster is recovered from the third node's data. */
 @Tag("long")
 class RecoverClusterTest extends ClusterFixture {
 

@@ -27,7 +27,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Of five nodes two are lost, so that the metadata goes on; or three, so that nothing does. */
+/**
+ * Of five nodes, two are lost and the metadata stays available, or three are lost and nothing is.
+ */
 @Tag("long")
 class RecoverPartitionsTest {
 

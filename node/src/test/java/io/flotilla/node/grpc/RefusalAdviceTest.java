@@ -21,7 +21,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A user without any right is refused; an administrator types what the refusal suggests. */
+/**
+ * A user without permissions is rejected. An administrator runs the command that the error
+ * suggests.
+ */
 class RefusalAdviceTest {
 
   @TempDir Path folder;

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes that know their callers: what a user notices. */
+/** Tests three nodes that authenticate their callers, from a user's point of view. */
 class SecuredClusterTest {
 
   /** Within which changes reach open streams. */

@@ -34,7 +34,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
-/** Some real nodes in this process that know each other, and ask everybody else for a token. */
+/** Real nodes in this process that trust each other and require a token from all other callers. */
 final class SecuredNodes implements AutoCloseable {
 
   static final Metadata.Key<String> AUTHORIZATION =

@@ -52,7 +52,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A batch that nobody can open, in the store of a node that let it in: no reader stops at it. */
+/** A node has accepted and stored a batch that cannot be decoded. No reader gets stuck at it. */
 class StoredUnreadableTest {
 
   private static final ByteString GARBAGE = ByteString.copyFromUtf8("no frame at all");

@@ -48,7 +48,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How streams live and end, as a plain stub sees it: connections become old in seconds here. */
+/**
+ * Tests the lifecycle of streams on a plain stub. Connections reach their maximum age in seconds.
+ */
 @Tag("long")
 class StreamEndsTest {
 

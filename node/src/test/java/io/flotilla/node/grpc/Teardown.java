@@ -4,7 +4,7 @@ import io.flotilla.node.FlotillaNode;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 
-/** Ends the nodes of a test that is over. Stopping them in turn takes seconds for each. */
+/** Terminates the nodes after a test. Stopping them one by one would take seconds for each. */
 final class Teardown {
   private Teardown() {}
 

@@ -35,7 +35,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A client's trace context travels with its events, and nodes tell a collector of their part. */
+/**
+ * A client's trace context travels with its events, and nodes export their spans to a collector.
+ */
 class TracingTest {
 
   private static final String SPAN = "00f067aa0ba902b7";

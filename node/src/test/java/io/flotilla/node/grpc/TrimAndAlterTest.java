@@ -28,7 +28,7 @@ import java.util.Map;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** Settings and log starts are changed through any node, and readers are told the truth. */
+/** Settings and log starts are changed through any node, and readers get correct responses. */
 class TrimAndAlterTest extends ClusterFixture {
 
   private static final TopicSettings HOUR =

@@ -12,7 +12,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The only replica of a partition is away for longer than a subscription would look for it. */
+/** The only replica of a partition is down for longer than a subscription would retry. */
 @Tag("long")
 class UnreachablePartitionTest extends ClusterFixture {
 

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Any node compares the replicas of a partition, its own or not. */
+/** Any node can compare the replicas of a partition, whether or not it holds one. */
 class VerifyPartitionTest extends ClusterFixture {
 
   private static List<VerifyPartitionResponse> verify(int node, String topic, int partition) {

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What an orchestrator, and Prometheus, ask a node over HTTP. */
+/** Tests the HTTP endpoints that an orchestrator and Prometheus call. */
 class HttpEndpointTest {
 
   private static final Duration SOON = Duration.ofSeconds(10);

@@ -15,7 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** A node's own log settings, asked what they make of a push that failed. */
+/** Tests how a failed push is logged with a node's own logging configuration. */
 class CollectorAwayTest {
 
   @Test

@@ -18,7 +18,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** A collector gets what a scraper gets. */
+/** A collector receives the same metrics as a scraper. */
 class OtlpPushTest {
 
   private static final long SECONDS_MAX = 30;

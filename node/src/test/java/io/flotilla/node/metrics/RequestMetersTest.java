@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Requests are counted by name and end, and no caller can make more series than there may be. */
+/** Requests are counted by name and outcome. No caller can exceed the limit on series. */
 class RequestMetersTest {
 
   private final NodeMeters meters = new NodeMeters();

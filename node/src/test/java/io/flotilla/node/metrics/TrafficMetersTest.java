@@ -7,7 +7,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** However many topics there are: so many series, and nothing is lost or counted twice. */
+/** The number of series is bounded for any number of topics. Nothing is lost or counted twice. */
 class TrafficMetersTest {
 
   private final NodeMeters meters = new NodeMeters();

@@ -16,7 +16,7 @@ import java.util.HashSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Nothing is written that a node of an older version would not know. */
+/** Nothing is written that a node of an older version could not read. */
 class FeatureLevelTest {
 
   private static MetadataCommand alter(int replicas) {

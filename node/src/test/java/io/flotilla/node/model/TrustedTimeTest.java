@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-/** A clock that leaps on one node deletes nothing early. */
+/** A clock jump on one node does not delete anything early. */
 class TrustedTimeTest {
 
   private static final long WEEK_MS = 7L * 86_400_000;

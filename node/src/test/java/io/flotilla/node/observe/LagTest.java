@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.node.observe.LagSampler.Lag;
 import org.junit.jupiter.api.Test;
 
-/** The lag of a group: events add up over partitions, the age is that of the oldest. */
+/** A group's lag in events is the sum over its partitions. Its age is the maximum. */
 class LagTest {
 
   @Test

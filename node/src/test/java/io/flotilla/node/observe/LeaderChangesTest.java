@@ -6,7 +6,9 @@ import io.flotilla.node.model.ManualTime;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** A group that flaps is seen among many, and forgotten when it has been quiet. */
+/**
+ * A group whose leader flaps is detected among many, and is no longer tracked once it is stable.
+ */
 class LeaderChangesTest {
 
   private final ManualTime time = new ManualTime();

@@ -12,8 +12,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * {@code docker/monitoring/METRICS.md} is made from what the code declares. When it differs this
- * test fails; {@code -Dflotilla.write-reference=true} writes it anew.
+ * {@code docker/monitoring/METRICS.md} is generated from the metrics that the code declares. This
+ * test fails when the file is stale. {@code -Dflotilla.write-reference=true} rewrites it.
  */
 class MetricsReferenceTest {
 

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** When a batch waits, and with which others it goes into a Raft entry. The log is this test. */
+/** Tests when a batch waits, and which batches share a Raft entry. The test fakes the log. */
 class GroupCommitterTest {
 
   private static final PartitionId PARTITION = new PartitionId(1, 0);

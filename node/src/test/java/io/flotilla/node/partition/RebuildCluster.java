@@ -52,8 +52,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three nodes in this process with real Raft, real stores and one partition, between which groups
- * travel by a call instead of a stream; what travels can be interfered with.
+ * Three nodes in this process with real Raft, real stores and one partition. Groups are copied
+ * between them by a method call instead of a stream. A test can tamper with the copied data.
  */
 final class RebuildCluster implements AutoCloseable {
 

@@ -36,7 +36,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Replicas that missed purged entries are rebuilt from a peer, whatever happens on the way. */
+/**
+ * Replicas that missed purged entries are rebuilt from a peer, despite failures during the rebuild.
+ */
 @Tag("campaign")
 class RebuildTest {
 

@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node that is stopped just behind the creation of a topic. */
+/** A node is stopped right after a topic is created. */
 class ClosedWhileOpeningTest {
   private static final int GROUPS = 30;
   private static final long GROUP = 2_000;

@@ -18,10 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Leadership that is handed on, as when a node restarts or a leader goes home, leaves nobody in
- * doubt. Ratis answers all that was under way with "not leader", committed or not: the proposer
- * used to hear that the outcome is not known, and whoever publishes without a producer id could not
- * try again without the risk of writing twice.
+ * A leadership transfer leaves no proposal with an unknown outcome. Transfers happen when a node
+ * restarts or leadership returns to the preferred leader. Ratis answers all proposals in flight
+ * with "not leader", committed or not. Earlier, the proposer then got an unknown outcome, and a
+ * client without a producer id could not retry without risking a duplicate.
  */
 class HandedOnTest {
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A group gets a leader again when nodes stop in the middle of a change of its members. */
+/** A group elects a leader again after nodes stop in the middle of a membership change. */
 @Tag("long")
 class InterruptedChangeTest {
   /** Where Ratis lets a test look at each append that a follower gets. */

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node that comes back after so long that its leaders have nearly given it up. */
+/** A node returns after so long that its leaders hardly try to reach it any more. */
 @Tag("campaign")
 class LongAwayTest {
 

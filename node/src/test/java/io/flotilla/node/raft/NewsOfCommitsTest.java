@@ -12,9 +12,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * What is committed in a quiet group is known to all of it at once, not with the next heartbeat.
- */
+/** All members of an idle group learn of a commit immediately, not with the next heartbeat. */
 class NewsOfCommitsTest {
   private static final int NODES = 3;
   private static final int ENTRIES = 100;

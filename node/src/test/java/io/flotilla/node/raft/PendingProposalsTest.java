@@ -12,7 +12,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of entries that were under way when another leader came. */
+/** Tests what happens to entries that are in flight when the leader changes. */
 class PendingProposalsTest {
 
   private static final ByteString OUTCOME = ByteString.copyFromUtf8("42");

@@ -7,7 +7,7 @@ import io.flotilla.node.raft.group.RaftListener;
 import java.time.Duration;
 import java.util.List;
 
-/** Raft as tests want it: small entries and files, and a checkpoint only when it is asked for. */
+/** Raft configurations for tests: small entries and files, and checkpoints only on request. */
 public final class RaftConfigs {
 
   /** Hears nothing; a fault fails the test. */

@@ -39,8 +39,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * Real Ratis servers in this process, each with a real store, whose group counts its entries; they
- * can be closed, wiped and opened under another name. Confined to the test's thread.
+ * Real Ratis servers in this process, each with a real store. Their group counts its entries. They
+ * can be closed, wiped and reopened under another name. Confined to the test's thread.
  */
 public final class RaftNodes implements AutoCloseable {
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What becomes of a fault that ends a thread of a Raft group. */
+/** Tests the handling of an error that ends a thread of a Raft group. */
 class RaftThreadsTest {
   private final Queue<Throwable> told = new ConcurrentLinkedQueue<>();
   private final OpenCloseState log = new OpenCloseState("a log");

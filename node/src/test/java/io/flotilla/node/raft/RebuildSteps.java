@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * What a simulation without Ratis needs of this package: the applied row, a rebuild and the switch
- * to its rows, as they are. Stateless; runs on its caller's thread.
+ * Exposes the production code of this package that a simulation without Ratis needs: the applied
+ * row, a rebuild, and the switch to its rows. Stateless; runs on its caller's thread.
  */
 public final class RebuildSteps {
 

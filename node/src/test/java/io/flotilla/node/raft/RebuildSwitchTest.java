@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The switch to rebuilt rows, step by step, and what a restart in between makes of it. */
+/** Tests each step of the switch to rebuilt rows, and a restart between the steps. */
 class RebuildSwitchTest {
 
   private static final long GROUP = 1_000;

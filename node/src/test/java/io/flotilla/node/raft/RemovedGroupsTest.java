@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Groups that come and go leave nothing behind in memory. */
+/** Creating and removing groups leaks no memory. */
 @Tag("long")
 class RemovedGroupsTest {
 

@@ -11,7 +11,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node that comes back under another name: no vote, no harm, and then a member again. */
+/**
+ * A node returns under another name. It has no vote and does no harm until it is a member again.
+ */
 @Tag("long")
 class ReplacedMemberTest {
 

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A group's founders can be stopped before it has had a leader. Ratis 3.3.0 has its members in its
- * log only, which has no entry then, and would never elect anyone.
+ * A group's initial members can be stopped before it has had a leader. Ratis 3.3.0 stores the
+ * members only in the log, which is still empty then. So it would never elect a leader.
  */
 @Tag("long")
 class StillbornGroupTest {

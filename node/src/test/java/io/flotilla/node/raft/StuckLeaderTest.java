@@ -28,9 +28,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A transfer of leadership to a node that was killed just now fails as soon as it begins, if the
- * threads run so. In Ratis 3.3.0 the leader then refuses every write and every change of members,
- * and goes on leading: a partition was unavailable for ever.
+ * A leadership transfer to a node that was just killed can fail immediately, depending on a race.
+ * In Ratis 3.3.0 the leader then rejects every write and every membership change, but stays the
+ * leader. This made a partition permanently unavailable.
  */
 class StuckLeaderTest {
 

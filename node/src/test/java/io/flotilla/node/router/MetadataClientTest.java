@@ -12,7 +12,7 @@ import io.grpc.Status;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Which failures of a call to the metadata's leader are passed on, and which are tried again. */
+/** Tests which failures of a call to the metadata leader are returned, and which are retried. */
 class MetadataClientTest {
 
   private static final MetadataCommand CHANGE =

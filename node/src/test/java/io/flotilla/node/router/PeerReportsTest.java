@@ -12,7 +12,7 @@ import io.flotilla.proto.internal.v1.NodeDisk;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Reports count until their node has been silent for a while. */
+/** A node's reports stay valid until it has been silent for a while. */
 class PeerReportsTest {
 
   private static final long NOW = 1_000_000;

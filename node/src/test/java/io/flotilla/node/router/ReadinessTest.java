@@ -13,7 +13,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A node is ready once all that the metadata placed on it is whole, and stays so. */
+/**
+ * A node is ready once all replicas that the metadata assigns to it are complete, and stays ready.
+ */
 class ReadinessTest {
 
   private static final Duration SOON = Duration.ofSeconds(20);

@@ -33,7 +33,8 @@ class RetentionCheckTest {
           .extracting(ILoggingEvent::getFormattedMessage)
           .asString()
           .contains(
-              "node 2 has topics.retention-time=PT1H", "this one topics.retention-time=PT168H");
+              "node 2 has topics.retention-time=PT1H",
+              "this node has topics.retention-time=PT168H");
     } finally {
       logger.detachAppender(log);
       logger.setLevel(null);

@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Who changes topics and groups, and what nodes tell of themselves. Confined to one thread. */
+/** Simulates changes to topics and groups, and the nodes' own reports. Confined to one thread. */
 final class Admin {
 
   private static final int TOPICS = 5;

@@ -12,7 +12,7 @@ import io.flotilla.proto.state.v1.PartitionState;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Reads all that a node has of a partition and compares it with what must be. One thread. */
+/** Reads a node's replica of a partition and compares it with the expected contents. One thread. */
 final class Audit {
 
   private final SimNode node;

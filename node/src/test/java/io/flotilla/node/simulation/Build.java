@@ -5,8 +5,8 @@ import io.flotilla.node.store.Store;
 import io.flotilla.node.store.Table;
 
 /**
- * What a simulation is built of. This is the product; mutants are builds that do one thing wrong,
- * which the invariants have to find.
+ * The components that a simulation runs. This is the production code. Mutants are builds with one
+ * deliberate bug, which the invariants must find.
  */
 class Build {
 

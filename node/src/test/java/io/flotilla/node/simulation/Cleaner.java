@@ -9,7 +9,7 @@ import io.flotilla.proto.state.v1.Compact;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import org.jspecify.annotations.Nullable;
 
-/** What leaders do about old events, decided by what their replica holds. One thread. */
+/** Simulates how leaders clean up old events, based on their own replica. One thread. */
 final class Cleaner {
 
   private static final int STEP_BYTES = 64 << 10;

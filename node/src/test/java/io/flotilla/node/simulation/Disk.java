@@ -2,7 +2,7 @@ package io.flotilla.node.simulation;
 
 import io.flotilla.node.store.Store;
 
-/** A node's store, and what a crash leaves of it. Confined to one thread. */
+/** A node's store, and the part of it that survives a crash. Confined to one thread. */
 interface Disk extends AutoCloseable {
 
   Store store();

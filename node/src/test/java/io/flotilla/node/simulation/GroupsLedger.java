@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What consumer groups have been: who was given which partition in which generation. Confined to
+ * The history of consumer groups: which member got which partition in which generation. Confined to
  * one thread.
  */
 final class GroupsLedger {

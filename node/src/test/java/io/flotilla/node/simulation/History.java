@@ -14,8 +14,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * All that was committed, in its order, each entry once, with what the first replica to apply it
- * answered; checked against simple models on the way. Confined to one thread.
+ * All committed entries in order, each once, with the outcome from the first replica that applied
+ * it. Entries are checked against simple models as they are added. Confined to one thread.
  */
 final class History {
 

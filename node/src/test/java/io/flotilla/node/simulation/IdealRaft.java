@@ -8,9 +8,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log of one group as Raft promises it: what is committed is for ever, in one order; what is
- * not may be lost when the leader changes. Who leads and what is committed is the schedule's to
- * say. Keeps all entries, also those that every node has purged. Confined to one thread.
+ * The log of one group with Raft's guarantees. Committed entries are permanent and in one order.
+ * Uncommitted entries may be lost when the leader changes. The schedule decides which node leads
+ * and what is committed. Keeps all entries, even those that every node has purged. Confined to one
+ * thread.
  */
 final class IdealRaft {
 

@@ -2,7 +2,7 @@ package io.flotilla.node.simulation;
 
 import org.jspecify.annotations.Nullable;
 
-/** What must hold, whatever happens. A violation names one of these. */
+/** The invariants that must always hold. A violation names one of them. */
 enum Invariant {
   W1("an acknowledged event is at its offset with its bytes, on every replica"),
   W2("an event whose publishing definitely failed is nowhere"),

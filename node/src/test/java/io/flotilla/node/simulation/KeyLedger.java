@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The keys of a log and what compaction may have taken of them. Batches are opened when the log is
- * first compacted, not before. Confined to one thread.
+ * The keys of a log, and which of their events compaction may have removed. Batches are decoded
+ * only when the log is first compacted. Confined to one thread.
  */
 final class KeyLedger {
 

@@ -23,7 +23,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** What the metadata must be, by what was committed. Confined to one thread. */
+/** The expected metadata, derived from the committed entries. Confined to one thread. */
 final class MetadataLedger {
 
   /** With the group of each partition. */

@@ -25,7 +25,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Builds of the product with one fault each. Confined to one thread. */
+/** Builds of the product with one deliberate bug each. Confined to one thread. */
 final class Mutants {
 
   private static final long FIRST_PARTITIONS = 1_000;

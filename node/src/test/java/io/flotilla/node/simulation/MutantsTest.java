@@ -9,7 +9,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A build with a fault is found out, in a few seeds, and by the promise that it breaks. */
+/** A build with a bug is detected within a few seeds, by the invariant that it violates. */
 class MutantsTest {
 
   private static final int SEEDS_MAX = 30;

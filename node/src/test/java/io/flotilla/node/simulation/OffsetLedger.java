@@ -9,7 +9,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far consumer groups must be in a partition, by what was committed. Confined to one thread.
+ * The expected offsets of consumer groups in a partition, derived from the committed entries.
+ * Confined to one thread.
  */
 final class OffsetLedger {
 

@@ -14,8 +14,8 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * What a partition's log must be: a list of batches, where it starts, and traces of its producers,
- * by what was committed. Confined to one thread.
+ * The expected log of a partition, derived from the committed entries: its batches, its log start,
+ * and the traces of its producers. Confined to one thread.
  */
 final class PartitionLedger {
 

@@ -8,7 +8,7 @@ import io.flotilla.proto.types.v1.EventBatch;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Batches that no two sends share: each event holds its batch's number. Stateless. */
+/** Creates a unique batch for each send: each event holds its batch's number. Stateless. */
 final class Payloads {
 
   /** Few, so that compaction has something to do. */

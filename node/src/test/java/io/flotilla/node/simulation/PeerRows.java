@@ -7,7 +7,7 @@ import io.flotilla.node.partition.RaftGroupExport;
 import io.flotilla.node.raft.group.RebuildSource;
 import io.flotilla.node.store.Table;
 
-/** A peer's rows of a group, in chunks, as grpc would bring them. Confined to one thread. */
+/** A peer's rows of a group, in chunks, as gRPC would deliver them. Confined to one thread. */
 final class PeerRows implements RebuildSource {
 
   /** Small, so that tables take several. */

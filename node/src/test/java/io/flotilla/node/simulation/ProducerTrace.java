@@ -7,8 +7,8 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a partition has had of one producer since it was last forgotten: a second opinion on its
- * sequences. Confined to one thread.
+ * The batches that a partition has received from one producer since it last expired. An independent
+ * check of its sequences. Confined to one thread.
  */
 final class ProducerTrace {
 

@@ -4,8 +4,8 @@ import com.google.protobuf.Message;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command on its way through a group, and who waits for its outcome; heard once, or never when
- * the client has given up. Confined to one thread.
+ * A command in flight in a group, and the client that waits for its outcome. The outcome is
+ * delivered once, or never if the client has given up. Confined to one thread.
  */
 final class Proposal {
 

@@ -11,8 +11,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The end of a run: everybody is well and reached, whatever was begun is ended, and then each
- * promise is checked on each node, and on one that replays everything. Confined to one thread.
+ * The end of a run. All nodes are healthy and reachable, and all pending work is completed. Then
+ * each invariant is checked on each node, and on a node that replays everything. Confined to one
+ * thread.
  */
 final class Quiet {
 

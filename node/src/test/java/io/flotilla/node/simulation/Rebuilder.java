@@ -10,8 +10,8 @@ import io.flotilla.node.raft.RebuildSteps;
 import io.flotilla.node.raft.group.RaftGroupIds;
 
 /**
- * Builds replicas anew from the rows of another one, by the product's own export, staging and
- * switch. Confined to one thread.
+ * Rebuilds replicas from the rows of another replica, with the production code for export, staging
+ * and switch. Confined to one thread.
  */
 final class Rebuilder {
 

@@ -20,8 +20,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group on a node from when it is opened until it is closed: its machine, how far it has applied,
- * what its readers are shown. Confined to one thread.
+ * A group on a node, from open to close: its state machine, how far it has applied, and what its
+ * readers see. Confined to one thread.
  */
 final class Replica implements LogListener {
 

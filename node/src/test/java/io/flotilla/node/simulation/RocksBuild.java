@@ -2,7 +2,9 @@ package io.flotilla.node.simulation;
 
 import java.nio.file.Path;
 
-/** The product on its own store. Reading all rows takes time, so they are compared less often. */
+/**
+ * The production code on its real store. Reading all rows is slow, so they are compared less often.
+ */
 final class RocksBuild extends Build {
 
   private static final int COMPARED_EVERY = 32;

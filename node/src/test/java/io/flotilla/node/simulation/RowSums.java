@@ -9,9 +9,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * A sum over the rows of each scope of a store (a partition's place, a coordinator, the metadata),
- * kept up to date row by row: equal sums are equal rows, but for chance in 2^64. The place itself
- * does not count, as it differs between nodes. Confined to one thread.
+ * A checksum over the rows of each scope of a store (a partition's place, a coordinator, the
+ * metadata), updated row by row. Equal sums mean equal rows, except with a probability of 1 in
+ * 2^64. The place itself is excluded, because it differs between nodes. Confined to one thread.
  */
 final class RowSums {
 

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Runs schedules for tests, and says of a failing one how to see it again. Stateless. */
+/** Runs schedules for tests, and reports how to reproduce a failing one. Stateless. */
 final class Runs {
 
   /** Steps of a seed's schedule; a failure of longer ones is replayed with as many. */

@@ -7,8 +7,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * All that happens in a run, drawn before it begins; the run itself knows no chance. As text: the
- * swarm's numbers in the first line, then a step a line; a line that begins with # is a remark.
+ * All steps of a run, drawn at random before it starts. The run itself is deterministic. As text,
+ * the first line has the swarm's numbers, and each further line has one step. A line that begins
+ * with # is a comment.
  */
 record Schedule(Swarm swarm, List<Step> steps) {
 

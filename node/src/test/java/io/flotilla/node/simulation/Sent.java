@@ -9,7 +9,7 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A batch that a client sends, again and again until it is answered. Confined to one thread. */
+/** A batch that a client sends and retries until it gets a response. Confined to one thread. */
 final class Sent {
 
   private final World world;

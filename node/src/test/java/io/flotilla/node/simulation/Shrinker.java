@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Makes a failing schedule short: leaves out pieces, large ones first, as long as it fails. After
- * Zeller's delta debugging; what is left fails no more when any one step is taken out, unless the
- * tries were used up. Confined to one thread.
+ * Shrinks a failing schedule: removes pieces, large ones first, as long as it still fails. Based on
+ * Zeller's delta debugging. Removing any single step from the result makes it pass, unless the
+ * attempts ran out. Confined to one thread.
  */
 final class Shrinker {
 

@@ -14,8 +14,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A few nodes and the logs of their groups. Delivers entries, and has replicas rebuilt by the
- * product's own export and switch when what they lack is purged. Confined to one thread.
+ * A few nodes and the logs of their groups. Delivers entries. When entries that a replica lacks are
+ * purged, it rebuilds the replica with the production code for export and switch. Confined to one
+ * thread.
  */
 final class SimCluster {
 

@@ -26,9 +26,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a consumer group: claims what it was given, reads, commits what it has read. What it
- * knows is as old as its last look; when it was expelled meanwhile it goes on as if it were not.
- * Confined to one thread.
+ * A consumer group member: claims its assigned partitions, reads, and commits what it has read. Its
+ * view of the group dates from its last poll. If it was expelled since then, it continues as a
+ * zombie. Confined to one thread.
  */
 final class SimMember {
 

@@ -27,8 +27,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node without network: a store, the machines of its groups, and what a crash makes of them. It
- * hosts what its own metadata say, as partition.PartitionSet does. Confined to one thread.
+ * A node without a network: a store, the state machines of its groups, and the effects of a crash.
+ * It hosts the groups that its own metadata assigns to it, as partition.PartitionSet does. Confined
+ * to one thread.
  */
 final class SimNode {
 

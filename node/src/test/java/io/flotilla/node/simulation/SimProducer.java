@@ -15,9 +15,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An idempotent producer with a name: keeps up to five batches of a partition on their way, sends
- * them all again in their order when one is not answered well. When it starts anew it gets the next
- * epoch, and its past self goes on as if it had not heard. Confined to one thread.
+ * A named idempotent producer with up to five batches in flight per partition. If one fails, it
+ * resends all of them in order. After a restart it gets the next epoch, and its old instance
+ * continues as a zombie. Confined to one thread.
  */
 final class SimProducer {
 

@@ -8,7 +8,7 @@ import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a partition in order, from any replica, up to what that replica shows. One thread. */
+/** Reads a partition in order, from any replica, as far as that replica allows. One thread. */
 final class SimReader {
 
   private final World world;

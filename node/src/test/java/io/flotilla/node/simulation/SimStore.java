@@ -18,9 +18,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store in memory that flushes at no cost and crashes at the cost of what was written since: it
- * keeps what it replaced. Who looks at it while it is written gets a copy, which is made when that
- * happens. One thread writes; others may look meanwhile, as the contract of a store has it.
+ * An in-memory store that keeps the rows that it replaced. So a flush costs nothing, and the cost
+ * of a crash depends on the writes since the last flush. If a reader is open during a write, the
+ * data is copied at that moment. One thread writes; others may read concurrently, as the store
+ * contract requires.
  */
 final class SimStore implements Store {
 

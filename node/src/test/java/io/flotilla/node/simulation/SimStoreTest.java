@@ -3,7 +3,7 @@ package io.flotilla.node.simulation;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.StoreContractTest;
 
-/** The store of the simulation is one: what it finds, others would show, too. */
+/** The simulation's store fulfils the store contract, so its findings apply to other stores too. */
 class SimStoreTest extends StoreContractTest {
 
   @Override

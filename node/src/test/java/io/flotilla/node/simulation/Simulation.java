@@ -10,8 +10,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out a schedule: each step means something whatever came before it, or nothing. What
- * follows a schedule is the same each time. Confined to one thread.
+ * Executes a schedule. Each step is valid after any earlier steps, or has no effect. The same
+ * schedule always gives the same result. Confined to one thread.
  */
 final class Simulation {
 

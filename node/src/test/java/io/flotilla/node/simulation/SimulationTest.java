@@ -13,8 +13,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The product keeps its promises under an ideal Raft, whatever is drawn. A seed again: {@code
- * -Dflotilla.seed=N}. Minutes of fresh seeds: {@code -Pcampaign -Dflotilla.simulation.minutes=M}.
+ * The product keeps its guarantees on an ideal Raft, for any random schedule. To repeat a seed:
+ * {@code -Dflotilla.seed=N}. To run new seeds for minutes: {@code -Pcampaign
+ * -Dflotilla.simulation.minutes=M}.
  */
 class SimulationTest {
 

@@ -3,8 +3,8 @@ package io.flotilla.node.simulation;
 import java.util.List;
 
 /**
- * One thing that happens. Its numbers are read by what there is at the moment, modulo: any sublist
- * of a schedule is a schedule. Immutable.
+ * One step of a schedule. Its numbers are taken modulo the number of things that exist at that
+ * moment. So any sublist of a schedule is a valid schedule. Immutable.
  */
 record Step(Kind kind, int a, int b, int c) {
 

@@ -7,13 +7,13 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * What a run is like: each seed draws its own, so that one leaves out what hides a fault from the
- * others. Immutable.
+ * The parameters of a run (swarm testing). Each seed draws its own, so that some runs omit the
+ * features that hide a bug in others. Immutable.
  *
  * @param nodes replicas of every group, 3 to 5
  * @param purgeEvery entries between two purges of a log: 50, 100 or 1,000
- * @param entryCommands commands in an entry at most
- * @param burst entries that a replica applies at once, at most
+ * @param entryCommands the maximum number of commands in an entry
+ * @param burst the maximum number of entries that a replica applies in one step
  */
 record Swarm(int nodes, int purgeEvery, int entryCommands, int burst) {
 

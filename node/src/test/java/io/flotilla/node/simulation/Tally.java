@@ -3,7 +3,9 @@ package io.flotilla.node.simulation;
 import java.util.EnumMap;
 import java.util.Map;
 
-/** How often what a simulation is for has happened. Confined to one thread. */
+/**
+ * Counts how often each case that a simulation should cover has occurred. Confined to one thread.
+ */
 final class Tally {
 
   /** A run, or many, in which one of these never happens does not try what it should. */

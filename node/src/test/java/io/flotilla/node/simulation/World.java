@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What clients see of a cluster: its partitions and who leads them. Confined to one thread. */
+/** The clients' view of a cluster: its partitions and their leaders. Confined to one thread. */
 final class World {
 
   private final SimCluster cluster;

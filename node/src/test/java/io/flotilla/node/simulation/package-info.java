@@ -1,7 +1,8 @@
 /**
- * The pure state machines under an ideal Raft: one thread, one schedule, a few nodes that crash,
- * lag and are rebuilt, clients that retry, and every promise checked. A schedule is a list of steps
- * that means something however many of them are left out, so a failing one shrinks.
+ * A deterministic simulation of the pure state machines on an ideal Raft, with one thread and one
+ * schedule. A few nodes crash, lag and are rebuilt, clients retry, and every guarantee is checked.
+ * A schedule is a list of steps that stays valid when steps are removed, so a failing one can be
+ * shrunk.
  */
 @NullMarked
 package io.flotilla.node.simulation;

@@ -1,6 +1,6 @@
 package io.flotilla.node.store;
 
-/** The store in memory keeps the contract. */
+/** The in-memory store fulfils the store contract. */
 class MemoryStoreTest extends StoreContractTest {
 
   @Override

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What every store must keep to. Its subclasses say which store, and what a crash is. */
+/** The contract that every store must fulfil. Subclasses supply the store and define a crash. */
 public abstract class StoreContractTest {
 
   private static final byte[] ABOVE_ALL = HexFormat.of().parseHex("ff".repeat(9));

@@ -8,7 +8,7 @@ import io.opentelemetry.semconv.SchemaUrls;
 import io.opentelemetry.semconv.incubating.MessagingIncubatingAttributes;
 import org.junit.jupiter.api.Test;
 
-/** Our names are those of the version of the conventions that we say we keep to. */
+/** Our span names follow the version of the semantic conventions that we declare. */
 class NodeSpanNamesTest {
 
   @Test

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What W3C calls valid is understood, and the rest is ignored. */
+/** A trace context that is valid by the W3C standard is parsed. Any other is ignored. */
 class TraceContextTest {
 
   private static final String TRACE = "4bf92f3577b34da6a3ce929d0e0e4736";

@@ -35,7 +35,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** {@link Access} over unary calls in the caller's thread. Thread-safe. */
+/** Implements {@link Access} with unary gRPC calls in the caller's thread. Thread-safe. */
 public record AccessCalls(UnaryCalls unary, Duration timeout) implements Access {
 
   private static final int PAGE_SIZE = 1_000;
@@ -54,7 +54,7 @@ public record AccessCalls(UnaryCalls unary, Duration timeout) implements Access 
             .addAllRoles(roles)
             .addAllRules(wire(rules))
             .build();
-    // Not again when its answer was lost: the token would be lost with it.
+    // Not retried after a lost response, because only that response has the token.
     return call(s -> s.createUser(request), Repeat.ONCE).getToken();
   }
 
@@ -68,7 +68,7 @@ public record AccessCalls(UnaryCalls unary, Duration timeout) implements Access 
   @Override
   public String createJoinToken() {
     CreateJoinTokenRequest request = CreateJoinTokenRequest.getDefaultInstance();
-    // A token whose answer was lost expires unused.
+    // Safe to retry: a token whose response was lost expires unused.
     return unary
         .call(
             JoinServiceGrpc::newBlockingStub,

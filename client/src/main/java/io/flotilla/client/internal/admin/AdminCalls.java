@@ -49,7 +49,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/** {@link Admin} over unary calls in the caller's thread. Thread-safe. */
+/** Implements {@link Admin} with unary gRPC calls in the caller's thread. Thread-safe. */
 public final class AdminCalls implements Admin {
 
   private static final int PAGE_SIZE = 1_000;
@@ -121,12 +121,12 @@ public final class AdminCalls implements Admin {
     return Wire.topic(describe(topic, timeout));
   }
 
-  /** Describes and remembers what it says. */
+  /** Describes a topic and caches the result. */
   public Topic describe(String name, Duration patience) {
     return describe(DescribeTopicRequest.newBuilder().setTopic(name).build(), patience);
   }
 
-  /** The same; where publishing creates topics, it is there then. */
+  /** Like {@link #describe}, but also creates the topic if auto-creation is enabled. */
   public Topic describeToPublish(String name, Duration patience) {
     return describe(
         DescribeTopicRequest.newBuilder().setTopic(name).setPublishing(true).build(), patience);

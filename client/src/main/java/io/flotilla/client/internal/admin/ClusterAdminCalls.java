@@ -23,7 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
 
-/** The part of {@link AdminCalls} that is about nodes and where replicas are. */
+/** The part of {@link AdminCalls} that is about nodes and replica placement. */
 record ClusterAdminCalls(UnaryCalls unary, Duration timeout) {
 
   ClusterDescription describe(boolean includeReplicas) {
@@ -115,7 +115,7 @@ record ClusterAdminCalls(UnaryCalls unary, Duration timeout) {
     return new FeatureLevels(levels.getFeatureLevel(), levels.getKnownFeatureLevel());
   }
 
-  /** A call that changes the cluster, and may be repeated. */
+  /** Makes an idempotent call that changes the cluster. */
   private <T> T cluster(Function<ClusterServiceBlockingStub, T> request) {
     return unary.call(
         ClusterServiceGrpc::newBlockingStub, request, UnaryCalls.Repeat.IDEMPOTENT, timeout);

@@ -29,27 +29,27 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits offsets of a consumer group by calls of CommitOffsets, not on the member's stream: so
- * they go on while that is replaced, and may be repeated on any server, because a commit that
- * arrives twice, or late, changes nothing. Never blocks. Thread-safe.
+ * Commits offsets of a consumer group with CommitOffsets calls, not on the member's stream. So
+ * commits continue while that stream is replaced. They may be retried on any server, because a
+ * duplicate or late commit changes nothing. Never blocks. Thread-safe.
  */
 public final class OffsetCommitClient {
 
-  /** As many as one request may hold. */
+  /** The maximum number of items in one request. */
   private static final int ITEMS_MAX = 1_000;
 
-  /** One attempt is given this long before another server is asked. */
+  /** The timeout of one attempt, after which another server is tried. */
   private static final Duration ATTEMPT_MAX = Duration.ofSeconds(5);
 
-  /** A commit that was not even given up by then is not waited for: the client was closed. */
+  /** Extra wait after a commit's timeout. No result by then means that the client is closed. */
   private static final Duration GRACE = Duration.ofSeconds(1);
 
   /**
-   * One partition's.
+   * The offset to commit for one partition.
    *
    * @param partition the partition
-   * @param topicId the incarnation of its topic; 0: whichever has the name
-   * @param generation of the assignment; 0: not as a member
+   * @param topicId the incarnation of its topic; 0: the topic that has the name now
+   * @param generation the generation of the assignment; 0: the caller is not a member
    * @param offset the next event to process
    */
   public record Item(TopicPartition partition, long topicId, long generation, long offset) {}
@@ -63,8 +63,8 @@ public final class OffsetCommitClient {
   }
 
   /**
-   * Asks until every item has its answer or the time is over. A refused item does not keep others
-   * from being committed; the first error is what the future fails with.
+   * Retries until every item has a result or the timeout has passed. A rejected item does not
+   * prevent others from being committed. The future fails with the first error.
    *
    * @param committed called for each item with the offset that is committed now
    */
@@ -76,7 +76,8 @@ public final class OffsetCommitClient {
   }
 
   /**
-   * One commit with its attempts, one after the other: by turns the caller's, gRPC's, the timer's.
+   * One commit and its sequential attempts. Runs in turn on the caller's, gRPC's and the timer's
+   * thread.
    */
   private final class Call implements StreamObserver<CommitOffsetsResponse> {
     final CompletableFuture<Void> done = new CompletableFuture<>();
@@ -84,7 +85,7 @@ public final class OffsetCommitClient {
     private final long deadline;
     private final BiConsumer<Item, Long> committed;
     private final List<TopicPartition> refused = new ArrayList<>();
-    private @Nullable CallError error; // the first that no retry can resolve
+    private @Nullable CallError error; // the first non-retryable error
     private List<Item> asked = List.of();
     private ServerRoute route = cluster.topology().anyServer();
     private int failures;
@@ -160,7 +161,7 @@ public final class OffsetCommitClient {
 
     @Override
     public void onCompleted() {
-      // The answer came before, by onNext.
+      // onNext has already handled the response.
     }
 
     private void later(CallError why) {
@@ -194,7 +195,7 @@ public final class OffsetCommitClient {
     }
   }
 
-  /** Waits for the answer, whatever interrupts, a little longer than the commit was given. */
+  /** Waits uninterruptibly for the result, slightly longer than the commit's timeout. */
   public static void await(CompletableFuture<Void> commit, Duration within) {
     long deadline = Deadlines.deadline(within) + GRACE.toNanos();
     boolean interrupted = false;

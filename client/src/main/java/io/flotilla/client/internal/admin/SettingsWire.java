@@ -21,7 +21,7 @@ final class SettingsWire {
         said.hasTombstoneRetentionMs() ? Duration.ofMillis(said.getTombstoneRetentionMs()) : null);
   }
 
-  /** Null for one that this client does not know. */
+  /** Null for a value that this client does not know. */
   private static @Nullable Cleanup cleanup(io.flotilla.proto.v1.Cleanup said) {
     return switch (said) {
       case CLEANUP_DELETE -> Cleanup.DELETE;
@@ -62,7 +62,7 @@ final class SettingsWire {
     return said.build();
   }
 
-  /** As near as milliseconds come to it: what is too long is for the cluster to refuse. */
+  /** Converts to milliseconds, saturating on overflow. The cluster rejects values out of range. */
   private static long ms(Duration duration) {
     try {
       return duration.toMillis();
@@ -71,7 +71,7 @@ final class SettingsWire {
     }
   }
 
-  /** What the protocol calls a setting. */
+  /** The setting's field name in the protocol. */
   static String field(TopicSettings.Name name) {
     return switch (name) {
       case RETENTION_TIME -> "retention_ms";

@@ -18,7 +18,10 @@ final class TopicWire {
 
   private TopicWire() {}
 
-  /** With an id it can be repeated; what is only checked has none, or it would pass as its own. */
+  /**
+   * Adds a request id, which makes retries safe. A validate-only request gets none, so that it is
+   * not mistaken for a retry.
+   */
   static CreateTopicRequest request(NewTopic topic) {
     boolean own = !topic.requestId().isEmpty() || topic.validateOnly();
     String id = own ? topic.requestId() : UUID.randomUUID().toString();

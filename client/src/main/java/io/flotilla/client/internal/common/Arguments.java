@@ -3,12 +3,12 @@ package io.flotilla.client.internal.common;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** Checks arguments; the exception names the one that is wrong, and what was found. Stateless. */
+/** Checks arguments; the exception names the invalid argument and its value. Stateless. */
 public final class Arguments {
 
   private Arguments() {}
 
-  /** Throws a {@link NullPointerException} that says what is missing. */
+  /** Throws a {@link NullPointerException} that names the missing argument. */
   public static void notNull(String name, @Nullable Object found) {
     if (found == null) {
       throw new NullPointerException(name + " is needed, found null");
@@ -22,7 +22,7 @@ public final class Arguments {
     }
   }
 
-  /** There is no longest duration: waiting for ever is allowed. */
+  /** Checks the minimum. There is no maximum, so waiting forever is allowed. */
   public static void duration(String name, Duration found, Duration least) {
     notNull(name, found);
     if (found.compareTo(least) < 0) {

@@ -3,34 +3,34 @@ package io.flotilla.client.internal.common;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Deadlines, and waits on a monitor that end at them. Stateless. */
+/** Computes deadlines, and waits on a monitor until a deadline. Stateless. */
 public final class Deadlines {
 
-  /** Nobody lives to see its end, and no sum of two of them overflows. */
+  /** Practically infinite, but small enough that the sum of two does not overflow. */
   private static final Duration FOR_EVER = Duration.ofNanos(Long.MAX_VALUE / 4);
 
   private Deadlines() {}
 
-  /** In nanoseconds, however long it is. */
+  /** Converts to nanoseconds without overflow. */
   public static long nanos(Duration duration) {
     return duration.compareTo(FOR_EVER) < 0 ? duration.toNanos() : FOR_EVER.toNanos();
   }
 
-  /** The value of System.nanoTime when this duration, which begins now, is over. */
+  /** The value of System.nanoTime after this duration from now. */
   public static long deadline(Duration within) {
     Arguments.notNull("a timeout", within);
     return System.nanoTime() + nanos(within);
   }
 
-  /** For messages. */
+  /** Formats a duration for messages. */
   public static String text(Duration duration) {
     return TimeUnit.NANOSECONDS.toMillis(nanos(duration)) + " ms";
   }
 
   /**
-   * Waits once, on a monitor that the caller holds, until notified or the deadline; the caller
-   * checks its condition again. False when the deadline has passed or the thread is interrupted,
-   * and stays so.
+   * Waits once on a monitor that the caller holds, until notified or until the deadline. The caller
+   * must check its condition again. Returns false if the deadline has passed or the thread is
+   * interrupted. The interrupt flag is kept.
    *
    * @param deadline a value of System.nanoTime
    */

@@ -12,7 +12,7 @@ import java.util.List;
  */
 public record Address(String host, int port) {
 
-  /** Reads {@code host:port}, {@code [v6]:port}, several separated by commas. */
+  /** Parses a comma-separated list of {@code host:port} or {@code [v6]:port}. */
   public static List<Address> parseAll(String servers) {
     LinkedHashSet<Address> parsed = new LinkedHashSet<>();
     for (String part : servers.split(",", -1)) {

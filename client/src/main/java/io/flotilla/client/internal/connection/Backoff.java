@@ -9,10 +9,10 @@ public final class Backoff {
   static final long FIRST_MS = 20;
   static final long LAST_MS = 1_000;
 
-  /** An election takes a second or so: until then it is asked for the leader this often. */
+  /** The maximum pause between attempts during an election, which takes about a second. */
   static final long ELECTION_MS = 100;
 
-  /** And this many times, about three seconds. */
+  /** How many attempts use that short pause: about three seconds in total. */
   static final int ELECTION_ATTEMPTS = 40;
 
   private static final GrowingPause GROWING = new GrowingPause(FIRST_MS, LAST_MS);
@@ -21,18 +21,18 @@ public final class Backoff {
   private Backoff() {}
 
   /**
-   * The pause after this many failures in a row, at least 1.
+   * The pause after a number of consecutive failures (at least 1).
    *
-   * @param atLeastMs what the server asked for, or 0
+   * @param atLeastMs the delay that the server requested, or 0
    */
   public static long pauseMs(int failures, long atLeastMs) {
     return atLeastMs + GROWING.afterMs(failures);
   }
 
   /**
-   * The pause before a partition's leader is asked for again. One that was UNAVAILABLE is most
-   * likely being replaced: it is asked for steadily for a while, so that writes resume when the
-   * election ends and not when a long pause does.
+   * The pause before the next attempt to reach a partition's leader. After UNAVAILABLE an election
+   * is likely, so the pauses stay short for a while. Writes then resume as soon as the election
+   * ends.
    */
   public static long pauseMs(int failures, CallError error) {
     if (error.code() != Status.Code.UNAVAILABLE) {

@@ -16,15 +16,15 @@ import org.jspecify.annotations.Nullable;
  * The error of a call, a stream or one item of a stream, in one form for all sources. Immutable;
  * built by {@link CallErrors} only.
  *
- * @param reason from the catalogue; UNSPECIFIED when none came
- * @param retry what may be done about it
+ * @param reason from the error catalogue; UNSPECIFIED when the cluster sent none
+ * @param retry whether and how the call may be retried
  * @param code the gRPC status code
- * @param message for humans
- * @param metadata facts for programs
- * @param leader where to go instead; null when not said
- * @param retryAfterMs wait at least this long; 0 when not said
- * @param reached how far the call came
- * @param cause what the transport threw; null for an answer
+ * @param message human-readable text
+ * @param metadata machine-readable details
+ * @param leader the node to call instead; null when not given
+ * @param retryAfterMs wait at least this long; 0 when not given
+ * @param reached how far the call got
+ * @param cause what the transport threw; null for an error that a server returned
  */
 public record CallError(
     ErrorReason reason,
@@ -37,7 +37,7 @@ public record CallError(
     Reached reached,
     @Nullable Throwable cause) {
 
-  /** What the client refuses by itself, in the form that the cluster's errors have. */
+  /** Creates an error that the client raises itself, in the same form as the cluster's errors. */
   public static FlotillaClientException byClient(
       ErrorReason reason, Status.Code code, String message) {
     var details =
@@ -55,12 +55,12 @@ public record CallError(
         || retry == Retry.RETRY_UNKNOWN_OUTCOME;
   }
 
-  /** Nobody was there to take the call, so certainly nothing was written. */
+  /** Whether no server received the call, so nothing was written. */
   public boolean unreachable() {
     return reached.compareTo(Reached.CONNECTED) < 0;
   }
 
-  /** It may have been written. Faults of a node are not proof of the contrary. */
+  /** Whether the write may have happened. An internal error of a node does not rule that out. */
   public boolean outcomeUnknown() {
     if (unreachable()) {
       return false;
@@ -71,7 +71,7 @@ public record CallError(
         || code == Status.Code.UNKNOWN;
   }
 
-  /** The kind for the caller when there will be no further attempt. */
+  /** The kind of error to report to the caller after the last attempt. */
   public Kind kind() {
     if (unreachable()) {
       return Kind.UNREACHABLE;

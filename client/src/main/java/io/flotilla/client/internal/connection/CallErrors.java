@@ -25,8 +25,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads errors of the cluster, in both forms that they have: a gRPC status with details, or a
- * {@link Failure} inside a stream. Pure.
+ * Converts the cluster's errors to {@link CallError}. They arrive in two forms: a gRPC status with
+ * details, or a {@link Failure} inside a stream. Pure.
  */
 public final class CallErrors {
 
@@ -70,7 +70,7 @@ public final class CallErrors {
       }
     }
     if (!ours && status.getCode() == Status.Code.UNAUTHENTICATED) {
-      reason = ErrorReason.ERROR_REASON_UNAUTHENTICATED; // As those say it who read no request.
+      reason = ErrorReason.ERROR_REASON_UNAUTHENTICATED; // Rejected without our details.
     }
     return new CallError(
         reason,
@@ -84,7 +84,7 @@ public final class CallErrors {
         status.getCause());
   }
 
-  /** This side encrypts and the other does not, which no further attempt changes; null: no. */
+  /** The non-retryable error for a TLS client and a plaintext server; null for any other status. */
   private static @Nullable CallError unencrypted(Status status) {
     ErrorReason reason = ErrorReason.ERROR_REASON_SECURITY_OFF;
     return text(status).contains("not an SSL/TLS record")
@@ -102,7 +102,7 @@ public final class CallErrors {
         : null;
   }
 
-  /** For what ends without an answer of a server: it may be tried again. */
+  /** A retryable error for a call that ended without a response from a server. */
   public static CallError unavailable(String why) {
     return read(Status.UNAVAILABLE.withDescription(why), null);
   }
@@ -154,19 +154,19 @@ public final class CallErrors {
     return text.toString();
   }
 
-  /** Its deadline had passed before it began, as after a pause that took longer than planned. */
+  /** Whether the call's deadline had passed before it started, for example after a long pause. */
   static boolean neverStarted(Status status) {
     return status.getCode() == Status.Code.DEADLINE_EXCEEDED
         && String.valueOf(status.getDescription()).startsWith("ClientCall started after");
   }
 
-  /** How far a call came whose status has none of our details, told by what the transport says. */
+  /** How far a call got, inferred from the transport's error if there are no Flotilla details. */
   private static Reached reached(Status status) {
     for (Throwable c = status.getCause(); c != null; c = c.getCause()) {
       if (c instanceof UnknownHostException || c instanceof UnresolvedAddressException) {
         return Reached.NOTHING;
       }
-      // Of the transport's own kinds only: refused, no route, connect timed out.
+      // Transport errors only: connection refused, no route, connect timeout.
       if (c instanceof ConnectException || c instanceof NoRouteToHostException) {
         return Reached.NAME_RESOLVED;
       }
@@ -174,7 +174,7 @@ public final class CallErrors {
       if (c instanceof CertificateException) {
         return Reached.NAME_RESOLVED;
       }
-      // Another protocol, as HTTP/1.1 is.
+      // The server speaks another protocol, such as HTTP/1.1.
       if (String.valueOf(c.getMessage()).contains("frame was not SETTINGS")) {
         return Reached.CONNECTED;
       }
@@ -189,13 +189,13 @@ public final class CallErrors {
     }
     return switch (status.getCode()) {
       case UNAVAILABLE -> Reached.CONNECTED;
-      // With the address it was sent, however long it had waited for the connection.
+      // With remote_addr the call was sent, however long it had waited for the connection.
       case DEADLINE_EXCEEDED, CANCELLED ->
           (said.contains("connecting") || said.contains("buffered"))
                   && !said.contains("remote_addr")
               ? Reached.NAME_RESOLVED
               : Reached.CONNECTED;
-      // What grpc-java says of a call that was sent while its connection broke.
+      // grpc-java reports this for a call that was sent while its connection broke.
       case UNKNOWN ->
           status.getCause() instanceof ClosedChannelException
               ? Reached.CONNECTED

@@ -36,20 +36,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * HTTP/2 connections to each node, opened on first use and shared by everything the client does:
- * one, and another for each {@link #CALLS_PER_CONNECTION} calls that are open at once, since a node
- * lets only so many of them run on a connection, and the rest would wait for streams that never
- * end. Thread-safe.
+ * HTTP/2 connections to each node, opened on first use and shared by the whole client. A node gets
+ * one connection, and another for each {@link #CALLS_PER_CONNECTION} concurrent calls. Nodes limit
+ * the calls on a connection, and further calls would wait for streams that never end. Thread-safe.
  */
 public final class Channels implements AutoCloseable {
 
-  /** Larger answers than this are refused; batches of a cluster are far smaller. */
+  /** The maximum response size. Batches are far smaller. */
   static final int INBOUND_BYTES_MAX = 16 << 20;
 
-  /** Far below the 1,000 that nodes allow. */
+  /** Far below the 1,000 concurrent calls per connection that nodes allow. */
   static final int CALLS_PER_CONNECTION = 100;
 
-  /** A host that swallows connection attempts is given up after this. */
+  /** The connect timeout, for hosts that drop connection attempts silently. */
   static final int CONNECT_TIMEOUT_MS = 3_000;
 
   private static final int CLOSE_MS_MAX = 500;
@@ -69,14 +68,14 @@ public final class Channels implements AutoCloseable {
   private final Class<? extends io.grpc.netty.shaded.io.netty.channel.Channel> socketType;
   private final Map<Address, Pool> pools = new HashMap<>();
 
-  /** Also the connections to nodes that have left the cluster, while calls are open on them. */
+  /** Includes connections to nodes that have left the cluster, while they have open calls. */
   private final Set<ManagedChannel> opened = ConcurrentHashMap.newKeySet();
 
   private final CallbackThreads callbacks = new CallbackThreads();
   private volatile boolean closed;
 
   /**
-   * @param credentials whom this client trusts, and who it is
+   * @param credentials the client's trusted CAs and identity
    */
   Channels(String clientHeader, Credentials credentials) {
     this.credentials = credentials;
@@ -87,17 +86,17 @@ public final class Channels implements AutoCloseable {
     withRoute.merge(headers);
     withRoute.put(ROUTE, "direct");
     this.direct = MetadataUtils.newAttachHeadersInterceptor(withRoute);
-    // Our own, to be gone when the client is closed: the loops that all gRPC channels share linger
-    // for a second, and a JVM that exits waits 300 ms for threads that wait for the network.
+    // Use our own event loops, so that they stop when the client closes. gRPC's shared loops linger
+    // for a second, and an exiting JVM waits 300 ms for threads blocked on the network.
     ThreadFactory threads = new DefaultThreadFactory("flotilla-client-io", true);
     this.loops = loops(threads);
     this.socketType = Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class;
   }
 
-  /** As Netty 4.1 has them, too, which older versions of gRPC carry. */
+  /** Uses classes that also exist in Netty 4.1, which older gRPC versions bundle. */
   @SuppressWarnings("deprecation")
   private static EventLoopGroup loops(ThreadFactory threads) {
-    if (Epoll.isAvailable()) { // A conditional expression would name what both extend: Netty 4.2's.
+    if (Epoll.isAvailable()) { // ?: would refer to their superclass, new in Netty 4.2.
       return new EpollEventLoopGroup(threads);
     }
     return new NioEventLoopGroup(threads);
@@ -136,7 +135,7 @@ public final class Channels implements AutoCloseable {
             .eventLoopGroup(loops)
             .channelType(socketType)
             .executor(callbacks)
-            .proxyDetector(target -> null) // https.proxyHost is for the world outside
+            .proxyDetector(target -> null) // https.proxyHost is meant for external hosts
             .maxInboundMessageSize(INBOUND_BYTES_MAX)
             .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
@@ -145,13 +144,13 @@ public final class Channels implements AutoCloseable {
             .build();
     opened.removeIf(ManagedChannel::isTerminated);
     opened.add(channel);
-    return closed ? channel.shutdownNow() : channel; // close() may not have seen it.
+    return closed ? channel.shutdownNow() : channel; // close() may have missed this channel.
   }
 
   /**
-   * Ends the connections, then the callbacks of their calls, then the event loops. Each needs the
-   * next one until it has ended. Waits {@link #CLOSE_MS_MAX} at most; the rest goes on in the
-   * background.
+   * Shuts down the connections, then the callback threads, then the event loops. Each needs the
+   * next until it has stopped. Waits at most {@link #CLOSE_MS_MAX}; the shutdown then continues in
+   * the background.
    */
   @Override
   public void close() {
@@ -175,8 +174,8 @@ public final class Channels implements AutoCloseable {
 
   /**
    * Runs gRPC's callbacks, with as many threads as gRPC's shared executor would have. A callback
-   * may use an event loop after its connection has ended, so the loops end after the last one. A
-   * call that starts later fails at once, in the caller's thread.
+   * may use an event loop after its connection has ended, so the loops shut down after the last
+   * callback. A call that starts later fails immediately, in the caller's thread.
    */
   private final class CallbackThreads extends ThreadPoolExecutor {
     CallbackThreads() {
@@ -199,7 +198,7 @@ public final class Channels implements AutoCloseable {
   /** A connection, and how many calls are open on it. */
   private record Connection(ManagedChannel channel, AtomicInteger calls) {}
 
-  /** All connections to a node, seen as one. */
+  /** All connections to a node, as one channel. */
   private final class Pool extends Channel {
     private final Address address;
     private final List<Connection> connections = new ArrayList<>(); // guarded by this
@@ -212,7 +211,10 @@ public final class Channels implements AutoCloseable {
       return connections.stream().map(Connection::channel).toList();
     }
 
-    /** The first with room; kept, for who had many calls open will have them again. */
+    /**
+     * Returns the first connection below the call limit, or opens one. Extra connections stay open,
+     * because the load is likely to return.
+     */
     private synchronized Connection pick() {
       for (Connection connection : connections) {
         if (connection.calls().get() < CALLS_PER_CONNECTION) {
@@ -230,11 +232,11 @@ public final class Channels implements AutoCloseable {
       ManagedChannel channel = connection.channel();
       ConnectivityState state = channel.getState(false);
       if (state == ConnectivityState.TRANSIENT_FAILURE) {
-        // The pause between attempts is ours; gRPC's own would grow to two minutes.
+        // This client has its own backoff; gRPC's would grow to two minutes.
         channel.resetConnectBackoff();
       } else if (state == ConnectivityState.IDLE) {
-        // Looks the name up again. gRPC would first wait for the address that the node had when
-        // the connection ended; a pod that was restarted has another one.
+        // Resolve the name again, because a restarted pod has a new address. gRPC would first wait
+        // for the node's old address.
         channel.enterIdle();
       }
       return new SimpleForwardingClientCall<>(channel.newCall(method, credentials.with(options))) {

@@ -4,12 +4,12 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A client's connection to its cluster, shared by all that the client does. Connects when something
- * is called for the first time. Thread-safe.
+ * A client's connection to its cluster, shared by the whole client. Connects on the first call.
+ * Thread-safe.
  *
  * @param channels HTTP/2 connections to the nodes
  * @param topology which node leads which partition
- * @param calls calls that have one answer
+ * @param calls unary calls
  * @param timer runs tasks later, for example the next attempt
  */
 public record ClusterConnection(Channels channels, Topology topology, UnaryCalls calls, Timer timer)
@@ -18,11 +18,11 @@ public record ClusterConnection(Channels channels, Topology topology, UnaryCalls
   /**
    * Opens a connection.
    *
-   * @param given servers for the first contact
+   * @param given the bootstrap servers
    * @param clientName shown in the nodes' logs; may be empty
-   * @param credentials whom the client trusts, and who it is
-   * @param connectTimeout how long a call looks for a server while none can be reached
-   * @param routeToLeaders false: calls only the given servers, which forward
+   * @param credentials the client's trusted CAs and identity
+   * @param connectTimeout how long a call keeps trying while no server is reachable
+   * @param routeToLeaders false: calls only the bootstrap servers, which forward to the leaders
    */
   public static ClusterConnection open(
       List<Address> given,

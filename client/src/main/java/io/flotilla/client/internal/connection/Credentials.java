@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A client's trusted CAs, and its token or certificate. Immutable.
  *
- * @param trust recognises the nodes; null: connections are not encrypted
- * @param keys the certificate that the client shows; null: none
- * @param token asked for each call; null: none is sent
- * @param saved where all this is from; null: the program gave it
+ * @param trust verifies the nodes' certificates; null: connections are not encrypted
+ * @param keys the client's certificate; null: none
+ * @param token supplies the token for each call; null: none is sent
+ * @param saved the saved login that these come from; null: the program supplied them
  */
 public record Credentials(
     @Nullable NodeTrust trust,
@@ -35,7 +35,7 @@ public record Credentials(
   private static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
-  /** Those of a saved login. */
+  /** The credentials of a saved login. */
   public static Credentials of(SavedLogin saved) {
     NodeTrust trust = saved.trust();
     return saved.byCertificate()
@@ -43,7 +43,10 @@ public record Credentials(
         : new Credentials(trust, null, saved.tokens(trust), saved);
   }
 
-  /** Names a saved login where it may be at fault: the program's code does not show it. */
+  /**
+   * Adds the saved login's folder to an error that it may have caused. The application's code does
+   * not show that a saved login is used.
+   */
   Status explain(Status status) {
     if (saved == null || !isAboutLogin(status)) {
       return status;
@@ -63,7 +66,7 @@ public record Credentials(
         || status.getCode() == Status.Code.PERMISSION_DENIED;
   }
 
-  /** What {@link #explain} has added; may be empty. */
+  /** The text that {@link #explain} has added; may be empty. */
   static String explanation(Status status) {
     String said = String.valueOf(status.getDescription());
     return said.contains(NOTE) ? said.substring(said.indexOf(NOTE)) : "";
@@ -88,7 +91,7 @@ public record Credentials(
       this.token = token;
     }
 
-    /** The token may come from a file, so it is not read on the thread of the network. */
+    /** Reads the token off the network thread, because it may come from a file. */
     @Override
     public void applyRequestMetadata(RequestInfo call, Executor executor, MetadataApplier applier) {
       executor.execute(

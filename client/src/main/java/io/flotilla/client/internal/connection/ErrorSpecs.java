@@ -7,8 +7,8 @@ import io.flotilla.proto.types.v1.Retry;
 import io.grpc.Status;
 
 /**
- * Reads the error catalogue's own options: what a reason allows the caller to do. There is no
- * second list of reasons anywhere in the client. Pure.
+ * Reads the protobuf options of each {@link ErrorReason}: its gRPC status code, and whether the
+ * call may be retried. The client keeps no copy of this information. Pure.
  */
 final class ErrorSpecs {
 
@@ -16,7 +16,7 @@ final class ErrorSpecs {
 
   private ErrorSpecs() {}
 
-  /** The reason of this short name; UNSPECIFIED for names that this client does not know yet. */
+  /** The reason with this short name; UNSPECIFIED for names that this client does not know. */
   static ErrorReason byShortName(String name) {
     var value = ErrorReason.getDescriptor().findValueByName(PREFIX + name);
     return value == null ? ErrorReason.ERROR_REASON_UNSPECIFIED : ErrorReason.valueOf(value);
@@ -34,7 +34,7 @@ final class ErrorSpecs {
     return Status.fromCodeValue(spec.getCode()).getCode();
   }
 
-  /** What to do after this reason; a reason unknown to this client is judged by its status code. */
+  /** The retry policy for a reason. For an unknown reason, the status code decides. */
   static Retry retryOf(ErrorReason reason, Status.Code code) {
     if (reason == ErrorReason.UNRECOGNIZED || reason == ErrorReason.ERROR_REASON_UNSPECIFIED) {
       return retryOf(code);
@@ -43,7 +43,7 @@ final class ErrorSpecs {
     return spec.getRetry();
   }
 
-  /** What to do after a status that carries no reason: it comes from the transport or a proxy. */
+  /** The retry policy for a status without a reason, which comes from the transport or a proxy. */
   static Retry retryOf(Status.Code code) {
     return switch (code) {
       case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED, UNKNOWN, INTERNAL, ABORTED, OK ->

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The nodes that a call may go to: the bootstrap servers, and all that the cluster has named since.
- * One that could not be reached is avoided for a while. Thread-safe.
+ * The nodes that a call may go to: the bootstrap servers, and the nodes discovered since. A node
+ * that could not be reached is avoided for a while. Thread-safe.
  */
 final class Servers {
 
@@ -29,12 +29,12 @@ final class Servers {
     this.current = this.given.get(0);
   }
 
-  /** The given ones first; never empty. */
+  /** All servers, bootstrap servers first; never empty. */
   List<Address> all() {
     return all;
   }
 
-  /** The cluster's nodes are these now, and no others. */
+  /** Replaces the list of discovered nodes. */
   void learn(Collection<Address> nodes) {
     LinkedHashSet<Address> known = new LinkedHashSet<>(given);
     known.addAll(nodes);
@@ -43,8 +43,8 @@ final class Servers {
   }
 
   /**
-   * The same one while it is not avoided; then the next that is not. When all are avoided, the one
-   * that failed longest ago.
+   * Returns the same server until it is avoided, then the next one that is not. If all are avoided,
+   * returns the one that failed longest ago.
    */
   Address any() {
     Address next = firstUsable(0);
@@ -52,7 +52,10 @@ final class Servers {
     return next;
   }
 
-  /** The node answers, but cannot help: {@link #any} names the next one. It is not avoided. */
+  /**
+   * Makes {@link #any} move to the next node, without avoiding this one. For a node that responds
+   * but cannot serve the call.
+   */
   void skip(Address address) {
     if (address.equals(current)) {
       current = firstUsable(1);

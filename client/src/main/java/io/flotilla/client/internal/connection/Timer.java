@@ -7,9 +7,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The client's one thread of its own: runs short tasks later, never blocks, and outlives a task
- * that fails, which is logged. Tasks given after it was closed are dropped: all their owners are
- * closed.
+ * The client's timer thread. It runs short delayed tasks and never blocks. A task that fails is
+ * logged, and the thread continues. Tasks submitted after it was closed are dropped, because the
+ * components that submit them are closed too.
  */
 public final class Timer implements AutoCloseable {
 
@@ -37,7 +37,7 @@ public final class Timer implements AutoCloseable {
     }
   }
 
-  /** Runs the task again and again until the handle is run. */
+  /** Runs the task periodically. Running the returned handle cancels it. */
   public Runnable every(Runnable task, long ms) {
     var repeating = executor.scheduleWithFixedDelay(() -> run(task), ms, ms, TimeUnit.MILLISECONDS);
     return () -> repeating.cancel(false);

@@ -20,19 +20,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Topics, their partitions and leaders, as far as the client knows: from WatchTopology (one stream,
- * moved to another server when it is lost or its server does not answer), from errors that name a
- * leader, and from descriptions of topics. It may be out of date; nodes correct it. A node that
- * cannot be reached is avoided for a while. Thread-safe.
+ * The client's cache of topics, their partitions and leaders. It is updated from WatchTopology,
+ * from errors that name a leader, and from topic descriptions. The client has one WatchTopology
+ * stream, and reopens it on another server if it breaks or its server does not answer. The cache
+ * may be stale until a node's response corrects it. A node that cannot be reached is avoided for a
+ * while. Thread-safe.
  */
 public final class Topology implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Topology.class);
 
-  /** A watch that began later than this ago is not moved. */
+  /** The minimum age of a watch before it is moved to another server. */
   private static final long MOVE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** What is known of a topic. */
+  /** The cached metadata of a topic. */
   private record Known(long topicId, int partitions, Map<Integer, Leader> leaders) {}
 
   private final Servers servers;
@@ -44,7 +45,7 @@ public final class Topology implements AutoCloseable {
   private volatile Map<Integer, Address> nodes = Map.of();
   private volatile @Nullable Watcher watcher;
   private volatile boolean closed;
-  private int failures; // confined to the callbacks of one stream after the other
+  private int failures; // used only by callbacks, one stream at a time
 
   Topology(Servers servers, Channels channels, Timer timer, boolean routeToLeaders) {
     this.servers = servers;
@@ -56,7 +57,7 @@ public final class Topology implements AutoCloseable {
     }
   }
 
-  /** Hears of changes from now on; a client that calls only the given servers asks for that. */
+  /** Starts watching for changes. A client that uses only bootstrap servers does so on demand. */
   public synchronized void follow() { // guards against a second watch
     if (watcher == null) {
       watch();
@@ -65,7 +66,7 @@ public final class Topology implements AutoCloseable {
 
   private void learn(List<Node> all) {
     if (!routeToLeaders) {
-      return; // Only the given servers are called.
+      return; // Only the bootstrap servers are called.
     }
     Map<Integer, Address> found = new LinkedHashMap<>();
     for (Node node : all) {
@@ -74,7 +75,7 @@ public final class Topology implements AutoCloseable {
       }
     }
     if (found.isEmpty()) {
-      return; // The node has only just started, and knows of none.
+      return; // The node has just started and knows no nodes yet.
     }
     nodes = found;
     servers.learn(found.values());
@@ -87,13 +88,13 @@ public final class Topology implements AutoCloseable {
     return known == null ? 0 : known.partitions();
   }
 
-  /** The same of one incarnation of the topic. */
+  /** The partition count of one incarnation of the topic; 0 if that is not known. */
   public int partitions(String topic, long topicId) {
     Known known = topics.get(topic);
     return known == null || known.topicId() != topicId ? 0 : known.partitions();
   }
 
-  /** What is known of the topic is wrong. */
+  /** Drops the topic's cached metadata, which is stale. */
   public void forget(String name) {
     topics.remove(name);
   }
@@ -130,7 +131,7 @@ public final class Topology implements AutoCloseable {
     leaders.merge(partition, leader, (a, b) -> b.term() >= a.term() ? b : a);
   }
 
-  /** An error says where the leader is, or that the one thought of is none. */
+  /** Updates the cached leader after an error, using the error's leader hint if there is one. */
   public void correct(String topic, int partition, ServerRoute asked, @Nullable Leader hint) {
     Known known = topics.get(topic);
     if (known == null) {
@@ -144,17 +145,17 @@ public final class Topology implements AutoCloseable {
           .computeIfPresent(
               partition, (p, leader) -> address(leader).equals(asked.address()) ? null : leader);
     } else if (hint == null) {
-      // It may be cut off from those who know. But in an election all nodes answer so.
+      // The node may be isolated. Do not avoid it: during an election no node has a hint.
       servers.skip(asked.address());
     }
   }
 
-  /** The node cannot be reached, or asks to be left: use others for a while. */
+  /** Uses other nodes for a while, because this one is unreachable or asked clients to leave. */
   public void avoid(ServerRoute route) {
     servers.avoid(route.address());
   }
 
-  /** The best way to a partition as far as is known. */
+  /** The best known route to a partition. */
   public ServerRoute route(String topic, int partition) {
     Known known = routeToLeaders ? topics.get(topic) : null;
     Leader leader = known == null ? null : known.leaders().get(partition);
@@ -164,7 +165,7 @@ public final class Topology implements AutoCloseable {
     return anyServer();
   }
 
-  /** Another node leads the partition, as far as is known, and can be called. */
+  /** Whether the cached leader of the partition is a different node that can be called. */
   public boolean ledElsewhere(String topic, int partition, ServerRoute than) {
     Known known = routeToLeaders ? topics.get(topic) : null;
     Leader leader = known == null ? null : known.leaders().get(partition);
@@ -184,7 +185,7 @@ public final class Topology implements AutoCloseable {
     return () -> listeners.remove(listener);
   }
 
-  /** The node does not answer: if topology is watched there, another one is watched. */
+  /** Moves the topology watch to another server if it is on this unresponsive node. */
   public void suspect(ServerRoute route) {
     Watcher now = watcher;
     if (now != null
@@ -194,12 +195,12 @@ public final class Topology implements AutoCloseable {
     }
   }
 
-  /** A node that answers or forwards any call, the same one while it is not avoided. */
+  /** A node that serves or forwards any call. It stays the same until it is avoided. */
   public ServerRoute anyServer() {
     return ServerRoute.proxied(servers.any());
   }
 
-  /** Where the leader is by now, which may be elsewhere than when it was named. */
+  /** The leader's current address, which may have changed since the leader was reported. */
   private Address address(Leader leader) {
     Address now = nodes.get(leader.nodeId());
     return now == null ? new Address(leader.host(), leader.port()) : now;
@@ -216,7 +217,7 @@ public final class Topology implements AutoCloseable {
         .watchTopology(WatchTopologyRequest.getDefaultInstance(), next);
   }
 
-  /** Takes one WatchTopology stream. gRPC calls it serially. */
+  /** Receives one WatchTopology stream. gRPC calls it serially. */
   private final class Watcher
       implements ClientResponseObserver<WatchTopologyRequest, WatchTopologyResponse> {
     private final ServerRoute route;
@@ -232,7 +233,7 @@ public final class Topology implements AutoCloseable {
       call = stream;
     }
 
-    /** It goes on with another server. */
+    /** Cancels the stream. The watch continues on another server. */
     void cancel() {
       ClientCallStreamObserver<WatchTopologyRequest> now = call;
       if (now != null) {

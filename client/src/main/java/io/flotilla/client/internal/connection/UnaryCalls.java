@@ -20,24 +20,22 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 
 /**
- * Calls that have one answer, in the caller's thread. Tries one server after the other until one
- * answers or the request timeout is over; if none can be reached, until the connect timeout is
- * over. Thread-safe.
+ * Makes unary calls in the caller's thread. Tries one server after the other until one answers or
+ * the request timeout expires. If none can be reached, it stops at the connect timeout.
+ * Thread-safe.
  */
 public final class UnaryCalls {
 
-  /**
-   * One attempt of a call that may be repeated is given this long before another server is asked.
-   */
+  /** The timeout of one attempt of a read-only call, after which another server is tried. */
   private static final Duration ATTEMPT_MAX = Duration.ofSeconds(10);
 
-  /** Whether a call may be made again when it is unknown what became of it. */
+  /** Whether a call may be retried when its result is unknown. */
   public enum Repeat {
-    /** It reads only: yes, and soon. */
+    /** Read-only: retried, with a timeout for each attempt. */
     READ,
-    /** It changes, but once however often it arrives. */
+    /** An idempotent change: retried. */
     IDEMPOTENT,
-    /** No: the caller must check. */
+    /** Not retried: the caller must check the result. */
     ONCE
   }
 
@@ -47,7 +45,7 @@ public final class UnaryCalls {
   private final AtomicInteger preferred = new AtomicInteger();
 
   /**
-   * @param connectTimeout how long servers are looked for while none can be reached
+   * @param connectTimeout how long to keep trying while no server is reachable
    */
   UnaryCalls(Servers servers, Channels channels, Duration connectTimeout) {
     this.servers = servers;
@@ -72,7 +70,7 @@ public final class UnaryCalls {
         return request.apply(at.withDeadlineAfter(nanos, TimeUnit.NANOSECONDS));
       } catch (StatusRuntimeException e) {
         if (before != null && CallErrors.neverStarted(e.getStatus())) {
-          throw exhausted(before, attempts, repeat, timeout); // This attempt says nothing new.
+          throw exhausted(before, attempts, repeat, timeout); // Report the previous error.
         }
         CallError error = CallErrors.read(e);
         before = error;
@@ -110,7 +108,7 @@ public final class UnaryCalls {
             && (repeat != Repeat.ONCE || error.retry() != Retry.RETRY_UNKNOWN_OUTCOME));
   }
 
-  /** No pause before the next server on the first round, then longer and longer. */
+  /** No pause until each server was tried once, then a growing backoff. */
   private static long pauseNanos(CallError error, int failures, int servers) {
     int rounds = failures / servers;
     long ms =

@@ -1,6 +1,6 @@
 /**
- * Connections to the nodes: which servers there are, who leads a partition, calls, errors and
- * pauses between attempts. Start with {@code ClusterConnection}.
+ * Connections to the nodes: the known servers, partition leaders, calls, errors and retry backoff.
+ * Start with {@code ClusterConnection}.
  */
 @NullMarked
 package io.flotilla.client.internal.connection;

@@ -16,20 +16,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The partitions assigned to a member, and the changes of which its listener has to be notified. If
- * a partition is lost before its assignment was announced, neither is announced; this also bounds
- * the changes that wait. Guarded by the {@link Fetcher}'s monitor.
+ * a partition is lost before the listener was notified of its assignment, both notifications are
+ * dropped. This also limits the number of pending changes. Guarded by the {@link Fetcher}'s
+ * monitor.
  */
 final class Assignment {
 
   private final Fetcher fetcher;
   private final boolean noListener;
   private final Map<TopicPartition, OwnedPartition> owned = new TreeMap<>();
-  private final Map<TopicPartition, Long> released = new HashMap<>(); // by generation
+  private final Map<TopicPartition, Long> released = new HashMap<>(); // to the generation
   private final ArrayDeque<AssignmentChange> changes = new ArrayDeque<>();
   private boolean muted;
 
   /**
-   * @param noListener a partition without uncommitted events is released at once when it is revoked
+   * @param noListener true: a revoked partition without uncommitted events is released immediately
    */
   Assignment(Fetcher fetcher, boolean noListener) {
     this.fetcher = fetcher;
@@ -51,8 +52,8 @@ final class Assignment {
   /**
    * Adds partitions that the cluster has assigned.
    *
-   * @param all these are all of the member's partitions: others are lost
-   * @return those that were released before, which the cluster does not know yet
+   * @param all true: this is the member's full assignment, so other partitions are lost
+   * @return partitions that were already released, but that the cluster still lists
    */
   List<io.flotilla.proto.v1.TopicPartition> assigned(List<AssignedPartition> some, boolean all) {
     List<OwnedPartition> added = new ArrayList<>();
@@ -107,7 +108,7 @@ final class Assignment {
     addChange(AssignmentChange.reset(one, from, to));
   }
 
-  /** Stops reading revoked partitions. Answers those that can be released without the listener. */
+  /** Stops reading revoked partitions. Returns those that can be released without the listener. */
   List<io.flotilla.proto.v1.TopicPartition> revoked(
       List<io.flotilla.proto.v1.TopicPartition> some) {
     List<io.flotilla.proto.v1.TopicPartition> gone = new ArrayList<>();
@@ -132,9 +133,7 @@ final class Assignment {
     return gone;
   }
 
-  /**
-   * Releases partitions after the listener was notified. Answers those that were not lost before.
-   */
+  /** Releases partitions after the listener was notified. Returns those that were not lost. */
   List<io.flotilla.proto.v1.TopicPartition> release(Collection<OwnedPartition> some) {
     List<OwnedPartition> gone = some.stream().filter(this::has).toList();
     for (OwnedPartition one : gone) {
@@ -184,7 +183,7 @@ final class Assignment {
     }
   }
 
-  /** The consumer is closed: its listener is not called any more. */
+  /** Stops all listener calls, because the consumer is closed. */
   void muteListener() {
     muted = true;
   }
@@ -193,7 +192,7 @@ final class Assignment {
     return !changes.isEmpty();
   }
 
-  /** The next change for the listener; from then on it counts as announced. */
+  /** Returns the next change for the listener, and marks it as announced. */
   @Nullable AssignmentChange nextChange() {
     AssignmentChange change = muted ? null : changes.pollFirst();
     if (change != null && change.kind() == AssignmentChange.Kind.ASSIGNED) {

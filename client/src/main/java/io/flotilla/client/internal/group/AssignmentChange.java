@@ -7,16 +7,17 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A change of the assignment, for the listener. A partition that is lost before is removed from it.
+ * A change of the assignment, for the listener. A partition that is lost before the listener is
+ * called is removed from the change.
  *
  * @param kind what happened
- * @param owned to which partitions
- * @param from of a reset: the offset that is gone
- * @param to of a reset: where reading goes on
+ * @param owned the affected partitions
+ * @param from for a reset: the offset that was deleted
+ * @param to for a reset: the offset at which reading continues
  */
 record AssignmentChange(Kind kind, Set<OwnedPartition> owned, long from, long to) {
 
-  /** What happened. */
+  /** The type of change. */
   enum Kind {
     ASSIGNED,
     BEGINS,

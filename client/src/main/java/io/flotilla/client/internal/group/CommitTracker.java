@@ -17,8 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits the offsets of a member: on request, or by itself those of processed events, of which one
- * request is in flight at a time. Guarded by the fetcher's monitor.
+ * Commits the offsets of a member, on request or automatically for processed events. Only one
+ * automatic commit is in flight at a time. Guarded by the fetcher's monitor.
  */
 final class CommitTracker {
 
@@ -43,8 +43,8 @@ final class CommitTracker {
   }
 
   /**
-   * Commits everything that was handed out, as it counts as processed now. Does not wait; throws
-   * the failure of an earlier commit.
+   * Marks all delivered events as processed and commits them. Does not wait. Throws the failure of
+   * an earlier commit.
    */
   void commitProcessed() {
     synchronized (monitor) { // here and below: guards what is not final, and the assignment
@@ -92,13 +92,16 @@ final class CommitTracker {
     }
   }
 
-  /** The partition is another member's: the listener is notified, and no commit has failed. */
+  /**
+   * Whether another member owns the partition now. That notifies the listener, and is not a commit
+   * failure.
+   */
   private static boolean isFenced(Throwable thrown) {
     return thrown instanceof FlotillaClientException refused
         && refused.reason() == ErrorReason.ERROR_REASON_MEMBER_FENCED;
   }
 
-  /** Commits what was processed of these partitions, and waits. Lost ones are not a failure. */
+  /** Commits the processed offsets of these partitions and waits. Lost partitions are no error. */
   void commitAndWait(Collection<OwnedPartition> some, Duration within) {
     List<OffsetCommitClient.Item> items;
     synchronized (monitor) {
@@ -117,7 +120,7 @@ final class CommitTracker {
     }
   }
 
-  /** Commits everything that was handed out. */
+  /** Commits all delivered events. */
   CompletableFuture<Void> commitAll() {
     List<OffsetCommitClient.Item> items = new ArrayList<>();
     List<TopicPartition> lost;

@@ -81,7 +81,7 @@ public final class FetchGroupConsumer implements GroupConsumer, Fetcher.Owner {
       assignment.reset(one, next - removed, next);
       return true;
     }
-    // The coordinator says whether it is gone for good: until then it is asked for again.
+    // Retry until the coordinator reports whether the partition was deleted permanently.
     return error.is(ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND)
         || error.is(ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND)
         || error.is(ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION);
@@ -224,7 +224,7 @@ public final class FetchGroupConsumer implements GroupConsumer, Fetcher.Owner {
     }
   }
 
-  /** Events that were handed out and not processed will be handed out again. */
+  /** Rewinds, so that events that were delivered but not processed are delivered again. */
   private void rewind(OwnedPartition one) {
     if (one.unprocessed != OwnedPartition.NONE && assignment.has(one)) {
       fetcher.seek(one.reader, one.unprocessed);
@@ -343,7 +343,7 @@ public final class FetchGroupConsumer implements GroupConsumer, Fetcher.Owner {
     }
     try {
       if (inHandler) {
-        endRun(CLOSE_WAIT); // What came before that event is committed.
+        endRun(CLOSE_WAIT); // Commits the events before the one being handled.
       }
     } finally {
       membership.close();

@@ -23,20 +23,20 @@ import org.slf4j.LoggerFactory;
 /**
  * A member's session with its consumer group, over one Consume stream. When the stream is lost, the
  * session is resumed on another server; when the session has ended, the member joins again. Runs on
- * gRPC's threads and the client's timer, so a slow user does not end it. Guarded by the {@link
- * Fetcher}'s monitor.
+ * gRPC's threads and the client's timer, so slow event processing does not end the session. Guarded
+ * by the {@link Fetcher}'s monitor.
  */
 final class GroupMembership {
 
   private static final Logger LOG = LoggerFactory.getLogger(GroupMembership.class);
 
-  /** A server that has not answered a join by then is given up. */
+  /** The timeout of a join, after which another server is tried. */
   private static final long JOIN_MS_MAX = 5_000;
 
   /** close() waits at most this long until the group has removed the member. */
   private static final long LEAVE_MS_MAX = 3_000;
 
-  /** After this many failures in a row another server is asked, even if this one answers. */
+  /** After this many consecutive failures another server is tried, even if this one responds. */
   private static final int SAME_SERVER_FAILURES = 3;
 
   private final GroupOptions options;
@@ -45,7 +45,7 @@ final class GroupMembership {
   private final Assignment assignment;
 
   private @Nullable GroupStream stream;
-  private @Nullable GroupStream previous; // kept until the next one has joined
+  private @Nullable GroupStream previous; // kept until the next stream has joined
   private @Nullable FlotillaClientException failure;
   private final ArrayDeque<MissingTopic> missing = new ArrayDeque<>(); // for the listener
   private String token = "";
@@ -62,7 +62,7 @@ final class GroupMembership {
     this.assignment = assignment;
   }
 
-  /** Joins, or resumes. */
+  /** Joins the group, or resumes the session. */
   void connect() {
     synchronized (monitor) { // here and below: guards all fields that are not final
       if (closed || failure != null || stream != null) {
@@ -98,7 +98,7 @@ final class GroupMembership {
         return;
       }
       if (closed) {
-        if (response.hasGoAway()) { // It does not forward the leave request any more.
+        if (response.hasGoAway()) { // The server no longer forwards the leave request.
           cluster.topology().avoid(from.route());
           stream = null;
           monitor.notifyAll();
@@ -117,7 +117,7 @@ final class GroupMembership {
         case GO_AWAY -> onGoAway(from);
         case MISSING -> missing(response.getMissing().getTopicsList());
         case DELIVERY, ACKED, RESPONSE_NOT_SET -> {
-          // Not asked for, or newer than this client: nothing that it must know.
+          // Not requested, or unknown to this client version: safe to ignore.
         }
       }
       monitor.notifyAll();
@@ -144,7 +144,7 @@ final class GroupMembership {
     missing.addAll(topics);
     for (MissingTopic one : topics) {
       LOG.warn(
-          "there is no topic {} yet{}; waiting consumerGroup={}",
+          "waiting for topic {}, which does not exist yet{} consumerGroup={}",
           one.getTopic(),
           one.getSimilar().isEmpty() ? "" : "; did you mean " + one.getSimilar() + "?",
           options.group());
@@ -177,7 +177,7 @@ final class GroupMembership {
     }
   }
 
-  /** The server is about to stop; its stream is kept until another server has resumed. */
+  /** The server is about to stop. Keeps its stream until the session resumes on another server. */
   private void onGoAway(GroupStream from) {
     cluster.topology().avoid(from.route());
     leavePrevious();
@@ -186,7 +186,7 @@ final class GroupMembership {
     connect();
   }
 
-  /** The server has ended the stream well: the member has left, or the server does. */
+  /** The server ended the stream normally: the member has left, or the server is stopping. */
   void onCompleted(GroupStream ended, CallError asRefusal) {
     synchronized (monitor) {
       left |= closed && stream == ended;
@@ -203,7 +203,7 @@ final class GroupMembership {
       if (!closed) {
         reconnect(ended, error);
       } else if (!error.retryable()) {
-        left = true; // The group does not know it any more.
+        left = true; // The group no longer has this member.
       } else if (isDown(error)) {
         cluster.topology().avoid(ended.route());
       }
@@ -227,21 +227,21 @@ final class GroupMembership {
     cluster.timer().later(this::connect, Backoff.pauseMs(failures, error));
   }
 
-  /** It is the server itself, not the group's coordinator behind it. */
+  /** Whether the server itself is down, as opposed to the group's coordinator. */
   private static boolean isDown(CallError error) {
     return error.is(ErrorReason.ERROR_REASON_UNSPECIFIED)
         || error.is(ErrorReason.ERROR_REASON_STARTING)
         || error.is(ErrorReason.ERROR_REASON_SHUTTING_DOWN);
   }
 
-  /** Releases revoked partitions, which other members get then. */
+  /** Releases revoked partitions, so that other members can get them. */
   void release(Collection<OwnedPartition> some) {
     synchronized (monitor) {
       release(assignment.release(some));
     }
   }
 
-  /** Without a stream, the next one will find out what was released meanwhile. */
+  /** Sends the release if a stream has joined. Otherwise the next stream sends it. */
   private void release(List<TopicPartition> partitions) {
     if (stream != null && stream.joined && !partitions.isEmpty()) {
       stream.release(partitions);
@@ -275,13 +275,13 @@ final class GroupMembership {
     }
   }
 
-  /** Asks one server after the other until the group has removed the member. */
+  /** Tries one server after another until the group has removed the member. */
   private void leave() {
     long deadline = System.nanoTime() + LEAVE_MS_MAX * 1_000_000;
     int attempts = 0;
     while (!left && deadline - System.nanoTime() > 0 && !Thread.currentThread().isInterrupted()) {
       if (stream == null && token.isEmpty()) {
-        return; // It is not known to have joined, and would only now.
+        return; // No known session; a new stream would join.
       }
       GroupStream now = stream == null ? open() : stream;
       now.leave();

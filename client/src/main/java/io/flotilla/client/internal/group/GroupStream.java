@@ -21,8 +21,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Consume stream to one node. Requests are made under the membership's monitor; answers are
- * passed on by gRPC's threads, serially.
+ * One Consume stream to one node. Requests are sent while holding the monitor that guards the
+ * {@link GroupMembership}. gRPC's threads deliver the responses, one at a time.
  */
 final class GroupStream implements ClientResponseObserver<ConsumeRequest, ConsumeResponse> {
 
@@ -30,10 +30,10 @@ final class GroupStream implements ClientResponseObserver<ConsumeRequest, Consum
   private final GroupMembership owner;
   private @Nullable ClientCallStreamObserver<ConsumeRequest> requests;
 
-  /** It was answered by Joined. Under the monitor. */
+  /** Whether Joined was received. Guarded by the monitor. */
   boolean joined;
 
-  /** The next Assigned lists all partitions of the member. Under the monitor. */
+  /** Whether the next Assigned lists all partitions of the member. Guarded by the monitor. */
   boolean assignsAll;
 
   GroupStream(ServerRoute route, GroupMembership owner) {
@@ -45,7 +45,7 @@ final class GroupStream implements ClientResponseObserver<ConsumeRequest, Consum
     return route;
   }
 
-  /** Joins the group; with the token of a session, resumes that. */
+  /** Joins the group, or resumes a session if a token is given. */
   void open(Channels channels, GroupOptions options, String token) {
     requests =
         (ClientCallStreamObserver<ConsumeRequest>)
@@ -74,7 +74,7 @@ final class GroupStream implements ClientResponseObserver<ConsumeRequest, Consum
         .build();
   }
 
-  /** What is too long is for the cluster to refuse, which knows its limits. */
+  /** Converts to milliseconds. The cluster rejects a timeout that is over its limit. */
   private static int ms(Duration timeout) {
     return (int) Math.min(Integer.MAX_VALUE, Deadlines.nanos(timeout) / 1_000_000);
   }
@@ -108,7 +108,7 @@ final class GroupStream implements ClientResponseObserver<ConsumeRequest, Consum
 
   @Override
   public void beforeStart(ClientCallStreamObserver<ConsumeRequest> stream) {
-    // Nothing to set: no events come this way, and what comes is small.
+    // No flow control needed: this stream carries no events, only small messages.
   }
 
   @Override

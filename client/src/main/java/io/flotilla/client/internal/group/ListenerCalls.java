@@ -6,8 +6,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls a member's {@link GroupListener}, and releases revoked partitions after it. Runs in the
- * thread that polls, never under the monitor, for a listener may take its time.
+ * Calls a member's {@link GroupListener}, and releases revoked partitions after the listener
+ * returns. Runs in the thread that polls, without holding the fetcher's monitor, because a listener
+ * may be slow.
  */
 final class ListenerCalls {
 
@@ -31,9 +32,9 @@ final class ListenerCalls {
   }
 
   /**
-   * Makes the calls that are due.
+   * Makes the pending listener calls.
    *
-   * @param committing commits what was processed of a revoked partition before it is released
+   * @param committing true: commits a revoked partition's processed offset before releasing it
    */
   void callDue(boolean committing) {
     MissingTopic missing = membership.nextMissing();

@@ -13,7 +13,7 @@ import io.flotilla.proto.v1.AssignedPartition;
  */
 final class OwnedPartition {
 
-  /** {@code run} has processed every event that was handed out. */
+  /** Means that {@code run} has processed every delivered event. */
   static final long NONE = -1;
 
   final TopicPartition partition;
@@ -21,25 +21,25 @@ final class OwnedPartition {
   final long generation;
   final PartitionReader reader;
 
-  /** Nothing was committed, or it was forgotten. */
+  /** The group has no committed offset: none was committed, or it has expired. */
   final boolean begins;
 
   /** The listener was notified of the assignment. */
   boolean announced;
 
-  /** It has to be released. */
+  /** The partition was revoked and must be released. */
   boolean revoked;
 
-  /** The first event that was handed out and not processed yet, in {@code run}; or NONE. */
+  /** The first event that was delivered but not yet processed by {@code run}; or NONE. */
   long unprocessed = NONE;
 
-  /** Events before this offset count as processed: they are committed without a request. */
+  /** Events before this offset count as processed, and are committed automatically. */
   long processed;
 
-  /** The offset in the last such commit. */
+  /** The offset in the last automatic commit. */
   long commitSent;
 
-  /** What is known to be committed. */
+  /** The last offset known to be committed. */
   long committed;
 
   OwnedPartition(AssignedPartition assigned) {
@@ -62,7 +62,7 @@ final class OwnedPartition {
     return unprocessed == NONE ? reader.nextOffset() : unprocessed;
   }
 
-  /** Something was handed out that is not committed. */
+  /** Whether some delivered events are not committed. */
   boolean hasUncommitted() {
     return position() > committed || unprocessed != NONE;
   }

@@ -13,9 +13,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the events of one partition in batches until these are sent for the first time: one open
- * batch, which takes more events, and before it sealed ones, of which the latest may not be
- * compressed yet. Bounded by the producer's buffer. Guarded by the lock of its {@link
+ * Collects the events of one partition in batches until these are first sent. New events go into
+ * the one open batch. Sealed batches accept no more events and wait in a queue. The newest of them
+ * may still be uncompressed. Bounded by the producer's buffer. Guarded by the lock of its {@link
  * PartitionQueue}.
  */
 final class Accumulator {
@@ -44,7 +44,7 @@ final class Accumulator {
     open = batch;
     batch.add(event, timestamp, bodySize, future);
     batch.reservedBytes += BatchingProducer.cost(bodySize);
-    // Full for events like this one: those without a key then go to another partition.
+    // No similar event fits. Once the batch is sealed, keyless events go to another partition.
     if (!batch.fits(itemSize, limit)) {
       seal();
     }
@@ -55,7 +55,7 @@ final class Accumulator {
     return open == batch;
   }
 
-  /** The open batch takes no more events. */
+  /** Seals the open batch, so that it accepts no more events. */
   private void seal() {
     if (open != null) {
       sealed.addLast(open);
@@ -64,14 +64,12 @@ final class Accumulator {
     }
   }
 
-  /** Sealed batches when the lock was released last. */
+  /** The number of sealed batches when the lock was last released. */
   int backlog() {
     return backlog;
   }
 
-  /**
-   * What was sealed since the last call, for the caller to compress. Before it releases the lock.
-   */
+  /** The batches sealed since the last call, for the caller to compress. Call before unlocking. */
   List<Batch> takeUncompressed() {
     backlog = sealed.size();
     if (uncompressed.isEmpty()) {
@@ -82,14 +80,14 @@ final class Accumulator {
     return taken;
   }
 
-  /** Without the lock. Until it is done, no later batch is sent; then it may be. */
+  /** Compresses a batch without the lock. No later batch is sent until this has finished. */
   void compress(Batch batch, Runnable done) {
     batch.encode(context.compressor());
     room.compressed(batch.encoded(), context.batchBytesLimit());
     done.run();
   }
 
-  /** The open batch no longer waits for more events. */
+  /** Stops the open batch from waiting for more events. */
   void skipLinger() {
     if (open != null) {
       open.skipLinger = true;
@@ -97,9 +95,9 @@ final class Accumulator {
   }
 
   /**
-   * The batch to send next; null when none is due, or it is being compressed.
+   * The batch to send next; null if none is due or it is still being compressed.
    *
-   * @param idle nothing is in flight: an open batch is due when it has lingered
+   * @param idle true if nothing is in flight; an open batch is then due after the linger time
    */
   @Nullable Batch next(boolean idle) {
     if (sealed.isEmpty() && idle && open != null && isDue(open)) {
@@ -115,12 +113,12 @@ final class Accumulator {
         || System.nanoTime() - batch.createdNanos >= Deadlines.nanos(options.linger());
   }
 
-  /** The batch that {@link #next} gave has been sent. */
+  /** Removes the batch that {@link #next} returned, after it was sent. */
   void removeFirst() {
     sealed.removeFirst();
   }
 
-  /** Puts batches back before all others, in their order. */
+  /** Puts batches back at the front of the queue, in their order. */
   void putBack(List<Batch> batches) {
     for (int i = batches.size() - 1; i >= 0; i--) {
       sealed.addFirst(batches.get(i));

@@ -10,9 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Events of one partition that are sent together, from the first event to the answer. Events are
- * serialised as they arrive. Confined to the lock of its {@link PartitionQueue}, except while it is
- * compressed.
+ * Events of one partition that are sent together. A batch lives from its first event until the
+ * response. Events are serialised as they arrive. Confined to the lock of its {@link
+ * PartitionQueue}, except while it is compressed.
  */
 final class Batch {
 
@@ -22,31 +22,31 @@ final class Batch {
   final long createdNanos;
   final List<CompletableFuture<Position>> futures = new ArrayList<>();
 
-  /** Done, never exceptionally, once every future of the batch is. */
+  /** Completes, never exceptionally, once all futures of the batch have completed. */
   final CompletableFuture<Void> done = new CompletableFuture<>();
 
   /** Bytes taken from the buffer budget. */
   long reservedBytes;
 
-  /** Meaningful while it is numbered, that is, among the unacknowledged. */
+  /** Valid only while the batch has a sequence number, that is, while it is unacknowledged. */
   int firstSequence;
 
-  /** The stream on which an answer is awaited; null when none is. */
+  /** The stream on which the batch is in flight; null if it is not in flight. */
   @Nullable PublishConnection on;
 
-  /** It was sent before. */
+  /** Whether the batch was sent before. */
   boolean sent;
 
-  /** An attempt ended without an answer: it may have been written. */
+  /** Whether an attempt ended without a response, so the batch may have been written. */
   boolean uncertain;
 
-  /** The last answer was SEQUENCE_GAP: it is not written and cannot be under this number. */
+  /** The last response was SEQUENCE_GAP: the batch is not written, and needs a new sequence. */
   boolean gap;
 
-  /** It is sent as soon as possible, without waiting for more events. */
+  /** Whether the batch is sent as soon as possible, without waiting for more events. */
   boolean skipLinger;
 
-  /** The trace context of its first event whose trace somebody records; empty: none has any. */
+  /** The trace context of the first event with a sampled trace; empty if there is none. */
   String traceparent = "";
 
   private byte @Nullable [] bytes = new byte[FIRST_BYTES];
@@ -58,7 +58,7 @@ final class Batch {
     this.createdNanos = createdNanos;
   }
 
-  /** There is room for an item of these bytes. One event always fits an empty batch. */
+  /** Whether an item of this size fits. One event always fits into an empty batch. */
   boolean fits(int itemSize, int limit) {
     return futures.isEmpty() || (futures.size() < EVENTS_MAX && (long) size + itemSize <= limit);
   }
@@ -79,13 +79,13 @@ final class Batch {
     }
   }
 
-  /** It is proven that it is not written and cannot be any more. */
+  /** Records that the batch is certainly not written, and that no earlier attempt can write it. */
   void settleAsUnwritten() {
     gap = false;
     uncertain = false;
   }
 
-  /** It may be written, or be written yet. */
+  /** Whether the batch may have been written, or may still be written. */
   boolean inDoubt() {
     return on != null || uncertain;
   }
@@ -94,7 +94,10 @@ final class Batch {
     return futures.size();
   }
 
-  /** Compresses it. Once, without the lock, by the thread that sealed it: nobody changes it now. */
+  /**
+   * Compresses the batch. Called once, without the lock, by the thread that sealed it. The batch no
+   * longer changes.
+   */
   void encode(BatchCompressor compressor) {
     encoded = compressor.encode(unencoded(), size, futures.size(), maxTimestamp);
     bytes = null;
@@ -104,7 +107,7 @@ final class Batch {
     return encoded != null;
   }
 
-  /** As it is sent. */
+  /** The encoded batch, as it is sent. */
   EventBatch encoded() {
     EventBatch ready = encoded;
     if (ready == null) {

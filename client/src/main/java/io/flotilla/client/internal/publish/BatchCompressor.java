@@ -19,7 +19,10 @@ final class BatchCompressor {
 
   private static final Logger LOG = LoggerFactory.getLogger(BatchCompressor.class);
 
-  /** Smaller batches hardly shrink. So a program with a few short events loads no native code. */
+  /**
+   * Smaller batches are not compressed, because they hardly shrink. So a program with a few short
+   * events loads no native code.
+   */
   private static final int LEAST_BYTES = 256;
 
   private static final AtomicBoolean WARNED = new AtomicBoolean();
@@ -27,9 +30,9 @@ final class BatchCompressor {
   private volatile Compression compression;
 
   /**
-   * Refuses in words what was asked for and cannot be had.
+   * Throws with an explanation if the requested compression is not available.
    *
-   * @param asked null: zstd, or nothing where its native code cannot be loaded
+   * @param asked null means zstd, or no compression if its native code cannot be loaded
    */
   BatchCompressor(io.flotilla.client.@Nullable Compression asked) {
     this.compression = asked == null ? Compression.COMPRESSION_ZSTD : EventEncoder.wire(asked);
@@ -48,9 +51,9 @@ final class BatchCompressor {
   }
 
   /**
-   * A batch of what is serialised already.
+   * Builds a batch from events that are already serialised.
    *
-   * @param events an EventList in its first {@code length} bytes, which nobody changes afterwards
+   * @param events an EventList in its first {@code length} bytes; must not be changed afterwards
    */
   EventBatch encode(byte[] events, int length, int count, long maxTimestamp) {
     if (length >= LEAST_BYTES) {

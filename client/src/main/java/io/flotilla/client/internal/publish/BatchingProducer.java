@@ -29,12 +29,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@link Producer}: checks an event, waits for room, chooses the partition and hands it to the
- * {@link PartitionQueue}, which does the rest. Runs in the callers' threads. Thread-safe.
+ * Implements {@link Producer}. It validates an event, waits for buffer space, chooses the partition
+ * and passes the event to the {@link PartitionQueue}. Runs in the callers' threads. Thread-safe.
  */
 public final class BatchingProducer implements Producer {
 
-  /** What an event costs in memory beside its bytes, roughly: its future and its place in lists. */
+  /** The approximate memory overhead of an event: its future and its entries in lists. */
   private static final int EVENT_OVERHEAD = 64;
 
   private final ProducerOptions options;
@@ -143,7 +143,7 @@ public final class BatchingProducer implements Producer {
       return true;
     }
     if (!options.linger().isZero()) {
-      context.queues().forEach(PartitionQueue::flush); // Nothing more can join what lingers.
+      context.queues().forEach(PartitionQueue::flush); // Lingering batches cannot grow any more.
     }
     return budget.reserve(bytes, Deadlines.nanos(options.maxBlock()));
   }
@@ -172,8 +172,8 @@ public final class BatchingProducer implements Producer {
   }
 
   /**
-   * Any other partition, unless fewer batches wait at a second one. If all got the same, the buffer
-   * would soon be full of events for the slowest one.
+   * Picks another partition at random, unless a second random one has a shorter backlog. With an
+   * even distribution, the buffer would soon be full of events for the slowest partition.
    */
   private int next(String topic, int partition, int partitions) {
     if (partitions == 1) {
@@ -208,7 +208,9 @@ public final class BatchingProducer implements Producer {
     done.join();
   }
 
-  /** Sends what waits without lingering. Done, never exceptionally, when all of it is answered. */
+  /**
+   * Sends all batches without lingering. Completes, never exceptionally, when all have a result.
+   */
   private CompletableFuture<Void> send() {
     List<CompletableFuture<Void>> done = new ArrayList<>();
     context.queues().forEach(queue -> done.addAll(queue.flush()));
@@ -220,7 +222,7 @@ public final class BatchingProducer implements Producer {
     return context.counters().read(context.budget().used());
   }
 
-  /** Takes no more events; from now on answers are awaited for the close timeout only. */
+  /** Stops accepting events. From now on, responses are awaited only until the close timeout. */
   public void closing() {
     closed = true;
     context.closing();
@@ -235,7 +237,7 @@ public final class BatchingProducer implements Producer {
     } else if (first) {
       end();
     } else if (!Callbacks.running()) {
-      ended.join(); // A client that is being closed closes the connections next.
+      ended.join(); // Wait, because a closing client closes the connections next.
     }
   }
 
@@ -266,11 +268,11 @@ public final class BatchingProducer implements Producer {
   }
 
   /**
-   * What is not answered yet when the process ends.
+   * The events that have no response yet when the process exits.
    *
-   * @param answered done when it is
+   * @param answered completes when all of them have a result
    * @param failedBefore events that had failed by then
-   * @param deadline when that is awaited no longer
+   * @param deadline when to stop waiting
    */
   record PendingEvents(
       ProducerCounters counters,

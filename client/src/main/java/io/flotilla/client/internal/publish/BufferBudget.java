@@ -24,9 +24,9 @@ final class BufferBudget {
     return total - free;
   }
 
-  /** False when there was not enough within the time, or the thread was interrupted. */
+  /** False if the bytes did not become free in time, or the thread was interrupted. */
   synchronized boolean reserve(long bytes, long nanos) {
-    // The clock takes longer than all else here.
+    // Read the clock only if needed: it costs more than the rest of this method.
     long deadline = free < bytes ? System.nanoTime() + nanos : 0;
     while (free < bytes) {
       if (!Deadlines.until(this, deadline)) {
@@ -38,8 +38,8 @@ final class BufferBudget {
   }
 
   /**
-   * For those who cannot wait, because what they hold up is what gives bytes back: they may go
-   * beyond the budget by as much again. False when that is used up, too.
+   * Reserves without waiting, for callbacks: they would block the thread that frees bytes. They may
+   * use up to twice the budget. False if that is used up, too.
    */
   synchronized boolean overdraw(long bytes) {
     if (free - bytes < -total) {

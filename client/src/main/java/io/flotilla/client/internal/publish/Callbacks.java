@@ -3,9 +3,9 @@ package io.flotilla.client.internal.publish;
 import java.util.List;
 
 /**
- * Runs the callbacks that users chain to the futures of published events, in the thread that has
- * the answer. A callback must not wait for other answers, because this thread reads them: such a
- * call is refused. Thread-safe.
+ * Runs the callbacks that users chain to the futures of published events, in the thread that
+ * received the response. A callback must not wait for other responses, because this thread reads
+ * them. Such a call fails. Thread-safe.
  */
 public final class Callbacks {
 
@@ -28,12 +28,12 @@ public final class Callbacks {
     }
   }
 
-  /** The current thread runs a callback. */
+  /** Whether the current thread is running a callback. */
   public static boolean running() {
     return RUNNING.get() != null;
   }
 
-  /** Throws when this thread must not wait. */
+  /** Throws if this thread must not block. */
   static void beforeWaiting(String call) {
     if (running()) {
       throw new IllegalStateException(

@@ -59,7 +59,7 @@ final class Completions {
     waiting.add(action);
   }
 
-  /** What has been collected; the caller runs it without the lock. */
+  /** Returns the collected completions. The caller runs them without the lock. */
   List<Runnable> take() {
     if (waiting.isEmpty()) {
       return List.of();
@@ -69,7 +69,7 @@ final class Completions {
     return taken;
   }
 
-  /** It took too long; {@code last} is what was answered last, if anything. */
+  /** The exception for a timeout. {@code last} is the last error received, if any. */
   FlotillaClientException timedOut(boolean maybeWritten, @Nullable CallError last) {
     Kind kind =
         maybeWritten

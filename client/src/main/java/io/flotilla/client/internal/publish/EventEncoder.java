@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes an event straight into a batch's bytes, as an item of a serialised EventList, without
- * building messages on the way. Also checks an event's own limits: a node refuses the whole batch
- * for one event. Pure.
+ * building messages first. Also checks the event's limits, because a node rejects the whole batch
+ * for one invalid event. Pure.
  */
 final class EventEncoder {
 
@@ -23,7 +23,7 @@ final class EventEncoder {
 
   private EventEncoder() {}
 
-  /** What is wrong with the event, in words; null when nothing is. */
+  /** Describes why the event is invalid; null if it is valid. */
   static @Nullable String fault(Event event) {
     byte[] key = event.key();
     if (key != null && key.length > LIMITS.keyBytesMax()) {

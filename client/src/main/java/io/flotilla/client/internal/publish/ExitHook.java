@@ -4,23 +4,24 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * For processes that end without closing their client: waits until what was published is answered,
- * for the producers' close timeout at most, and says on standard error what was not. It runs in a
- * thread of the JVM's own, beside others that may still publish, and so it closes nothing.
+ * A shutdown hook for processes that exit without closing their client. It waits for responses to
+ * the published events, at most for the producers' close timeout. It reports events without a
+ * response on standard error. It closes nothing, because other shutdown hooks run concurrently and
+ * may still publish.
  */
 public final class ExitHook implements AutoCloseable {
 
   private final Thread thread;
 
   /**
-   * @param parts the client's, of which producers matter
+   * @param parts the client's components; only producers are used
    */
   public ExitHook(Collection<AutoCloseable> parts) {
     this.thread = new Thread(() -> run(parts), "flotilla-client-exit");
     try {
       Runtime.getRuntime().addShutdownHook(thread);
     } catch (IllegalStateException e) {
-      // The process is ending already: whoever makes a client now closes it.
+      // The JVM is already shutting down. Code that creates a client now must close it.
     }
   }
 
@@ -45,7 +46,7 @@ public final class ExitHook implements AutoCloseable {
     try {
       Runtime.getRuntime().removeShutdownHook(thread);
     } catch (IllegalStateException e) {
-      // The process is ending, and this client is closed by somebody who knows.
+      // The JVM is shutting down, and the application is closing this client itself.
     }
   }
 }

@@ -18,9 +18,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has one partition's batches stored in order, each exactly once, or fails their futures. Called by
- * users' threads, gRPC's threads and the timer. Its lock guards all fields and the batches; outside
- * it, whoever sealed a batch compresses it and then wakes the queue, and futures complete.
+ * Writes one partition's batches in order, each exactly once, or fails their futures. Called by
+ * user threads, gRPC threads and the timer. Its lock guards all fields and the batches. Futures
+ * complete outside it. A thread that seals a batch compresses it unlocked, then wakes the queue.
  *
  * <pre>
  *   open ──full, or nothing in flight──▶ sealed  ──numbered, sent──▶ unacked ──Ack──▶ done
@@ -30,27 +30,27 @@ import org.jspecify.annotations.Nullable;
  *                                             same numbers again ◀── answer is in, then recover
  * </pre>
  *
- * <p>Numbers (sequences) are given when a batch is first sent and kept when it is repeated, so the
- * cluster recognises what it has. The rules:
+ * <p>A batch gets its sequences when it is first sent and keeps them on retries, so the cluster
+ * detects duplicates. The rules:
  *
  * <ul>
- *   <li><b>Order.</b> {@code unacked} is in order of numbers and at most five long, which is what
- *       the cluster remembers. Until a session's first Ack in this partition only one batch is in
- *       flight, because a partition that does not know a producer takes any number as its first.
- *   <li><b>Refused, may be repeated</b> (no leader, throttled), or <b>lost</b>: the later ones are
- *       refused as SEQUENCE_GAP or lost too. When all is answered, everything is sent again with
- *       the same numbers, to wherever the leader is now. Lost ones are {@code uncertain} then.
- *   <li><b>Refused for good</b>: its futures fail, and its numbers are missing. When nothing is in
- *       flight and no later batch is uncertain, the later ones are numbered again from there.
- *       Otherwise they are sent again with their old numbers. The answer is then SEQUENCE_GAP,
- *       which proves that they are not written, and they are sent in a new session. (Numbers may
- *       not be reused while an old copy could still arrive: it would fit after the renumbered one.)
- *   <li><b>Refused for good, but perhaps written</b> by an earlier attempt: fails as UNKNOWN. What
- *       follows keeps its numbers. If it was written they are accepted; if not, SEQUENCE_GAP proves
- *       that they are not, and they go under a new session.
- *   <li><b>Timed out</b> with unknown outcome: what is in flight or uncertain fails as UNKNOWN;
- *       what follows goes under a new session, since the numbers after an unknown one are unknown.
- *   <li><b>The session</b> changes only while nothing is numbered.
+ *   <li><b>Order.</b> {@code unacked} is in sequence order and holds at most five batches, as many
+ *       as the cluster tracks. Until a session's first Ack in this partition only one batch is in
+ *       flight, because a partition accepts any first sequence from an unknown producer.
+ *   <li><b>Retriable error</b> (no leader, throttled), or <b>lost</b>: later batches are rejected
+ *       with SEQUENCE_GAP or lost too. When all responses are in, all batches are resent with the
+ *       same sequences to the current leader. Lost batches are then {@code uncertain}.
+ *   <li><b>Permanent error</b>: the batch's futures fail, which leaves a gap. If nothing is in
+ *       flight and no later batch is uncertain, later batches are renumbered to close it. Otherwise
+ *       they are resent unchanged. SEQUENCE_GAP then proves that they are not written, and they
+ *       move to a new session. (Sequences must not be reused while an old copy could still arrive:
+ *       it would be accepted after the renumbered batch.)
+ *   <li><b>Permanent error, but perhaps written</b> by an earlier attempt: the batch fails as
+ *       UNKNOWN. Later batches keep their sequences. If it was written, they are accepted. If not,
+ *       SEQUENCE_GAP proves that they are not written, and they move to a new session.
+ *   <li><b>Timeout</b> with an unknown result: in-flight and uncertain batches fail as UNKNOWN.
+ *       Later batches move to a new session, because the next sequence is unknown.
+ *   <li><b>The session</b> changes only while no batch has a sequence.
  * </ul>
  */
 final class PartitionQueue {
@@ -67,10 +67,10 @@ final class PartitionQueue {
   private @Nullable CallError lastError;
 
   private int generationLeast = 1;
-  private int failures; // in a row
+  private int failures; // consecutive
   private boolean acknowledged; // the partition has acknowledged a batch of this session
   private boolean draining; // send nothing until nothing is in flight
-  private boolean paused; // send nothing until the timer says so
+  private boolean paused; // send nothing until the timer fires
 
   PartitionQueue(String topic, int partition, ProducerContext context, ProducerOptions options) {
     this.topic = topic;
@@ -81,7 +81,7 @@ final class PartitionQueue {
     this.completions = new Completions(topic, partition, context);
   }
 
-  /** Takes an event whose bytes are reserved. True when its batch takes no more events. */
+  /** Adds an event whose bytes are reserved. True if its batch accepts no more events. */
   boolean append(Event event, long timestamp, int bodySize, CompletableFuture<Position> future) {
     boolean[] batchGone = new boolean[1];
     locked(
@@ -89,7 +89,7 @@ final class PartitionQueue {
           Batch batch = pending.add(event, timestamp, bodySize, future);
           if (options.linger().isZero()) {
             pump();
-          } else if (batch.eventCount() == 1) { // It is sent then, or when it is full.
+          } else if (batch.eventCount() == 1) { // Sent after the linger time, or when full.
             context.later(this::wake, Deadlines.nanos(options.linger()) / 1_000_000 + 1);
           }
           batchGone[0] = !pending.isOpen(batch);
@@ -97,12 +97,12 @@ final class PartitionQueue {
     return batchGone[0];
   }
 
-  /** Batches that wait until earlier ones are acknowledged. Without the lock. */
+  /** The number of batches that wait for earlier ones to be acknowledged. Takes no lock. */
   int backlog() {
     return pending.backlog();
   }
 
-  /** Sends at once; gives what completes when all events so far are answered. */
+  /** Sends immediately. Returns futures that complete when all events so far have a result. */
   List<CompletableFuture<Void>> flush() {
     List<CompletableFuture<Void>> done = new ArrayList<>();
     locked(
@@ -115,7 +115,7 @@ final class PartitionQueue {
     return done;
   }
 
-  /** There may be something to send now: room, a session, the end of lingering. */
+  /** Tries to send. Called when there is window space or a session, or linger has ended. */
   void wake() {
     locked(this::pump);
   }
@@ -123,7 +123,7 @@ final class PartitionQueue {
   void onAck(PublishConnection from, Batch batch, long firstOffset, boolean duplicate) {
     locked(
         () -> {
-          if (batch.on == from) { // else it has failed as UNKNOWN meanwhile
+          if (batch.on == from) { // otherwise it has already failed as UNKNOWN
             unacked.answered(batch);
             written(batch, firstOffset, duplicate);
             recover();
@@ -162,12 +162,12 @@ final class PartitionQueue {
         });
   }
 
-  /** Nothing of this producer can be written any more, for the reason given. */
+  /** Fails all batches with the given error, because this producer can no longer write. */
   void fail(CallError error) {
     locked(() -> failEverything(error));
   }
 
-  /** Fails what has taken too long. For the timer. */
+  /** Fails the batches that have timed out. Called by the timer. */
   void expire(long nowNanos) {
     locked(
         () -> {
@@ -253,7 +253,7 @@ final class PartitionQueue {
     batch.gap = false;
   }
 
-  /** The session to use; null when one has been asked for. */
+  /** The session to use; null while a new one is being requested. */
   private @Nullable PublishSession session() {
     if (unacked.isEmpty()) {
       PublishSession newest = context.session();
@@ -271,7 +271,7 @@ final class PartitionQueue {
     return session;
   }
 
-  /** The stream to use; null when it can only be changed after the answers that are awaited. */
+  /** The stream to use; null if it must change but responses are still outstanding. */
   private @Nullable PublishConnection connection(PublishSession as) {
     ServerRoute best = context.route(topic, partition);
     PublishConnection now = connection;
@@ -291,7 +291,7 @@ final class PartitionQueue {
     if (tooOld && batch.uncertain) {
       written(batch, Position.OFFSET_UNKNOWN, true);
     } else if (tooOld || error.is(ErrorReason.ERROR_REASON_SEQUENCE_GAP)) {
-      // What was never in doubt cannot be a repetition: then its number was another's.
+      // A batch that was never in doubt is no duplicate: another batch used its sequence.
       batch.gap = true;
       draining = true;
     } else if (error.is(ErrorReason.ERROR_REASON_PRODUCER_FENCED)) {
@@ -305,7 +305,7 @@ final class PartitionQueue {
     }
   }
 
-  /** After an answer: when all are in, recover from what went wrong; then go on sending. */
+  /** Called after a response. Recovers from errors once nothing is in flight, then sends more. */
   private void recover() {
     if (unacked.inFlight() == 0) {
       draining = false;
@@ -317,7 +317,7 @@ final class PartitionQueue {
     pump();
   }
 
-  /** What was numbered is certainly not written: it goes back, to be numbered anew. */
+  /** Requeues batches that are certainly not written. They get new sequence numbers. */
   private void requeue(List<Batch> unwritten) {
     unwritten.forEach(Batch::settleAsUnwritten);
     pending.putBack(unwritten);
@@ -329,7 +329,7 @@ final class PartitionQueue {
     draining = false;
   }
 
-  /** Gives up what may have been written, and the session with it. */
+  /** Fails the batches that may have been written, and abandons the session. */
   private void abandon(FlotillaClientException why) {
     List<Batch> unwritten = new ArrayList<>();
     for (Batch batch : unacked.clear()) {
@@ -361,7 +361,7 @@ final class PartitionQueue {
   private void fenced(PublishConnection from, CallError error, @Nullable Batch batch) {
     PublishSession newest = context.session();
     if (newest == null || newest.generation() == from.session().generation()) {
-      completions.add(() -> context.failAll(error)); // Before any future tells the program.
+      completions.add(() -> context.failAll(error)); // Before any future completes.
       failEverything(error);
     } else if (batch != null && !batch.uncertain) {
       // Fenced by this producer's own next epoch, which another partition needed.

@@ -32,29 +32,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What all partitions of one producer share: its session, its streams to nodes, and the timer that
- * checks timeouts. Thread-safe. A queue's lock may be held while this one's is taken, never the
- * other way round.
+ * The state that all partitions of one producer share: its session, its streams to nodes, and the
+ * timer that checks timeouts. Thread-safe. Lock order: first a {@link PartitionQueue}, then this
+ * object.
  */
 final class ProducerContext implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ProducerContext.class);
 
-  /** How often timeouts are checked: a client may have a thousand producers. */
+  /** How often timeouts are checked. A client may have a thousand producers. */
   private static final long TICK_MS = 200;
 
-  /** After so long without an answer, batches are sent again to another node. */
+  /** After this long without a response, batches are resent to another node. */
   private static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(20);
 
-  /** After so long without an answer, another node is asked who leads. */
+  /** After this long without a response, the leaders are looked up on another node. */
   private static final long SUSPECT_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
 
-  /** After so long without an answer, a node that does not lead any more is left. */
+  /** After this long without a response, the stream to a former leader is cancelled. */
   private static final long DEPOSED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private static final long OPEN_TIMEOUT_SECONDS = 5;
 
-  /** Until a server has said how large batches may be, they stay small. */
+  /** The batch size limit until a server has reported its own limit. */
   private static final int BATCH_BYTES_UNTIL_OPENED = 64 << 10;
 
   private record Key(ServerRoute route, PublishSession session) {}
@@ -128,12 +128,12 @@ final class ProducerContext implements AutoCloseable {
     return all;
   }
 
-  /** Bytes that a batch should have when it is sent. */
+  /** The target size of a batch when it is sent, in bytes. */
   int batchBytesLimit() {
     return Math.min(options.batchBytes(), batchBytesMax);
   }
 
-  /** Bytes that a server accepts. */
+  /** The largest batch that a server accepts, in bytes. */
   int batchBytesMax() {
     return batchBytesMax;
   }
@@ -142,28 +142,28 @@ final class ProducerContext implements AutoCloseable {
     batchBytesMax = bytes > 0 ? bytes : options.batchBytes();
   }
 
-  /** No answer is awaited beyond the close timeout, which begins now. */
+  /** Starts the close timeout. No response is awaited after it. */
   void closing() {
     if (closeBy == null) {
       closeBy = Deadlines.deadline(options.closeTimeout());
     }
   }
 
-  /** The batch has taken too long. */
+  /** Whether the batch has timed out. */
   boolean expired(Batch batch, long nowNanos) {
     Long end = closeBy;
     return nowNanos - batch.createdNanos >= Deadlines.nanos(options.deliveryTimeout())
         || (end != null && nowNanos - end >= 0);
   }
 
-  /** How long a batch may take, for messages. */
+  /** The timeout of a batch, as text for error messages. */
   String timeoutText() {
     return closeBy == null
         ? "within " + Deadlines.text(options.deliveryTimeout())
         : "within the " + Deadlines.text(options.closeTimeout()) + " that close may take";
   }
 
-  /** Keeps a timeout during close, which close() throws then. */
+  /** Records a timeout that happens during close, so that close() can throw it. */
   FlotillaClientException recordFailure(FlotillaClientException why) {
     if (closeBy != null && (closeFailure == null || why.kind() == Kind.UNKNOWN)) {
       closeFailure = why;
@@ -171,7 +171,7 @@ final class ProducerContext implements AutoCloseable {
     return why;
   }
 
-  /** Why events failed during close; rather that of an event that may be written. */
+  /** Why events failed during close. Prefers the error of an event that may have been written. */
   @Nullable FlotillaClientException closeFailure() {
     return closeFailure;
   }
@@ -213,7 +213,7 @@ final class ProducerContext implements AutoCloseable {
         counters.routes.increment();
       }
     }
-    // Outside the caller's locks: a failure to open comes back through the queues.
+    // Open outside the caller's locks, because a failure to open calls back into the queues.
     later(() -> fresh.open(channels), 0);
     return fresh;
   }
@@ -249,7 +249,7 @@ final class ProducerContext implements AutoCloseable {
         .openProducer(request, new Opening(route));
   }
 
-  /** Takes the answer to OpenProducer. */
+  /** Receives the response to OpenProducer. */
   private final class Opening implements StreamObserver<OpenProducerResponse> {
     private final ServerRoute route;
 
@@ -292,7 +292,7 @@ final class ProducerContext implements AutoCloseable {
 
     @Override
     public void onCompleted() {
-      // onNext has said everything.
+      // onNext has already handled the response.
     }
   }
 
@@ -304,7 +304,7 @@ final class ProducerContext implements AutoCloseable {
     return all;
   }
 
-  /** Another client took the name over: nothing can be written any more. */
+  /** Fails all queues, because another client has taken over the producer name. */
   void failAll(CallError error) {
     ended = error;
     queues().forEach(queue -> queue.fail(error));
@@ -321,8 +321,8 @@ final class ProducerContext implements AutoCloseable {
   }
 
   /**
-   * A node that hangs, or is cut off from the others, breaks no connection; the batch may be sent
-   * again elsewhere, for its number makes a repetition harmless.
+   * Detects a node that hangs or is cut off from the others, since neither breaks the connection.
+   * It is safe to resend the batch elsewhere: its sequence number prevents a duplicate.
    */
   private void checkStalled(PublishConnection connection) {
     PublishConnection.Unanswered oldest = connection.longestUnanswered();

@@ -23,7 +23,7 @@ final class ProducerCounters {
     }
   }
 
-  /** Events whose futures are not done; for a moment more than there are. */
+  /** The number of events whose futures have not completed. May briefly be too high. */
   long unanswered() {
     long answered = acknowledged.sum() + failed.sum();
     return accepted.sum() - answered;

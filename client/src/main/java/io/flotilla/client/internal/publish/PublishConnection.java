@@ -21,20 +21,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One PublishStream to one node, for one {@link PublishSession}. Sends nothing before Opened and
- * never more than the server's window; queues that find no room are woken when there is. A queue's
- * lock may be held while this one is taken, never the other way round: queues are called outside
- * it.
+ * One PublishStream to one node, for one {@link PublishSession}. Sends no batch before the server's
+ * Opened message, and never exceeds the server's window. Queues that find the window full are woken
+ * when it has space. Lock order: first a {@link PartitionQueue}, then this object. So queues are
+ * called outside this lock.
  */
 final class PublishConnection
     implements ClientResponseObserver<PublishStreamRequest, PublishStreamResponse> {
 
-  /** What became of an offer. */
+  /** The result of offering a batch to the stream. */
   enum Offer {
     SENT,
-    /** Not open yet, or no room: the queue will be woken. */
+    /** The stream is not open yet, or its window is full. The queue will be woken. */
     WAIT,
-    /** Lost or leaving: find another. */
+    /** The stream is lost, or the node has sent GoAway. Use another stream. */
     GONE
   }
 
@@ -110,11 +110,12 @@ final class PublishConnection
   }
 
   /**
-   * The request that has waited longest for an answer.
+   * The request that has waited longest for a response.
    *
-   * @param queue whose batch it is; null when it is the opening, or there is none
-   * @param nanos for how long, at most since the node last said that a quota delays it; 0 when
-   *     there is none
+   * @param queue the queue of the batch; null for the request that opens the stream, or if none
+   *     waits
+   * @param nanos how long it has waited, at most since the node last reported throttling by a
+   *     quota; 0 if none waits
    */
   record Unanswered(@Nullable PartitionQueue queue, long nanos) {}
 
@@ -167,7 +168,7 @@ final class PublishConnection
         context.avoid(route);
       }
       case RESPONSE_NOT_SET -> {
-        // Something newer than this client: nothing that it must know.
+        // A message type that is newer than this client. It is safe to ignore.
       }
     }
     wake();
@@ -196,7 +197,7 @@ final class PublishConnection
     }
   }
 
-  /** Wakes queues that wait as long as there is room, or all when they have to go elsewhere. */
+  /** Wakes waiting queues while the window has space, or all if they must use another stream. */
   private void wake() {
     PartitionQueue next = nextWaiting(null);
     while (next != null) {
@@ -216,7 +217,7 @@ final class PublishConnection
   }
 
   /**
-   * @param woken the one before, for which there was no room if it waits again
+   * @param woken the queue that was woken last; if it waits again, the window is full
    */
   private synchronized @Nullable PartitionQueue nextWaiting(@Nullable PartitionQueue woken) {
     boolean full = inFlight.size() >= windowBatches || (woken != null && waiting.contains(woken));

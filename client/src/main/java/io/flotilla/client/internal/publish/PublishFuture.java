@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The future of a published event, and of what is chained to it: fails at once when it is waited
- * for in a callback, where it could not end. Thread-safe.
+ * The future of a published event, and of the stages chained to it. Waiting for it in a callback
+ * fails immediately, because that would deadlock. Thread-safe.
  */
 final class PublishFuture<T> extends CompletableFuture<T> {
 

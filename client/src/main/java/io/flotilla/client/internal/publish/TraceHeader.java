@@ -4,19 +4,19 @@ import io.flotilla.client.Event;
 import io.flotilla.client.Header;
 import java.util.List;
 
-/** The W3C {@code traceparent} among an event's headers. Pure. */
+/** Finds the W3C {@code traceparent} header of an event. Pure. */
 final class TraceHeader {
 
   private static final String NAME = "traceparent";
 
-  /** Of the form that all versions begin with: version, trace, span, flags. */
+  /** The length of the prefix that all versions share: version, trace, span, flags. */
   private static final int CHARS = 55;
 
   private static final int CHARS_MAX = 128;
 
   private TraceHeader() {}
 
-  /** That of the event if it says that the trace is recorded; empty otherwise. */
+  /** The event's trace header if its sampled flag is set; empty otherwise. */
   static String sampled(Event event) {
     List<Header> headers = event.headers();
     for (int i = 0; i < headers.size(); i++) {

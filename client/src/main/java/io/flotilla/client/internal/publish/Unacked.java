@@ -7,10 +7,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The numbered batches of one partition that are not acknowledged, in order of their numbers, and
- * the number that comes next. {@code inFlight ≤ size ≤ 5}; unless answers of an error are still
- * coming in, the first {@code inFlight} ones are those whose answer is awaited. Confined to the
- * lock of its {@link PartitionQueue}, whose comment has the rules.
+ * The unacknowledged batches of one partition, in sequence order, and the next sequence. {@code
+ * inFlight ≤ size ≤ 5}. The first {@code inFlight} batches are waiting for a response, except while
+ * responses are still arriving after an error. Confined to the lock of its {@link PartitionQueue},
+ * whose comment has the rules.
  */
 final class Unacked {
 
@@ -20,10 +20,10 @@ final class Unacked {
   private int inFlight;
   private int nextSequence;
 
-  /** The first number that is certainly missing; numbers after it cannot have been accepted. */
+  /** The first sequence number that is certainly missing. Later ones cannot have been accepted. */
   private int hole = NONE;
 
-  /** The last number given up without knowing: while it is unsettled nothing is renumbered. */
+  /** The last sequence abandoned with an unknown outcome. Nothing is renumbered while it is set. */
   private int doubt = NONE;
 
   boolean isEmpty() {
@@ -46,24 +46,24 @@ final class Unacked {
     return batches.isEmpty() ? null : batches.get(0);
   }
 
-  /** The first one that has to be sent again; null when there is none. */
+  /** The first batch that must be resent; null if there is none. */
   @Nullable Batch nextRepeat() {
     return inFlight < batches.size() ? batches.get(inFlight) : null;
   }
 
-  /** Gives a new batch the number that it takes if it is sent now. */
+  /** Gives a new batch the sequence number that it has if it is sent now. */
   void number(Batch batch) {
     batch.firstSequence = nextSequence;
   }
 
-  /** A new batch has been sent. */
+  /** Records that a new batch was sent. */
   void sentFirst(Batch batch) {
     batches.add(batch);
     nextSequence = after(batch);
     inFlight++;
   }
 
-  /** The next repeat has been sent. */
+  /** Records that the batch from {@link #nextRepeat} was resent. */
   void sentAgain() {
     inFlight++;
   }
@@ -73,20 +73,23 @@ final class Unacked {
     inFlight--;
   }
 
-  /** It is written, and with it all before it. */
+  /** Removes a batch that was written. This settles all earlier sequence numbers, too. */
   void removeWritten(Batch batch) {
     batches.remove(batch);
     hole = precedes(hole, batch.firstSequence) ? NONE : hole;
     doubt = precedes(doubt, batch.firstSequence) ? NONE : doubt;
   }
 
-  /** It is given up, and may be written. What follows keeps its numbers: the answers will tell. */
+  /**
+   * Removes a batch that may have been written. Later batches keep their sequence numbers; their
+   * responses will show whether it was.
+   */
   void removeUnknown(Batch batch) {
     batches.remove(batch);
     doubt = batch.firstSequence;
   }
 
-  /** It is certainly not written and never will be: its numbers are missing from now on. */
+  /** Removes a batch that is not written and never will be. It leaves a gap in the sequence. */
   void removeUnwritten(Batch batch) {
     batches.remove(batch);
     if (hole == NONE || precedes(batch.firstSequence, hole)) {
@@ -94,7 +97,7 @@ final class Unacked {
     }
   }
 
-  /** Their connection is lost. True when there were any. */
+  /** Handles the batches in flight on a lost connection. True if there were any. */
   boolean lost(PublishConnection connection) {
     boolean some = false;
     for (Batch batch : batches) {
@@ -107,7 +110,7 @@ final class Unacked {
     return some;
   }
 
-  /** Closes a hole by giving its numbers to what follows, when no old copy can still arrive. */
+  /** Closes a gap by renumbering the later batches, but only if no old copy can still arrive. */
   boolean closeHole() {
     if (hole == NONE || doubt != NONE || any(batch -> batch.uncertain)) {
       return false;
@@ -124,7 +127,7 @@ final class Unacked {
     return true;
   }
 
-  /** Forgets all numbers; gives what was numbered. */
+  /** Resets the sequence, and removes and returns all numbered batches. */
   List<Batch> clear() {
     List<Batch> all = new ArrayList<>(batches);
     batches.clear();
@@ -135,7 +138,7 @@ final class Unacked {
     return all;
   }
 
-  /** Whether a number was given before another; numbers wrap. */
+  /** Whether one sequence number was assigned before another, with wraparound. */
   private static boolean precedes(int first, int second) {
     int distance = (second - first) & Integer.MAX_VALUE;
     return first != NONE && distance > 0 && distance < 1 << 30;

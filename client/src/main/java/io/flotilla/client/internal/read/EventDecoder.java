@@ -11,15 +11,15 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Hands out the events of a stored batch, from the reader's position on. Pure. */
+/** Decodes the events of a stored batch, from the reader's position on. Pure. */
 final class EventDecoder {
 
   private EventDecoder() {}
 
   /**
-   * Stops when the taker says false, and says whether it never did.
+   * Passes events to the taker until it returns false. Returns true if it never did.
    *
-   * @param events of the batch, decoded
+   * @param events the batch's decoded events
    */
   static boolean give(
       PartitionReader reader,

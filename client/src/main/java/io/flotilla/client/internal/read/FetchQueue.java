@@ -23,8 +23,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The batches that were received and not polled yet. The thread that polls checks and decodes them,
- * so gRPC's threads only add to the queue. Bounded by the credit that a {@link Fetcher} gives to
- * nodes, and guarded by its monitor. Batches wait as they are compressed; one at a time is open.
+ * so gRPC's threads only add to the queue. Bounded by the flow-control credit that a {@link
+ * Fetcher} grants to nodes. Guarded by the fetcher's monitor. Queued batches stay compressed; one
+ * at a time is decoded.
  */
 final class FetchQueue {
 
@@ -34,7 +35,7 @@ final class FetchQueue {
   private final Consumer<SkippedEvents> onSkipped;
   private final ArrayDeque<Entry> entries = new ArrayDeque<>();
 
-  /** The first entry while several polls take from it, and its events. */
+  /** The partly delivered first entry, and its decoded events. */
   private @Nullable Entry open;
 
   private List<Event> openEvents = List.of();
@@ -42,13 +43,13 @@ final class FetchQueue {
   /**
    * A batch that waits to be polled.
    *
-   * @param reader of its partition
-   * @param batch as it is stored
-   * @param stream that it came by, whose credit it takes
+   * @param reader the reader of its partition
+   * @param batch the stored batch
+   * @param stream the stream that delivered it, whose credit it uses
    */
   record Entry(PartitionReader reader, StoredBatch batch, FetchStream stream) {
 
-    /** What it takes of the credit. */
+    /** The credit that the batch uses. */
     long bytes() {
       return batch.getSerializedSize();
     }
@@ -59,7 +60,7 @@ final class FetchQueue {
     this.onSkipped = onSkipped;
   }
 
-  /** Adds a batch; false when nothing in it is wanted. */
+  /** Adds a batch; false if it has no events that the reader needs. */
   boolean add(Entry entry) {
     PartitionReader reader = entry.reader();
     long next = BatchOffsets.next(entry.batch());
@@ -72,7 +73,7 @@ final class FetchQueue {
     return true;
   }
 
-  /** Drops what is queued of a partition, to be read again. */
+  /** Drops a partition's queued batches, which will be fetched again. */
   void drop(PartitionReader reader) {
     for (Iterator<Entry> all = entries.iterator(); all.hasNext(); ) {
       Entry entry = all.next();
@@ -103,15 +104,15 @@ final class FetchQueue {
     openEvents = List.of();
   }
 
-  /** The credit that batches of this stream take. */
+  /** The credit that this stream's queued batches use. */
   long bytesOf(FetchStream stream) {
     return entries.stream().filter(entry -> entry.stream() == stream).mapToLong(Entry::bytes).sum();
   }
 
   /**
-   * Hands out events while there is room. If a batch fails after others gave events, the failure is
-   * left to the next poll, which meets it again. Thrown now, these events would be lost, and the
-   * next commit would be behind them.
+   * Delivers events while there is space. If a batch fails after events were delivered, the next
+   * poll throws the failure. Throwing now would lose those events, and the next commit would skip
+   * them.
    */
   void fill(List<ReceivedEvent> events, BooleanSupplier room, Predicate<ReceivedEvent> taker) {
     while (!entries.isEmpty() && room.getAsBoolean()) {
@@ -127,16 +128,16 @@ final class FetchQueue {
   }
 
   /**
-   * Hands the events of a batch to the taker until that says false. A batch that was damaged on its
-   * way or on a disk becomes the reader's failure, and nothing behind it is handed out; one that
-   * its producer encoded wrongly is passed over.
+   * Passes a batch's events to the taker until it returns false. A batch that was corrupted in
+   * transit or on disk fails the reader, and no later event is delivered. A batch that its producer
+   * encoded wrongly is skipped.
    */
   private void decode(Entry entry, Predicate<ReceivedEvent> taker) {
     PartitionReader reader = entry.reader();
     StoredBatch stored = entry.batch();
     try {
       if (!EventDecoder.give(reader, stored, open(entry), event -> give(reader, event, taker))) {
-        entries.addFirst(entry); // The rest of it comes next.
+        entries.addFirst(entry); // The rest of the batch comes next.
         return;
       }
       closeOpen();
@@ -164,7 +165,7 @@ final class FetchQueue {
     try {
       onSkipped.accept(what);
     } catch (RuntimeException e) {
-      LOG.error("onSkipped failed", e);
+      LOG.error("the onSkipped callback failed", e);
     }
   }
 

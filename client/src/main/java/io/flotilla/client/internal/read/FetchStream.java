@@ -13,12 +13,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One FetchStream to one node, carrying the partitions of one {@link Fetcher} that are read there.
- * Requests are made under its monitor; answers are passed on by gRPC's threads, serially.
+ * One FetchStream to one node, for the partitions that one {@link Fetcher} reads from that node.
+ * Requests are sent while holding the fetcher's monitor. gRPC's threads deliver the responses, one
+ * at a time.
  */
 final class FetchStream implements ClientResponseObserver<FetchStreamRequest, FetchStreamResponse> {
 
-  /** A node reads and answers for each piece of credit that comes back: not one for each batch. */
+  /**
+   * Credit is returned in this many pieces, not per batch, because each return causes a read and a
+   * response on the node.
+   */
   private static final int PIECES = 4;
 
   private static final long PIECE_MAX = 1 << 20;
@@ -26,13 +30,13 @@ final class FetchStream implements ClientResponseObserver<FetchStreamRequest, Fe
   private final ServerRoute route;
   private final Fetcher owner;
 
-  /** All its credit: at the node, taken by queued batches, and not yet returned. */
+  /** The stream's total credit: held by the node, used by queued batches, or not yet returned. */
   private final long share;
 
   private @Nullable ClientCallStreamObserver<FetchStreamRequest> requests;
   private long unreturned;
 
-  /** Credit that it gets when batches of streams before it have been taken from the queue. */
+  /** Credit that the stream gets once the batches of earlier streams have left the queue. */
   long withheld;
 
   FetchStream(ServerRoute route, Fetcher owner, long share) {
@@ -59,9 +63,7 @@ final class FetchStream implements ClientResponseObserver<FetchStreamRequest, Fe
     request(FetchStreamRequest.newBuilder().addRemove(fetchId).build());
   }
 
-  /**
-   * Returns credit for batches that have left the queue, in large pieces but before the node waits.
-   */
+  /** Returns credit for dequeued batches, in large pieces but before the node runs out. */
   void credit(long bytes) {
     unreturned += bytes;
     if (unreturned >= Math.min(share / PIECES, PIECE_MAX)) {
@@ -84,7 +86,7 @@ final class FetchStream implements ClientResponseObserver<FetchStreamRequest, Fe
 
   @Override
   public void beforeStart(ClientCallStreamObserver<FetchStreamRequest> stream) {
-    // Nothing to set: credit, not transport flow control, is what holds the server back.
+    // Nothing to set: credit limits the server, not transport flow control.
   }
 
   @Override

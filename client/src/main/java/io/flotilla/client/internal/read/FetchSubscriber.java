@@ -34,7 +34,7 @@ public final class FetchSubscriber implements Subscriber, Fetcher.Owner {
   private final AdminCalls admin;
   private final Set<AutoCloseable> parts;
   private final Topology topology;
-  private final Runnable unsubscribe; // from the topology
+  private final Runnable unsubscribe; // removes the topology listener
 
   private final Map<Integer, PartitionReader> readers = new TreeMap<>();
   private @Nullable FlotillaClientException failure;
@@ -62,7 +62,7 @@ public final class FetchSubscriber implements Subscriber, Fetcher.Owner {
     begin(admin.timeout());
   }
 
-  /** Finds out what there is to read, unless that is known, or why that cannot be known. */
+  /** Resolves the subscription, unless that was done already. Records the error if it fails. */
   private void begin(Duration within) {
     synchronized (fetcher) { // here and below: guards all fields that are not final, and readers
       if (begun || closed) {
@@ -90,7 +90,7 @@ public final class FetchSubscriber implements Subscriber, Fetcher.Owner {
     return options.partitions().isEmpty() && !options.untilEnd();
   }
 
-  /** Whoever reads the whole topic reads partitions that are added, from their first event. */
+  /** A subscription to the entire topic also reads new partitions, from their first event. */
   private void readAdded() {
     synchronized (fetcher) {
       if (closed || readers.isEmpty() || !readsAdded()) {

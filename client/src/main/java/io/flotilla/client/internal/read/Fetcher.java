@@ -24,27 +24,31 @@ import java.util.function.Predicate;
 
 /**
  * Reads partitions, for a subscriber or a group member, over one FetchStream to each node that
- * serves some of them. When a stream is lost, reading goes on elsewhere at each {@link
+ * serves some of them. When a stream is lost, reading resumes on another node at each {@link
  * PartitionReader}'s position. Received batches wait in a {@link FetchQueue}, whose size is limited
- * by the credit given to nodes.
+ * by the flow-control credit granted to nodes.
  *
- * <p>The monitor of this object guards everything here, the readers, and the state of the owner,
- * who waits on it: it is notified of each change. gRPC's threads hold it only briefly.
+ * <p>The monitor of this object guards its fields, the partition readers, and the state of its
+ * owner (the subscriber or group member). The owner waits on the monitor, and is notified of each
+ * change. gRPC's threads hold it only briefly.
  */
 public final class Fetcher {
 
-  /** A poll returns this many events at most, although more are there. */
+  /** A poll returns at most this many events, even if more are available. */
   public static final int POLL_EVENTS = 1_000;
 
-  /** A stream is given at least this, so that batches of the default size come whole. */
+  /** The minimum credit of a stream, so that a batch of the default size fits. */
   private static final long CREDIT_LEAST = 1 << 20;
 
   /** Handles errors that no retry can resolve. Called under the monitor. */
   public interface Owner {
-    /** One partition cannot be read. True: try again, because the reader was moved, for example. */
+    /**
+     * Called when a partition cannot be read. Returns true to retry, for example because the reader
+     * was moved.
+     */
     boolean refused(PartitionReader reader, CallError error);
 
-    /** Nothing can be read any more. */
+    /** Called when no partition can be read any more. */
     void failed(CallError error);
   }
 
@@ -56,12 +60,12 @@ public final class Fetcher {
   private final Map<Integer, PartitionReader> byFetchId = new HashMap<>();
   private final Map<ServerRoute, FetchStream> streams = new LinkedHashMap<>();
   private final FetchQueue queue;
-  private long bytesOfLostStreams; // in the queue
+  private long bytesOfLostStreams; // still in the queue
   private int lastFetchId;
   private int failures;
   private boolean assigning;
   private boolean stopped;
-  private final Runnable unsubscribe; // from the topology
+  private final Runnable unsubscribe; // removes the topology listener
 
   public Fetcher(
       ClusterConnection cluster, Consumer<SkippedEvents> onSkipped, long bufferBytes, Owner owner) {
@@ -72,7 +76,7 @@ public final class Fetcher {
     this.unsubscribe = cluster.topology().onChange(this::followLeaders);
   }
 
-  /** Moves readers to new leaders: the node that they read from may hang, or be cut off. */
+  /** Moves readers to new leaders, because their current node may hang or be cut off. */
   private synchronized void followLeaders() {
     boolean moved = false;
     for (PartitionReader reader : readers) {
@@ -106,7 +110,7 @@ public final class Fetcher {
     queue.drop(reader);
   }
 
-  /** Reads on from another offset. */
+  /** Continues reading from another offset. */
   public synchronized void seek(PartitionReader reader, long offset) {
     suspend(reader);
     reader.moveTo(offset);
@@ -133,7 +137,7 @@ public final class Fetcher {
     queue.clear();
   }
 
-  /** Puts every partition without a stream onto one. */
+  /** Assigns a stream to every partition that has none. */
   synchronized void assign() {
     assigning = false;
     if (stopped) {
@@ -206,7 +210,7 @@ public final class Fetcher {
     }
     PartitionReader reader = byFetchId.get(response.getFetchId());
     if (reader != null && response.hasStartedAt()) {
-      reader.reached(response.getStartedAt()); // first: its batch may begin before it
+      reader.reached(response.getStartedAt()); // first, as the batch may start earlier
     }
     long bytes = 0;
     for (StoredBatch batch : response.getBatchesList()) {
@@ -283,13 +287,15 @@ public final class Fetcher {
     }
   }
 
-  /** Hands out events of received batches while there is room, until the taker says false. */
+  /** Delivers events of received batches while there is space, until the taker returns false. */
   public synchronized void fill(
       List<ReceivedEvent> events, BooleanSupplier room, Predicate<ReceivedEvent> taker) {
     queue.fill(events, room, taker);
   }
 
-  /** A batch has left the queue: its bytes may be sent again, by another node if that one left. */
+  /**
+   * Returns the credit of a dequeued batch to its stream, or to other streams if that has closed.
+   */
   void returnCredit(FetchQueue.Entry entry) {
     long bytes = entry.bytes();
     if (isOpen(entry.stream())) {

@@ -15,12 +15,13 @@ import io.flotilla.proto.v1.Topic;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The read position of one partition. {@code handedOut ≤ received}; both are -1 until the start
- * offset is known. Guarded by the {@link Fetcher}'s monitor.
+ * The read position of one partition. {@code handedOut} is the next offset to deliver, and {@code
+ * received} the next to fetch. {@code handedOut ≤ received}; both are -1 until the start offset is
+ * known. Guarded by the {@link Fetcher}'s monitor.
  */
 public final class PartitionReader {
 
-  /** There is no end to stop at. */
+  /** Means that there is no end offset. */
   public static final long NO_END = Long.MAX_VALUE;
 
   final String topic;
@@ -29,10 +30,10 @@ public final class PartitionReader {
   final StartPosition start;
   final long end;
 
-  /** The next offset to hand out. */
+  /** The next offset to deliver. */
   long handedOut = -1;
 
-  /** The next offset to ask a node for: after what is queued. */
+  /** The next offset to fetch, after the queued batches. */
   long received = -1;
 
   /** How many of its batches wait in the {@link FetchQueue}. */
@@ -40,7 +41,7 @@ public final class PartitionReader {
 
   private @Nullable FlotillaClientException failure;
 
-  /** Nothing of it is wanted for now. */
+  /** Whether reading is paused. */
   private boolean paused;
 
   @Nullable FetchStream on;
@@ -60,11 +61,11 @@ public final class PartitionReader {
       handedOut = at.offset();
       received = at.offset();
     } else if (end == 0) {
-      reached(0); // an empty partition to its end: there is nothing to ask for
+      reached(0); // empty partition, read to its end: nothing to fetch
     }
   }
 
-  /** Where a stream has to begin now. */
+  /** The position at which a new stream must start. */
   Position position() {
     return Wire.position(received < 0 ? start : StartPosition.offset(received));
   }
@@ -73,12 +74,12 @@ public final class PartitionReader {
     return new TopicPartition(topic, partition);
   }
 
-  /** The next offset to hand out. */
+  /** The next offset to deliver. */
   public long nextOffset() {
     return handedOut;
   }
 
-  /** Why nothing more of it is read; null while all is well, or it is paused. */
+  /** The error that stopped reading; null if there is none, or while reading is paused. */
   public @Nullable FlotillaClientException failure() {
     return paused ? null : failure;
   }
@@ -91,7 +92,7 @@ public final class PartitionReader {
     paused = pause;
   }
 
-  /** How many offsets retention removed before they were read, if the error says so; else 0. */
+  /** How many unread offsets retention has deleted, according to the error; otherwise 0. */
   public long removedOffsets(CallError error) {
     String logStart = error.metadata().get("log_start");
     return logStart == null || !error.is(ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE)
@@ -99,46 +100,46 @@ public final class PartitionReader {
         : Math.max(0, Long.parseLong(logStart) - received);
   }
 
-  /** Goes on after offsets that were removed, and answers where. */
+  /** Skips deleted offsets, and returns the new position. */
   public long skip(long offsets) {
     reached(received + offsets);
     return received;
   }
 
-  /** It has moved on from the offset at which it had to begin. */
+  /** Whether the reader has passed its start offset. Always true for other start positions. */
   boolean hasMoved() {
     return !(start instanceof StartPosition.AtOffset at) || received > at.offset();
   }
 
-  /** There is more to be read of it now. */
+  /** Whether more should be fetched now. */
   boolean wanted() {
     return !complete() && !paused && failure == null;
   }
 
-  /** Queued batches were dropped: they have to be received again. */
+  /** Rewinds after queued batches were dropped, so that they are fetched again. */
   void drop() {
     queued = 0;
     received = handedOut;
   }
 
-  /** Reads on from another offset; nothing is queued. */
+  /** Continues from another offset. No batches may be queued. */
   void moveTo(long offset) {
     handedOut = offset;
     received = offset;
     failure = null;
   }
 
-  /** Everything asked for has been received. */
+  /** Whether all requested events have been received. */
   boolean complete() {
     return received >= end;
   }
 
-  /** Everything asked for has been handed out. */
+  /** Whether all requested events have been delivered. */
   boolean finished() {
     return complete() && queued == 0;
   }
 
-  /** There are no more events before this offset, so the position moves there. */
+  /** Advances the position to this offset, because no events remain before it. */
   void reached(long offset) {
     received = Math.max(received, offset);
     if (queued == 0) {
@@ -146,7 +147,7 @@ public final class PartitionReader {
     }
   }
 
-  /** Goes on behind a batch that cannot be read. */
+  /** Skips a batch that cannot be decoded. */
   SkippedEvents skip(StoredBatch stored, BadBatchException why) {
     long from = Math.max(handedOut, stored.getBaseOffset());
     handedOut = Math.min(BatchOffsets.next(stored), end);

@@ -15,11 +15,11 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * The partitions that a subscriber reads, and from where, found once when it starts, in the
- * caller's thread. For the latest position it asks each leader for the end of the log, so an event
- * that is published after the subscriber was created is certainly delivered.
+ * The partitions that a subscriber reads, and their start offsets. They are resolved once at the
+ * start, in the caller's thread. For the latest position, each leader is queried for the end of its
+ * log. So every event that is published after the subscriber was created is delivered.
  *
- * @param readers one a partition, at its begin
+ * @param readers one for each partition, at its start position
  */
 record Subscription(List<PartitionReader> readers) {
 
@@ -80,8 +80,8 @@ record Subscription(List<PartitionReader> readers) {
   }
 
   /**
-   * How many partitions the topic had when its positions were saved; those that were added since
-   * are read from their first event. As many as now when that cannot be told.
+   * The topic's partition count when the positions were saved; the current count if that is
+   * unknown. Partitions added since then are read from their first event.
    */
   private static int countThen(SubscribeOptions options, Topic topic) {
     int saved = options.resume().size();

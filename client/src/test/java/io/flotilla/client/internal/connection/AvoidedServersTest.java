@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Which node takes the next call, after some have failed. */
+/** Tests which node gets the next call after some nodes have failed. */
 class AvoidedServersTest {
   private static final Address A = new Address("a", 9095);
   private static final Address B = new Address("b", 9095);

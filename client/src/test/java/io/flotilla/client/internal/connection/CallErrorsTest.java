@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Status;
 import org.junit.jupiter.api.Test;
 
-/** Whether a call that timed out may have arrived. The texts are those of grpc-java. */
+/** Tests whether a call that timed out may have arrived. The error messages come from grpc-java. */
 class CallErrorsTest {
   private static CallError timedOut(String how) {
     return CallErrors.read(

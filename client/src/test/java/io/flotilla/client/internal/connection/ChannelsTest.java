@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What becomes of calls when their client is closed. */
+/** Tests what happens to calls when their client is closed. */
 @Timeout(60)
 class ChannelsTest {
   private static final Duration SOON = Duration.ofSeconds(20);

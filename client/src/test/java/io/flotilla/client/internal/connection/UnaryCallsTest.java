@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** What a call says when its time is over. */
+/** Tests the error that a call reports when it times out. */
 class UnaryCallsTest {
   private static final Duration LONG = Duration.ofMinutes(1);
 

@@ -26,9 +26,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer group while an entry is applied. Commands change members and subscriptions; then
- * {@link #share} assigns the partitions once. A partition has at most one owner, and each new owner
- * has it in a higher generation. Confined to the thread that applies.
+ * The mutable state of a consumer group while an entry is applied. Commands change members and
+ * subscriptions; then {@link #share} assigns the partitions once. A partition has at most one
+ * owner, and each new owner gets it in a higher generation. Confined to the apply thread.
  */
 final class ConsumerGroup {
 
@@ -36,10 +36,10 @@ final class ConsumerGroup {
   final SortedMap<String, Member> members = new TreeMap<>();
   final SortedMap<Integer, GroupTopic> topics = new TreeMap<>();
 
-  /** Topics that were read and are not now: partitions that appear meanwhile are discovered. */
+  /** Topics that the group no longer reads. Partitions added to them are still discovered. */
   private final SortedMap<Integer, GroupTopic> left = new TreeMap<>();
 
-  /** Something happened that old owners' commits must not outlive. */
+  /** Whether the generation must increase, to fence commits from previous owners. */
   private boolean fenceDue;
 
   ConsumerGroup(ConsumerGroupState row) {
@@ -108,7 +108,10 @@ final class ConsumerGroup {
     return null;
   }
 
-  /** What the old one was to let go is free at once: it is fenced. */
+  /**
+   * Replaces a member with its successor. The old member is fenced, so its partitions are free
+   * immediately.
+   */
   private void takeOver(Member old, Member successor) {
     members.remove(old.id());
     successor.target = old.target;
@@ -171,7 +174,7 @@ final class ConsumerGroup {
         .build();
   }
 
-  /** Somebody who is not there has been removed before. */
+  /** Removes a member. Does nothing if it was already removed. */
   void remove(RemoveMember command, long timeMs) {
     Member gone = members.remove(command.getMemberId());
     if (gone != null) {
@@ -213,7 +216,7 @@ final class ConsumerGroup {
     }
   }
 
-  /** What is committed in them counts no more. */
+  /** Removes topics that the group no longer reads, which invalidates its offsets in them. */
   void forget(ForgetTopics command) {
     long before = command.getIfLeftBeforeUnixMs();
     for (int topicId : command.getTopicIdsList()) {
@@ -232,7 +235,7 @@ final class ConsumerGroup {
                     && (before == 0 || topic.getLeftUnixMs() < before));
   }
 
-  /** Refused while there are members. */
+  /** Throws if the group has members. */
   void demandEmpty() {
     if (!members.isEmpty()) {
       throw new FlotillaException(
@@ -260,7 +263,7 @@ final class ConsumerGroup {
     state = next.build();
   }
 
-  /** Says who should have what, and hands over what nobody has. */
+  /** Computes each member's target assignment, and assigns the partitions that have no owner. */
   void share(long timeMs) {
     leaveTopics(timeMs);
     int assignor = assignorInForce();
@@ -291,7 +294,7 @@ final class ConsumerGroup {
     return state.getIdleSinceUnixMs() == 0 ? timeMs : state.getIdleSinceUnixMs();
   }
 
-  /** Topics that nobody wants any more are left, and their partitions owned by nobody. */
+  /** Moves topics without subscribers to {@code left}, and unassigns their partitions. */
   private void leaveTopics(long timeMs) {
     left.keySet().removeAll(topics.keySet());
     for (GroupTopic topic : List.copyOf(topics.values())) {
@@ -343,7 +346,7 @@ final class ConsumerGroup {
     }
   }
 
-  /** As an image; the rows must have been refreshed. */
+  /** Returns an immutable snapshot. The members' rows must have been refreshed. */
   GroupImage image() {
     SortedMap<String, MemberState> rows = new TreeMap<>();
     boolean moving = false;

@@ -36,8 +36,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state machine of a group coordinator: consumer groups, their members, and the partitions
- * assigned to each. After all commands of an entry, the partitions of each changed group are
- * assigned once. A refused command changes nothing. Confined to the thread that applies, except
+ * assigned to each. The assignor runs once for each changed group, after all commands of a Raft
+ * entry are applied. A rejected command changes nothing. Confined to the apply thread, except
  * {@link #images}.
  */
 public final class ConsumerGroupMachine implements StateMachine {
@@ -51,8 +51,8 @@ public final class ConsumerGroupMachine implements StateMachine {
   private volatile Map<String, GroupImage> images = Map.of();
 
   /**
-   * @param listener hears which consumer groups changed or went, on the thread that applies; must
-   *     not block
+   * @param listener called on the apply thread with the consumer groups that changed or were
+   *     deleted; must not block
    */
   public ConsumerGroupMachine(
       long coordinator, Store store, Consumer<Collection<String>> listener) {
@@ -104,7 +104,7 @@ public final class ConsumerGroupMachine implements StateMachine {
     }
   }
 
-  /** The consumer groups by name, as last published. For any thread. */
+  /** The consumer groups by name, as last published. Safe to call from any thread. */
   public Map<String, GroupImage> images() {
     return images;
   }
@@ -236,7 +236,7 @@ public final class ConsumerGroupMachine implements StateMachine {
         CoordinatorCounters.newBuilder().setGenerationFloor(generationFloor).build().toByteArray());
   }
 
-  /** Writes what changed of a group, and deletes what is no more. */
+  /** Writes a group's changes, and deletes the rows that are no longer needed. */
   private void write(String name, @Nullable ConsumerGroup group, WriteBatch batch) {
     Set<String> rows = written.computeIfAbsent(name, any -> new HashSet<>());
     for (String memberId : new TreeSet<>(rows)) {

@@ -6,10 +6,10 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer group at one moment. Immutable, for any thread.
+ * A snapshot of a consumer group. Immutable and thread-safe.
  *
- * @param members by id
- * @param isRebalancing some partitions are on their way from one member to another
+ * @param members the members, by id
+ * @param isRebalancing some partitions are moving from one member to another
  */
 public record GroupImage(
     ConsumerGroupState state, SortedMap<String, MemberState> members, boolean isRebalancing) {

@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The keys of table GROUPS: coordinator group (8 bytes), a kind of row (8 bytes), then what names
- * it. Stateless.
+ * The keys of table GROUPS: coordinator group (8 bytes), row type (8 bytes), then the row's
+ * identifier. Stateless.
  */
 public final class GroupKeys {
 
@@ -14,17 +14,17 @@ public final class GroupKeys {
   static final long GROUPS = 2;
   static final long MEMBERS = 3;
 
-  /** Between a consumer group's name and a member's id: in no name. */
+  /** Separates a consumer group's name from a member id. No name contains this byte. */
   private static final byte SEPARATOR = 0;
 
   private GroupKeys() {}
 
-  /** Below every key of a coordinator. */
+  /** The lower bound of a coordinator's keys. */
   public static byte[] from(long coordinator) {
     return Keys.of(coordinator);
   }
 
-  /** Above every key of a coordinator. */
+  /** The upper bound of a coordinator's keys. */
   public static byte[] to(long coordinator) {
     return Keys.of(coordinator + 1);
   }
@@ -52,7 +52,7 @@ public final class GroupKeys {
         .array();
   }
 
-  /** The consumer group of a member's key. */
+  /** Extracts the consumer group's name from a member's key. */
   static String groupOf(byte[] memberKey) {
     int end = 2 * Long.BYTES;
     while (memberKey[end] != SEPARATOR) {

@@ -1,23 +1,26 @@
 package io.flotilla.node.core.group;
 
-/** The bounds that a coordinator keeps on apply. The same on every node: constants. */
+/**
+ * The limits that a coordinator enforces when it applies a command. They are constants, so they are
+ * the same on every node.
+ */
 public final class GroupLimits {
 
   public static final int MEMBERS_MAX = 2_000;
 
-  /** Consumer groups of one coordinator. */
+  /** Maximum consumer groups per coordinator. */
   public static final int GROUPS_MAX = 20_000;
 
-  /** Topics that a consumer group knows. */
+  /** Maximum topics per consumer group. */
   public static final int TOPICS_MAX = 500;
 
-  /** Partitions of all topics that a consumer group knows. */
+  /** Maximum partitions per consumer group, over all its topics. */
   public static final int PARTITIONS_MAX = 20_000;
 
-  /** Names and patterns of one member. */
+  /** Maximum topic names and patterns that one member subscribes to. */
   public static final int SUBSCRIPTIONS_MAX = 100;
 
-  /** Changes that are remembered to be told. */
+  /** How many recent changes are kept in a consumer group's history. */
   public static final int EVENTS_KEPT = 20;
 
   private GroupLimits() {}

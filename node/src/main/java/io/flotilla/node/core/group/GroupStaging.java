@@ -13,12 +13,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Stages a coordinator's rows in memory: they are small, and have one place only. Confined to the
- * thread that rebuilds.
+ * Buffers the coordinator rows that a rebuild copies from another replica, until they replace the
+ * live rows. They are kept in memory, because they are small and have no spare key prefix on disk.
+ * Confined to the rebuild thread.
  */
 public final class GroupStaging implements Staging {
 
-  /** Beyond what the limits of groups and members make likely; a stream that brings more ends. */
+  /** The rebuild fails above this size. Groups within their limits are unlikely to reach it. */
   static final long BYTES_MAX = 256L << 20;
 
   private final long coordinator;

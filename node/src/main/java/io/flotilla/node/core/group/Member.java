@@ -10,16 +10,16 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** A member while it is being changed. Confined to the thread that applies. */
+/** The mutable state of a consumer group member. Confined to the apply thread. */
 final class Member {
 
   private MemberState said;
   private final List<TopicPattern> patterns;
 
-  /** What it has: partition → the generation in which it got it. */
+  /** The owned partitions: partition → the generation in which it was assigned. */
   final SortedMap<PartitionId, Long> owned = new TreeMap<>();
 
-  /** What it should have. */
+  /** The target assignment: the partitions that the member should own. */
   SortedSet<PartitionId> target = new TreeSet<>();
 
   private boolean rewritten;
@@ -36,12 +36,12 @@ final class Member {
     this.said = row;
   }
 
-  /** As its row has it. */
+  /** Restores a member from its stored row. */
   static Member stored(MemberState row) {
     return new Member(row, false);
   }
 
-  /** As it says itself, with nothing yet. */
+  /** Creates a member from its join request, without partitions. */
   static Member said(MemberState row) {
     return new Member(row, true);
   }
@@ -50,7 +50,7 @@ final class Member {
     return said.getMemberId();
   }
 
-  /** As it was last written, or will be. */
+  /** The member's row, as last written or about to be written. */
   MemberState row() {
     return said;
   }
@@ -64,7 +64,7 @@ final class Member {
     return false;
   }
 
-  /** For people: what it calls itself, or its instance id, or its id. */
+  /** The display name: the member's own name, or else its instance id, or else its id. */
   String name() {
     if (!said.getInstanceId().isEmpty()) {
       return said.getInstanceId();
@@ -72,7 +72,7 @@ final class Member {
     return said.getClientId().isEmpty() ? said.getMemberId() : said.getClientId();
   }
 
-  /** Brings the row up to what it has and should have; answers whether it changed. */
+  /** Updates the row with the owned and target partitions. Returns whether it changed. */
   boolean refreshRow() {
     MemberState.Builder next = said.toBuilder().clearOwned().clearTarget();
     owned.forEach(

@@ -10,18 +10,18 @@ import java.util.SortedSet;
 /** Assigns partitions to members. A pure function of its arguments: the same on every replica. */
 interface PartitionAssignor {
 
-  /** As flotilla.v1.Assignor. */
+  /** Same value as in flotilla.v1.Assignor. */
   int STICKY = 1;
 
   int RANGE = 2;
   int RACK_AWARE = 3;
 
   /**
-   * Every partition that somebody wants goes to one of those who want it.
+   * Assigns each subscribed partition to one of its subscribers.
    *
-   * @param members by id; what they should have had until now is their target
-   * @param topics by id
-   * @return a set for each member
+   * @param members the members by id; each one's target is its previous assignment
+   * @param topics the topics, ordered by id
+   * @return the partitions of each member
    */
   Map<String, SortedSet<PartitionId>> assign(
       SortedMap<String, Member> members, Collection<GroupTopic> topics);

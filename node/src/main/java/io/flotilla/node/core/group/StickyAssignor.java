@@ -18,11 +18,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Balances partitions over all topics, and moves as few as possible. A member keeps its partitions
- * while it subscribes to them. Unassigned ones go to the member with the fewest. Then the fullest
- * member gives to the emptiest subscriber, while that improves the balance. With racks, what nobody
- * has, or moves, goes to who has a replica in its rack, up to a fair share: evenness first, then
- * racks (Kafka's KIP-881), and nothing moves for a rack alone. Stateless; no order depends on
- * hashing.
+ * while it subscribes to them. Unassigned ones go to the member with the fewest. Then partitions
+ * move from the most loaded member to the least loaded subscriber, while that improves the balance.
+ *
+ * <p>With racks, an unassigned or moving partition goes to a member whose rack has a replica of it,
+ * unless that member already has its fair share. Balance has priority over racks (Kafka's KIP-881),
+ * and no partition moves only because of a rack. Stateless; the result does not depend on hash
+ * order.
  */
 final class StickyAssignor implements PartitionAssignor {
 
@@ -32,7 +34,7 @@ final class StickyAssignor implements PartitionAssignor {
     this.byRack = byRack;
   }
 
-  /** A member and what it is given. Ordered by how much that is, then by id. */
+  /** A member and its assigned partitions. Ordered by their count, then by member id. */
   private static final class Load implements Comparable<Load> {
     final Member member;
     final SortedSet<PartitionId> share = new TreeSet<>();
@@ -49,7 +51,7 @@ final class StickyAssignor implements PartitionAssignor {
     }
   }
 
-  /** The members that want a topic; topics that the same members want share one. */
+  /** The subscribers of a topic. Topics with the same subscribers share one pool. */
   private static final class Pool {
     final TreeSet<Load> loads = new TreeSet<>();
   }
@@ -60,16 +62,16 @@ final class StickyAssignor implements PartitionAssignor {
     return new Sharing(members, topics).share();
   }
 
-  /** One run. Confined. */
+  /** The state of one assignment run. Confined to one thread. */
   private final class Sharing {
     private final SortedMap<String, Load> loads = new TreeMap<>();
     private final Map<Integer, Pool> poolOf = new HashMap<>(); // looked up by topic id only
-    private final Map<Integer, GroupTopic> topicOf = new HashMap<>(); // looked up only
+    private final Map<Integer, GroupTopic> topicOf = new HashMap<>(); // never iterated
     private final List<PartitionId> all = new ArrayList<>();
 
     Sharing(SortedMap<String, Member> members, Collection<GroupTopic> topics) {
       members.values().forEach(member -> loads.put(member.id(), new Load(member)));
-      Map<List<String>, Pool> pools = new HashMap<>(); // looked up only
+      Map<List<String>, Pool> pools = new HashMap<>(); // never iterated
       for (GroupTopic topic : topics) {
         List<String> wanting = new ArrayList<>();
         for (Load load : loads.values()) {
@@ -108,7 +110,7 @@ final class StickyAssignor implements PartitionAssignor {
         }
       }
       boolean moved = level();
-      while (moved) { // Who shrank may be what others can give to.
+      while (moved) { // A member that gave up partitions may now receive others.
         moved = level();
       }
       Map<String, SortedSet<PartitionId>> shares = new TreeMap<>();
@@ -134,7 +136,7 @@ final class StickyAssignor implements PartitionAssignor {
       change(to, () -> to.share.add(id));
     }
 
-    /** A load may only change outside the pools, which are ordered by it. */
+    /** Changes a load. It is taken out of its pools meanwhile, because they are sorted by load. */
     private void change(Load load, Runnable how) {
       load.pools.forEach(pool -> pool.loads.remove(load));
       how.run();
@@ -142,8 +144,8 @@ final class StickyAssignor implements PartitionAssignor {
     }
 
     /**
-     * Who has least of those who want it and have a replica in their rack, if that is less than a
-     * bound; else who has least of all.
+     * Returns the least loaded subscriber in the same rack as a replica, if its load is below the
+     * bound. Otherwise returns the least loaded of all subscribers.
      */
     private Load choose(PartitionId id, int below) {
       Pool pool = poolOf.get(id.topicId());
@@ -172,7 +174,9 @@ final class StickyAssignor implements PartitionAssignor {
           && topic.getRacks(id.partition()).getRacksList().contains(rack);
     }
 
-    /** The fullest give to the emptiest, as long as that makes them more even. */
+    /**
+     * Moves partitions from the most to the least loaded members, while that improves the balance.
+     */
     private boolean level() {
       boolean moved = false;
       TreeSet<Load> fullest = new TreeSet<>(Comparator.<Load>reverseOrder());
@@ -198,7 +202,7 @@ final class StickyAssignor implements PartitionAssignor {
       return moved;
     }
 
-    /** The partition to move away first; null when none could go to who has two less. */
+    /** The partition to move first; null if no subscriber has at least two partitions fewer. */
     private @Nullable PartitionId movable(Load from) {
       PartitionId best = null;
       for (PartitionId id : from.share) {

@@ -6,16 +6,16 @@ import java.util.regex.Pattern;
 /**
  * The name of a topic, or a pattern of names in which * stands for any characters. Immutable.
  *
- * @param text as it was given
+ * @param text the name or pattern, unchanged
  */
 public record TopicPattern(String text) {
 
   private static final Pattern ALLOWED = Pattern.compile("[a-zA-Z0-9._*-]{1,200}");
 
   /**
-   * The pattern of a text.
+   * Parses a topic name or pattern.
    *
-   * @throws FlotillaException INVALID_ARGUMENT when it can match no topic
+   * @throws FlotillaException INVALID_ARGUMENT if no topic name can match it
    */
   public static TopicPattern of(String text) {
     if (!ALLOWED.matcher(text).matches()) {
@@ -25,7 +25,7 @@ public record TopicPattern(String text) {
     return new TopicPattern(text);
   }
 
-  /** Greedy, with one point to come back to: linear in practice, quadratic at worst. */
+  /** Greedy matching with one backtrack point: linear in practice, quadratic at worst. */
   public boolean matches(String name) {
     int at = 0;
     int star = -1;

@@ -1,6 +1,7 @@
 /**
- * Consumer groups, pure: members, generations, who has what; assignors as plain functions. Run by
- * the thread that applies; seen by the coordinator and by who reads images.
+ * Consumer groups as a pure state machine: members, generations and assignments. Assignors are
+ * plain functions. Runs on the apply thread. Used by the coordinator and by code that reads {@link
+ * GroupImage} snapshots.
  */
 @NullMarked
 package io.flotilla.node.core.group;

@@ -10,9 +10,10 @@ import java.util.List;
 import java.util.function.LongUnaryOperator;
 
 /**
- * Reads consecutive batches, each checked here and not by the store, which is slow at it. Where one
- * is missing or damaged, the store checks the rest. What is missing then, and was not compacted
- * away, is damage, too. Confined to one thread; used once.
+ * Reads consecutive batches. Verifies their checksums itself, because the store's checksum
+ * verification is slow. If a batch is missing or corrupt, the rest of the range is read with that
+ * verification on. A batch that is still missing, and was not removed by compaction, also counts as
+ * corruption. Confined to one thread; used once.
  */
 final class BatchRangeReader {
 
@@ -26,10 +27,10 @@ final class BatchRangeReader {
   private int lastBytes;
 
   /**
-   * @param from the batch that holds this offset is the first
-   * @param maxBytes stored bytes of all together; the first one is read even if it is larger
-   * @param mayLackBelow asked about an offset that no batch holds: below the answer that may be, as
-   *     after compaction; may throw
+   * @param from the first batch is the one that contains this offset
+   * @param maxBytes limit on the total stored bytes; the first batch is read even if it is larger
+   * @param mayLackBelow called with an offset that no batch contains. Returns the offset below
+   *     which gaps are legitimate, as after compaction; may throw
    */
   BatchRangeReader(
       View view, LogPlace place, long from, int maxBytes, LongUnaryOperator mayLackBelow) {
@@ -40,7 +41,7 @@ final class BatchRangeReader {
     this.mayLackBelow = mayLackBelow;
   }
 
-  /** The batches that begin before an end. */
+  /** Reads the batches that start before the end offset. */
   List<StoredBatch> read(long end) {
     if (!addUnchecked(end)) {
       addChecked(end);
@@ -48,7 +49,7 @@ final class BatchRangeReader {
     return batches;
   }
 
-  /** False when the next batch is not there, or not whole. */
+  /** Reads without the store's checksums. False if the next batch is missing or damaged. */
   private boolean addUnchecked(long end) {
     try (View.Cursor rows = view.scanUnchecked(Table.EVENTS, key(next), key(end))) {
       while (next < end && hasRoom()) {
@@ -59,7 +60,7 @@ final class BatchRangeReader {
       }
       return true;
     } catch (RuntimeException damaged) {
-      return false; // In whatever way the store fails over bytes that it has not checked.
+      return false; // The store can fail in any way on bytes that it has not verified.
     }
   }
 
@@ -80,7 +81,7 @@ final class BatchRangeReader {
     }
   }
 
-  /** Whether what lies before a batch was compacted away. If not, the piece ends here. */
+  /** Whether the gap before a batch is due to compaction. If not, the read ends here. */
   private boolean mayLack(long offset) {
     if (offset <= mayLackBelow.applyAsLong(next)) {
       return true;
@@ -91,7 +92,7 @@ final class BatchRangeReader {
     return false;
   }
 
-  /** Adds the batch that begins before the first offset, if it holds it. */
+  /** Adds the batch that starts before the first offset, if it contains that offset. */
   private void addAround() {
     if (!batches.isEmpty()) {
       return;
@@ -107,7 +108,7 @@ final class BatchRangeReader {
     }
   }
 
-  /** Whether another batch fits, if it is like the last one: moving to a row reads all of it. */
+  /** Whether another batch of the last one's size fits. Moving the cursor reads an entire row. */
   private boolean hasRoom() {
     return batches.isEmpty() || bytes + lastBytes <= maxBytes;
   }

@@ -13,9 +13,9 @@ import java.io.IOException;
 import java.util.zip.CRC32C;
 
 /**
- * Encodes and checks the rows of table EVENTS. A row's checksum and the one that the producer gave
- * the batch cover every bit together, and whose row it is: damage is noticed without the store's
- * own check, which is slow for large rows. Pure.
+ * Encodes and checks the rows of table EVENTS. The row's checksum covers the partition id and the
+ * batch header. The producer's checksum covers the payload. So corruption is detected without the
+ * store's own checksum verification, which is slow for large rows. Pure.
  */
 public final class BatchRows {
 
@@ -30,7 +30,7 @@ public final class BatchRows {
   }
 
   /**
-   * The batch of a row, whose bytes it keeps. Checked except for the payload.
+   * Decodes a row without copying it. Verifies everything except the payload.
    *
    * @throws FlotillaException CORRUPT_DATA
    */
@@ -50,7 +50,7 @@ public final class BatchRows {
   }
 
   /**
-   * The batch that begins at an offset, all of it checked.
+   * Decodes the batch that starts at an offset, and verifies it including the payload.
    *
    * @throws FlotillaException CORRUPT_DATA
    */
@@ -66,7 +66,7 @@ public final class BatchRows {
     return batch;
   }
 
-  /** Whatever fields are added to a batch, it covers them. */
+  /** Checksums the serialised header, so fields that are added later are covered too. */
   private static int crc(PartitionId partition, StoredBatch batch) {
     StoredBatch.Builder header = batch.toBuilder();
     header.getBatchBuilder().clearPayload();

@@ -11,9 +11,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The partitions of a Raft group according to its own log: a row for each that had a command since
- * it was last dropped. Unlike the metadata's list, which nodes hear of at different times, it is
- * the same on all replicas that applied as much. Stateless.
+ * The partitions of a Raft group according to its own log. A partition is listed from its first
+ * command until it is dropped. This list is the same on all replicas with the same applied index.
+ * The list in the cluster metadata may differ between nodes, because they receive it at different
+ * times. Stateless.
  */
 public final class CarriedPartitions {
 
@@ -25,7 +26,7 @@ public final class CarriedPartitions {
     return read(view, from(group), to(group)).getOrDefault(group, List.of());
   }
 
-  /** Of all groups that carry any. */
+  /** The partitions of every Raft group that has any. */
   public static SortedMap<Long, List<PartitionId>> all(View view) {
     return read(view, Keys.FIRST, Keys.last());
   }
@@ -43,12 +44,12 @@ public final class CarriedPartitions {
     return carried;
   }
 
-  /** Below the rows of a group. */
+  /** The lower bound of a group's keys. */
   public static byte[] from(long group) {
     return Keys.of(group);
   }
 
-  /** Above the rows of a group. */
+  /** The upper bound of a group's keys. */
   public static byte[] to(long group) {
     return Keys.of(group + 1);
   }
@@ -57,14 +58,14 @@ public final class CarriedPartitions {
     batch.put(Table.CARRIED, Keys.of(group, partition.toLong()), NOTHING);
   }
 
-  /** Deletes a partition that its group's log drops; a copy of it that is staged stays. */
+  /** Deletes a partition when its group applies a drop command. A staged copy is kept. */
   static void drop(long group, PartitionId partition, WriteBatch batch) {
     LogPlace.of(batch, partition).clear(batch);
     batch.delete(Table.PLACES, Keys.of(partition.toLong()));
     batch.delete(Table.CARRIED, Keys.of(group, partition.toLong()));
   }
 
-  /** Deletes all partitions of a group. Nobody may be applying to it any more. */
+  /** Deletes all partitions of a group. The group must have stopped applying entries. */
   public static void dropAll(long group, WriteBatch batch) {
     by(group, batch).forEach(partition -> LogReader.dropPartition(partition, batch));
     batch.deleteRange(Table.CARRIED, from(group), to(group));

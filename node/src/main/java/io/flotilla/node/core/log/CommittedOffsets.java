@@ -17,16 +17,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The committed offsets of consumer groups in a partition: a cache of table COMMITTED_OFFSETS.
- * Confined to the thread that applies. Whoever speaks with a lower generation than the committed
- * offset's is refused, so a member whose partition went to another one can undo nothing. A refusal
- * writes nothing.
+ * Confined to the apply thread. A command with a lower generation than the committed offset's is
+ * rejected. This fences a member whose partition was reassigned. A rejected command writes nothing.
  */
 final class CommittedOffsets {
 
-  /** Consumer groups with a committed offset in one partition. */
+  /** The maximum number of consumer groups with a committed offset in one partition. */
   static final int COUNT_MAX = 10_000;
 
-  /** How far a mark, from which rates are measured, lies back at least. */
+  /** The minimum time between two marks. Rates are measured from a mark. */
   static final long MARK_MS = 10_000;
 
   private static final int NAME_BYTES_MAX = 200;
@@ -55,7 +54,7 @@ final class CommittedOffsets {
 
   /**
    * @param timeMs the log's time, in milliseconds since 1970
-   * @param log where the log begins and ends
+   * @param log the log's state, with its start and end
    */
   AppendOutcome apply(OffsetCommand command, long timeMs, PartitionState log, WriteBatch batch) {
     byte[] name = command.getGroup().getBytes(StandardCharsets.UTF_8);
@@ -106,7 +105,7 @@ final class CommittedOffsets {
       next = now.toBuilder();
       if (now.getOffset() < start) {
         outcome.setResetFromOffset(now.getOffset());
-        // A rate over the jump would say that what was trimmed was processed.
+        // A rate measured across the jump would count trimmed events as processed.
         next.setOffset(start).clearMark().clearOlderMark();
       }
     }
@@ -175,7 +174,7 @@ final class CommittedOffsets {
         .build();
   }
 
-  /** Also a committed offset of an earlier group of the name. */
+  /** Deletes a committed offset, even one of an earlier group with the same name. */
   private AppendOutcome delete(
       OffsetCommand command, @Nullable OffsetState stored, WriteBatch batch) {
     long since = command.getDelete().getUnlessCommittedSinceUnixMs();

@@ -17,27 +17,28 @@ import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.List;
 
 /**
- * One step of compaction: a bounded piece of work that every replica does alike, in this order.
+ * One step of log compaction: a bounded amount of work that every replica does identically, in this
+ * order.
  *
  * <ol>
- *   <li>Index: the next batches are opened; each event becomes its key's latest, and the one that
- *       was it until now is superseded. Only new batches are read, whatever the size of the log.
- *   <li>Tombstones whose grace has passed are superseded, unless a newer event has done so.
- *   <li>Clean: superseded events are taken out of their batches ({@link SupersededRows}).
- *   <li>Sweep: keys whose latest event was trimmed are forgotten ({@link KeyRows}).
+ *   <li>Index: the next batches are decoded. Each event becomes the latest of its key, and
+ *       supersedes the previous one. Only new batches are read, whatever the size of the log.
+ *   <li>Expire: tombstones whose retention has expired are marked as superseded, unless they
+ *       already are.
+ *   <li>Clean: superseded events are removed from their batches ({@link SupersededRows}).
+ *   <li>Sweep: keys whose latest event was trimmed are deleted ({@link KeyRows}).
  * </ol>
  *
- * <p>The latest event of a key is never superseded; offsets and order never change. An event
- * without a key, and a batch that cannot be opened, stay. After Kafka's contract (its
- * documentation, section "Log Compaction"). Confined to the thread that applies; used for one
- * command.
+ * <p>The latest event of a key is never superseded; offsets and order never change. Events without
+ * a key are kept, and so are batches that cannot be decoded. This follows Kafka's contract (its
+ * documentation, section "Log Compaction"). Confined to the apply thread; used for one command.
  */
 final class Compaction {
 
   static final int BYTES_MIN = 64 << 10;
   static final int BYTES_MAX = 4 << 20;
 
-  /** The same on every node, whatever it was told at its start. */
+  /** The same on every node, regardless of its configuration. */
   private static final BatchLimits LIMITS =
       BatchLimits.defaults().withBatchBytesMax(Integer.MAX_VALUE);
 
@@ -66,7 +67,7 @@ final class Compaction {
     this.bytesLeft = Math.min(Math.max(command.getBytesMax(), BYTES_MIN), BYTES_MAX);
   }
 
-  /** Does the work; the rows are in the batch afterwards. True when there is more. */
+  /** Runs the step and writes its rows to the batch. Returns true if more work remains. */
   boolean run(long upTo) {
     boolean indexed = index(upTo);
     boolean expired = indexed && expireTombstones();
@@ -76,7 +77,7 @@ final class Compaction {
     return !swept;
   }
 
-  /** What is known of the compaction after the step. */
+  /** The compaction state after the step. */
   CompactionState state() {
     return state
         .setSupersededEvents(state.getSupersededEvents() + superseded.added() - superseded.gone())
@@ -84,7 +85,7 @@ final class Compaction {
         .build();
   }
 
-  /** Stored bytes that the step gave back. */
+  /** Stored bytes that the step freed. */
   long bytesFreed() {
     return superseded.bytesFreed();
   }
@@ -119,7 +120,7 @@ final class Compaction {
 
   private void index(StoredBatch stored) {
     if (!BatchCodec.crcMatches(stored.getBatch())) {
-      // Damaged here and not elsewhere: to go on would make replicas differ.
+      // Only this replica's copy is corrupt. Continuing would make the replicas diverge.
       throw new IllegalStateException(
           "the batch at " + stored.getBaseOffset() + " of " + place.partition() + " is corrupt");
     }

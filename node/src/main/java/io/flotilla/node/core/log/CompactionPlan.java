@@ -9,11 +9,12 @@ import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.types.v1.StoredBatch;
 
 /**
- * Whether a log is to be compacted now, and how far. Reads the marks of what is new since the last
- * time, and a MiB of batches behind them. Confined to one thread.
+ * Whether to compact a log now, and up to which offset. Reads the log's marks (index rows, about
+ * one per MiB) since the last compaction, and one MiB of batches after them. Confined to one
+ * thread.
  *
- * @param upTo events below this are old enough
- * @param due a round is worth it
+ * @param upTo events below this offset are old enough to be compacted
+ * @param due a compaction round should run
  */
 public record CompactionPlan(long upTo, boolean due) {
 
@@ -31,7 +32,7 @@ public record CompactionPlan(long upTo, boolean due) {
     return new CompactionPlan(upTo, worth || unfinished);
   }
 
-  /** Behind the last batch that was appended at a time or before. */
+  /** The offset after the last batch that was appended at or before the given time. */
   private static long oldEnough(
       View view, LogPlace place, PartitionState state, long from, long timeMs) {
     long id = place.number();
@@ -86,7 +87,7 @@ public record CompactionPlan(long upTo, boolean due) {
     }
   }
 
-  /** A round was broken off by a change of leaders, or a tombstone's time has come. */
+  /** Whether a leader change interrupted a compaction, or a tombstone has expired. */
   private static boolean isUnfinished(View view, LogPlace place, PartitionState state, long nowMs) {
     byte[] from = Keys.of(place.number());
     byte[] to = Keys.of(place.number(), Math.max(0, nowMs) + 1);

@@ -1,16 +1,16 @@
 package io.flotilla.node.core.log;
 
 /**
- * When a partition is compacted.
+ * The settings that decide when a partition is compacted.
  *
- * @param lagMinMs an event is not touched for so long after it was appended, in milliseconds
- * @param lagMaxMs an event that is older than this may not wait longer for compaction; -1 = it may
- * @param dirtyPercent compaction is worth it when so much of the log is new since the last time
- * @param tombstoneRetentionMs a tombstone stays so long after compaction has seen it
+ * @param lagMinMs minimum time from an event's append to its compaction, in milliseconds
+ * @param lagMaxMs maximum time that an event may wait for compaction; -1 = no limit
+ * @param dirtyPercent compaction is due when this share of the log is new since the last one
+ * @param tombstoneRetentionMs how long a tombstone is kept after compaction has indexed it
  */
 public record CompactionRules(
     long lagMinMs, long lagMaxMs, int dirtyPercent, long tombstoneRetentionMs) {
 
-  /** Of lagMaxMs: events may wait for ever. */
+  /** The value of lagMaxMs that means no limit. */
   public static final long UNLIMITED = -1;
 }

@@ -22,13 +22,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One partition's log while it is being written: decides duplicates, gives out offsets, writes
- * rows. Confined to the thread that applies; its fields are a cache of the store. A refusal writes
+ * The write side of one partition's log: detects duplicates, assigns offsets and writes rows.
+ * Confined to the apply thread; its fields are a cache of the store. A rejected command writes
  * nothing.
  */
 final class EventLog {
 
-  /** Stored bytes from one mark to the next, about: how exactly retention by size cuts. */
+  /** Approximate stored bytes between two marks. This is the granularity of retention by size. */
   static final long MARK_BYTES = 1 << 20;
 
   private final LogPlace place;
@@ -36,10 +36,10 @@ final class EventLog {
   private final CommittedOffsets committedOffsets;
   private final TimeBlocks times;
   private PartitionState state;
-  // Not of the state: what this replica's disk may still hold, and the end of what was compacted.
+  // Not replicated: deleted bytes that may still be on this disk, and the compacted range's end.
   private long bytesToReclaim;
   private long reclaimTo;
-  // Not of the state either: rows that readers may want at once.
+  // Not replicated: newly appended rows, for the tail cache.
   private List<byte[]> appended = new ArrayList<>();
 
   private EventLog(
@@ -68,8 +68,9 @@ final class EventLog {
   }
 
   /**
-   * Appends a batch, or answers why not. The stamped time never falls, whatever the leaders' clocks
-   * do, until a majority of clocks says that it was ahead: see {@link #trim}.
+   * Appends a batch, or returns why it was rejected. The append time never decreases, whatever the
+   * leaders' clocks do. The only exception is when a majority of clocks shows that it was ahead;
+   * see {@link #trim}.
    */
   AppendOutcome append(long commandTimeMs, AppendBatch append, WriteBatch batch) {
     if (!isWellFormed(append)) {
@@ -96,18 +97,18 @@ final class EventLog {
         .build();
   }
 
-  /** Does something about how far a consumer group is. */
+  /** Applies a command for a consumer group's committed offset. */
   AppendOutcome offsetCommand(long commandTimeMs, OffsetCommand command, WriteBatch batch) {
     long timeMs = Math.max(commandTimeMs, state.getLastAppendTimeUnixMs());
     AppendOutcome outcome = committedOffsets.apply(command, timeMs, state, batch);
     if (outcome.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED && state.getNextOffset() == 0) {
-      // Rows of a partition are looked for by this one, which an empty log may not have yet.
+      // A partition's rows are found through this row, which an empty log may not have yet.
       batch.put(Table.PARTITIONS, Keys.of(place.number()), state.toByteArray());
     }
     return outcome;
   }
 
-  /** Does a step of compaction; says whether there is more to do. */
+  /** Runs one compaction step. The outcome reports whether more steps are needed. */
   AppendOutcome compact(Compact command, WriteBatch batch) {
     if (command.getTimeUnixMs() < 0
         || command.getTimeUnixMs() > BatchLimits.TIMESTAMP_MS_MAX
@@ -127,7 +128,7 @@ final class EventLog {
     return AppendOutcome.newBuilder().setMore(more).build();
   }
 
-  /** The leader has checked the batch; this is what the log itself relies on. */
+  /** The leader has validated the batch. This checks only what the log itself relies on. */
   private static boolean isWellFormed(AppendBatch append) {
     EventBatch batch = append.getBatch();
     return batch.getEventCount() > 0
@@ -157,7 +158,7 @@ final class EventLog {
       appended.add(stored);
     }
     long maxTimestamp = append.getBatch().getMaxTimestampUnixMs();
-    // Nothing happened later than it arrived, whatever a producer says.
+    // The time index caps the producer's timestamp at the append time.
     times.appended(firstOffset, Math.min(maxTimestamp, timeMs), batch);
     mark(batch);
     state =
@@ -174,7 +175,7 @@ final class EventLog {
     batch.put(Table.PARTITIONS, Keys.of(id), state.toByteArray());
   }
 
-  /** Rows appended since this was asked last; none of a log that is compacted. */
+  /** Returns the rows appended since the last call. Returns none for a compacted log. */
   List<byte[]> takeAppended() {
     List<byte[]> taken = appended;
     appended = new ArrayList<>();
@@ -182,7 +183,7 @@ final class EventLog {
     return state.hasCompaction() ? List.of() : taken;
   }
 
-  /** After the commit: asks for the space of what was trimmed or compacted away. */
+  /** Requests that the store reclaim the space of trimmed or compacted rows. Call after commit. */
   void reclaim(Store store) {
     if (bytesToReclaim > 0) {
       long kept = LogPrefix.firstKept(store, place, state.getLogStartOffset());
@@ -194,7 +195,7 @@ final class EventLog {
     }
   }
 
-  /** Marks the batch about to be written, if the last mark is far enough behind. */
+  /** Writes a mark for the next batch, if enough bytes were appended since the last mark. */
   private void mark(WriteBatch batch) {
     boolean first = state.getStoredBytes() == 0;
     if (!first && state.getAppendedBytes() - state.getMarkedBytes() < MARK_BYTES) {
@@ -210,8 +211,8 @@ final class EventLog {
   }
 
   /**
-   * Moves log start forward, and removes what lies wholly below it: the batch that holds it stays.
-   * Takes the time of the last append back if it lies in the future.
+   * Advances the log start, and deletes the batches that are entirely below it. The batch that
+   * contains the log start is kept. Also resets the last append time if it is in the future.
    */
   AppendOutcome trim(Trim command, WriteBatch batch) {
     long upTo = command.getUpToOffset();

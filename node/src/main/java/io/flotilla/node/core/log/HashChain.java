@@ -7,25 +7,26 @@ import java.security.NoSuchAlgorithmException;
 import java.util.zip.CRC32C;
 
 /**
- * One value for everything that was ever appended to a partition: each batch is hashed together
- * with the value before it, so two replicas with the same value hold the same history, trimmed or
- * not. SHA-256 over the previous value, the batch's first offset, the length and the CRC-32C of
- * what is stored: one block, whatever the batch's size. Thread-safe.
+ * A hash chain over everything that was ever appended to a partition. Each batch is hashed together
+ * with the previous value. So two replicas with the same value have appended the same batches, even
+ * if retention has since deleted some. The hash is SHA-256 over the previous value, the batch's
+ * first offset, and the length and CRC-32C of the stored bytes. That is one SHA-256 block, whatever
+ * the batch's size. Thread-safe.
  */
 final class HashChain {
 
   static final int BYTES = 32;
 
-  /** Looking for the algorithm costs more than hashing a block. */
+  /** Cached, because looking up the algorithm costs more than hashing a block. */
   private static final ThreadLocal<MessageDigest> DIGEST =
       ThreadLocal.withInitial(HashChain::sha256);
 
   private HashChain() {}
 
   /**
-   * The value behind a batch.
+   * Returns the chain's value after a batch.
    *
-   * @param before the value before it; empty = it is the first one
+   * @param before the previous value; empty for the first batch
    */
   static ByteString next(ByteString before, long firstOffset, byte[] stored) {
     CRC32C crc = new CRC32C();

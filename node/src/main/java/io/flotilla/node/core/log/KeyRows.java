@@ -10,7 +10,7 @@ import io.flotilla.proto.state.v1.KeyState;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** The latest event of each key, in table KEYS. Confined to the thread that applies. */
+/** The latest event of each key, in table KEYS. Confined to the apply thread. */
 record KeyRows(LogPlace place, WriteBatch batch) {
 
   @Nullable KeyState get(ByteString key) {
@@ -30,9 +30,9 @@ record KeyRows(LogPlace place, WriteBatch batch) {
   /**
    * Removes keys whose latest event is below an offset.
    *
-   * @param from the key to begin with
-   * @param count rows to look at
-   * @return the key to go on with; null when all have been seen
+   * @param from the key to start at
+   * @param count how many rows to scan
+   * @return the key to resume at; null if the scan is complete
    */
   @Nullable ByteString sweep(ByteString from, long belowOffset, int count) {
     int left = count;

@@ -27,7 +27,7 @@ final class LogDigester {
   private String corrupt = "";
 
   /**
-   * @param compactedOffset below it batches may be missing
+   * @param compactedOffset batches below this offset may be missing because of compaction
    */
   LogDigester(View view, LogPlace place, long compactedOffset) {
     this.view = view;
@@ -37,9 +37,9 @@ final class LogDigester {
   }
 
   /**
-   * @param from where the piece begins; a batch that holds it belongs to the piece
-   * @param to no batch that begins here or later
-   * @param maxBytes stored bytes; at least one batch is read
+   * @param from the start of the range; the batch that contains this offset is included
+   * @param to batches that start here or later are excluded
+   * @param maxBytes limit on stored bytes; at least one batch is read
    */
   LogDigest digest(long from, long to, long maxBytes) {
     if (from >= to) {
@@ -69,7 +69,7 @@ final class LogDigester {
       }
     }
     if (room && corrupt.isEmpty() && reached < to && to <= compactedOffset) {
-      reached = to; // What was there has been compacted away.
+      reached = to; // The rest of the range was removed by compaction.
     }
     if (room && corrupt.isEmpty() && reached < to) {
       corrupt = "no batch holds offset " + reached;
@@ -83,7 +83,8 @@ final class LogDigester {
     }
     try {
       StoredBatch batch = BatchRows.checked(partition, offset, row);
-      // What is left of a compacted batch may be packed otherwise by another version's library.
+      // Hash a compacted batch's content, since another library version may compress it
+      // differently.
       sha256.update(
           batch.getOffsetSpan() == 0 ? row : BatchCompaction.content(batch).toByteArray());
       batches++;

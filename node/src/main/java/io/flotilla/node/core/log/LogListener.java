@@ -4,25 +4,22 @@ import io.flotilla.node.model.PartitionId;
 import java.util.List;
 import java.util.function.Supplier;
 
-/**
- * Is notified, on the thread that applies, when more events become visible to readers. Must not
- * block.
- */
+/** Is notified on the apply thread when more events become visible to readers. Must not block. */
 @FunctionalInterface
 public interface LogListener {
-  /** Rows of batches that were appended, in order; before readers are shown them. May be kept. */
+  /** Receives the rows of appended batches in order, before they are visible. May keep them. */
   default void appended(PartitionId partition, List<byte[]> rows) {}
 
-  /** Compaction changed batches of the partition. Its rows are not announced from then on. */
+  /** Compaction changed the partition's batches. {@link #appended} is no longer called for it. */
   default void compacted(PartitionId partition) {}
 
-  /** The partition is no more: its topic was deleted, which this node may not have heard of yet. */
+  /** The partition's topic was deleted. This node's metadata may not show that yet. */
   default void dropped(PartitionId partition) {}
 
-  /** logStartOffset ≤ highWatermark; both never fall. */
+  /** Receives the log's bounds. logStartOffset ≤ highWatermark, and neither ever decreases. */
   void advanced(PartitionId partition, long logStartOffset, long highWatermark);
 
-  /** For a listener that does not exist yet when logs are opened, but when they change. */
+  /** Delegates to a listener that is created after the logs are opened, but before they change. */
   static LogListener late(Supplier<? extends LogListener> listener) {
     return new LogListener() {
       @Override

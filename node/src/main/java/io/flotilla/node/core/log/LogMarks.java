@@ -9,8 +9,9 @@ import io.flotilla.proto.state.v1.CompactionState;
 import io.flotilla.proto.state.v1.LogMark;
 
 /**
- * What compaction freed, kept with the marks of a log: sizes stay right when a part of it is
- * trimmed later. Confined to the thread that applies.
+ * Updates a log's marks: index rows, about one per MiB, with byte counts and an append time.
+ * Records in them how many bytes compaction freed, so that the log's size stays correct after a
+ * later trim. Confined to the apply thread.
  */
 record LogMarks(LogPlace place, WriteBatch batch) {
 
@@ -22,7 +23,7 @@ record LogMarks(LogPlace place, WriteBatch batch) {
     }
   }
 
-  /** A batch has become smaller. */
+  /** Records the bytes that compaction freed in a batch. */
   void freed(long baseOffset, long bytes, CompactionState.Builder state) {
     long id = place.number();
     state.setFreedBytes(state.getFreedBytes() + bytes);
@@ -39,11 +40,11 @@ record LogMarks(LogPlace place, WriteBatch batch) {
   }
 
   /**
-   * The batches before an offset go, and with them what was freed there. What was freed around the
-   * offset counts with what stays, as the bytes before it are counted as they are now.
+   * Subtracts the freed bytes that were recorded for trimmed batches. Freed bytes of the mark that
+   * spans the trim offset stay counted, because trimmed batches are counted at their current size.
    *
-   * @param from no mark is before it
-   * @param to where the first batch begins that stays
+   * @param from an offset at or before the first mark
+   * @param to the start of the first batch that is kept
    */
   CompactionState trimmed(CompactionState state, long from, long to) {
     long id = place.number();

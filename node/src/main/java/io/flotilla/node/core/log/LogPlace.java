@@ -9,15 +9,17 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Where a partition's rows are in this node's store: all of them begin with this number. A
- * partition has many possible places, one behind the other, so that a replica can be built anew
- * beside the old one and take its place in one write. Immutable; differs between nodes.
+ * The key prefix of a partition's rows in this node's store. A partition has many possible
+ * prefixes, which are consecutive numbers. So a replica can be rebuilt next to the old one, and
+ * replace it in one write. Immutable. The prefix may differ between nodes.
  *
- * @param number topic (32 bits), partition (21), generation (11)
+ * @param number topic (32 bits), partition (21 bits), generation (11 bits)
  */
 public record LogPlace(long number) {
 
-  /** The tables whose keys begin with a place; a partition with rows has one in the first. */
+  /**
+   * The tables whose keys start with this prefix. Every stored partition has a row in the first.
+   */
   public static final List<Table> TABLES =
       List.of(
           Table.PARTITIONS,
@@ -33,16 +35,16 @@ public record LogPlace(long number) {
   private static final int GENERATION_BITS = 11;
   private static final long GENERATIONS = 1L << GENERATION_BITS;
 
-  /** Partitions of a topic for which there is room. */
+  /** Maximum partitions per topic that fit in the key prefix. */
   private static final int PARTITIONS_MAX = 1 << 21;
 
-  /** Where the partition's rows are. */
+  /** The partition's current key prefix. */
   public static LogPlace of(View view, PartitionId partition) {
     byte[] row = view.get(Table.PLACES, Keys.of(partition.toLong()));
     return row == null ? first(partition) : new LogPlace(Keys.number(row, 0));
   }
 
-  /** Where they are unless they were moved. */
+  /** The partition's initial key prefix, used until it is rebuilt. */
   public static LogPlace first(PartitionId partition) {
     if (partition.partition() >= PARTITIONS_MAX) {
       throw new IllegalArgumentException("no place for partition " + partition);
@@ -51,12 +53,12 @@ public record LogPlace(long number) {
         ((long) partition.topicId() << 32) | ((long) partition.partition() << GENERATION_BITS));
   }
 
-  /** Behind all places of the partition. */
+  /** The upper bound of all key prefixes of the partition. */
   static long afterAll(PartitionId partition) {
     return first(partition).number + GENERATIONS;
   }
 
-  /** Another place for the same partition. */
+  /** The next key prefix of the same partition. */
   public LogPlace next() {
     long generation = (number + 1) % GENERATIONS;
     return new LogPlace(number - number % GENERATIONS + generation);
@@ -67,27 +69,27 @@ public record LogPlace(long number) {
         (int) (number >>> 32), (int) ((number & 0xFFFF_FFFFL) >>> GENERATION_BITS));
   }
 
-  /** Below every key of the place. */
+  /** The lower bound of the keys with this prefix. */
   public byte[] from() {
     return Keys.of(number);
   }
 
-  /** Above every key of the place. */
+  /** The upper bound of the keys with this prefix. */
   public byte[] to() {
     return Keys.of(number + 1);
   }
 
-  /** The key of a row here, made of the rest of its key. */
+  /** Builds a row's key from this prefix and the rest of the key. */
   byte[] key(byte[] rest) {
     return ByteBuffer.allocate(Long.BYTES + rest.length).putLong(number).put(rest).array();
   }
 
-  /** Deletes all rows here. */
+  /** Deletes all rows with this prefix. */
   void clear(WriteBatch batch) {
     TABLES.forEach(table -> batch.deleteRange(table, from(), to()));
   }
 
-  /** From now on the partition's rows are here. */
+  /** Makes this the partition's current key prefix. */
   public void move(WriteBatch batch) {
     batch.put(Table.PLACES, Keys.of(partition().toLong()), Keys.of(number));
   }

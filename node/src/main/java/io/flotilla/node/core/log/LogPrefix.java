@@ -8,12 +8,12 @@ import io.flotilla.proto.state.v1.CompactionState;
 import io.flotilla.proto.state.v1.PartitionState;
 
 /**
- * The beginning of a log, which a trim removes: batches and marks. Confined to the thread that
- * applies.
+ * The batches at the start of a log that a trim removes, with their index rows in table MARKS.
+ * Confined to the apply thread.
  */
 record LogPrefix(LogPlace place, PartitionState state, WriteBatch batch) {
 
-  /** Where the batch that holds the offset begins; the offset itself when none does. */
+  /** The start of the batch that contains the offset; the offset itself if no batch does. */
   static long firstKept(View view, LogPlace place, long offset) {
     long id = place.number();
     try (View.Cursor rows = view.scanBackward(Table.EVENTS, Keys.of(id), Keys.of(id, offset + 1))) {
@@ -21,7 +21,7 @@ record LogPrefix(LogPlace place, PartitionState state, WriteBatch batch) {
     }
   }
 
-  /** Removes what lies wholly below a new log start, which is higher; the state after it. */
+  /** Deletes the batches entirely below a new, higher log start. Returns the new state. */
   PartitionState remove(long upTo) {
     long id = place.number();
     long from = firstKept(batch, place, state.getLogStartOffset());
@@ -44,8 +44,8 @@ record LogPrefix(LogPlace place, PartitionState state, WriteBatch batch) {
   }
 
   /**
-   * Where the first mark is. The batch that held log start has one that stays when compaction takes
-   * the whole batch; then no batch is there any more.
+   * The offset of the first mark. It may precede the first batch: if compaction removes the batch
+   * that contained the log start, that batch's mark remains.
    */
   private long firstMark(long firstBatch) {
     try (View.Cursor marks = view(Table.MARKS, firstBatch + 1)) {
@@ -53,7 +53,7 @@ record LogPrefix(LogPlace place, PartitionState state, WriteBatch batch) {
     }
   }
 
-  /** Bytes of all batches ever stored below one: from the mark before it, so few are read. */
+  /** Total bytes ever stored below an offset. Counts from the previous mark to read few batches. */
   private long bytesBelow(long oldest, long to) {
     if (to == state.getNextOffset()) {
       return state.getAppendedBytes();

@@ -17,8 +17,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one partition's log. Thread-safe, beside the one that applies. Knows nothing of what may be
- * shown: callers pass the high watermark they may read up to.
+ * Reads one partition's log. Thread-safe, also concurrently with the apply thread. It does not
+ * track which events are visible: callers pass the high watermark up to which they may read.
  */
 public final class LogReader {
 
@@ -35,7 +35,7 @@ public final class LogReader {
     this.partition = partition;
   }
 
-  /** The partition's numbers; those of an empty log when nothing was appended yet. */
+  /** The partition's state; that of an empty log if nothing was appended yet. */
   public PartitionState state() {
     byte[] row = view.get(Table.PARTITIONS, Keys.of(place.number()));
     if (row == null) {
@@ -49,14 +49,13 @@ public final class LogReader {
   }
 
   /**
-   * The batches from an offset on, in order. The first one may begin before the offset: it holds
-   * it.
+   * Reads batches from an offset on, in order. The first batch contains the offset and may start
+   * before it.
    *
-   * @param end where to stop: no batch that begins there or later; the high watermark
-   * @param maxBytes stored bytes of all batches together; the first one is given even if it is
-   *     larger
-   * @throws FlotillaException CORRUPT_DATA when a batch is not as its producer made it;
-   *     OFFSET_OUT_OF_RANGE when it was trimmed meanwhile
+   * @param end the high watermark; batches that start there or later are not read
+   * @param maxBytes limit on the total stored bytes; the first batch is returned even if larger
+   * @throws FlotillaException CORRUPT_DATA if a batch differs from what its producer sent;
+   *     OFFSET_OUT_OF_RANGE if it was trimmed meanwhile
    */
   public List<StoredBatch> read(long from, long end, int maxBytes) {
     if (from >= end) {
@@ -72,8 +71,9 @@ public final class LogReader {
   }
 
   /**
-   * Something is missing at the offset: only below the answer may it have been compacted away, or
-   * not be appended yet. A reader must be told when it was trimmed.
+   * Called when no batch contains the offset. Below the returned offset, a gap is legitimate: the
+   * events were compacted away or are not appended yet. Throws if the offset was trimmed, because
+   * the reader must be notified.
    */
   private long mayLackBelow(long offset) {
     PartitionState now = state();
@@ -84,11 +84,11 @@ public final class LogReader {
   }
 
   /**
-   * What a piece of the log holds, every batch of it checked.
+   * Computes a digest of a range of the log, and verifies every batch in it.
    *
-   * @param from where the piece begins; a batch that holds it belongs to the piece
-   * @param to no batch that begins here or later; at most the high watermark
-   * @param maxBytes stored bytes; at least one batch is read
+   * @param from the start of the range; the batch that contains this offset is included
+   * @param to batches that start here or later are excluded; at most the high watermark
+   * @param maxBytes limit on stored bytes; at least one batch is read
    */
   public LogDigest digest(long from, long to, long maxBytes) {
     LogDigest digest =
@@ -101,24 +101,24 @@ public final class LogReader {
   }
 
   /**
-   * The earliest event below the end whose timestamp is not before a time; null when there is none.
-   * Exact although timestamps may go backwards. Batches that cannot be opened are passed over.
+   * The earliest event below the end whose timestamp is not before a time; null if there is none.
+   * Exact even though timestamps may go backwards. Skips batches that cannot be decoded.
    */
   public @Nullable TimeHit firstAtOrAfter(long timestampMs, long end, BatchLimits limits) {
     PartitionState state = state();
     long from = state.getLogStartOffset();
     if (timestampMs > state.getClockAheadUntilUnixMs()) {
-      // Whatever was stamped later before that arrived earlier.
+      // Events below that offset arrived before this time, even if their timestamps are later.
       from = Math.max(from, state.getClockAheadBelowOffset());
     }
     return new TimeSearch(view, place, limits, from, end).firstAtOrAfter(timestampMs);
   }
 
   /**
-   * How far the log may be trimmed: to a mark, or to the end when all may go; log start when
-   * nothing may. Reads no batch.
+   * The offset up to which the log may be trimmed. It is a mark, the end if all events may be
+   * deleted, or the log start if none may. Reads no batch.
    *
-   * @param nowMs for retention by time
+   * @param nowMs the current time, for time-based retention
    */
   public long trimPoint(RetentionLimits limits, long nowMs) {
     return new TrimPoint(view, place, state(), limits).find(nowMs);
@@ -129,7 +129,7 @@ public final class LogReader {
     return CompactionPlan.of(view, place, state(), rules, nowMs);
   }
 
-  /** Deletes all rows of a partition, wherever they are. Nobody may be applying to it any more. */
+  /** Deletes a partition's rows under all key prefixes. Its group must not write to it any more. */
   public static void dropPartition(PartitionId partition, WriteBatch batch) {
     byte[] from = Keys.of(LogPlace.first(partition).number());
     byte[] to = Keys.of(LogPlace.afterAll(partition));
@@ -137,7 +137,7 @@ public final class LogReader {
     batch.delete(Table.PLACES, Keys.of(partition.toLong()));
   }
 
-  /** Gives back the space of a topic whose partitions were all dropped. */
+  /** Reclaims the disk space of a topic whose partitions were all dropped. */
   public static void reclaimTopic(int topicId, Store store) {
     byte[] from = Keys.of(LogPlace.first(new PartitionId(topicId, 0)).number());
     byte[] to = Keys.of(LogPlace.first(new PartitionId(topicId + 1, 0)).number());

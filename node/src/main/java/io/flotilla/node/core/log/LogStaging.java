@@ -19,8 +19,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Stages the rows of a Raft group's partitions. Each partition gets the key prefix after its live
- * one. A batch with a wrong checksum is refused. Confined to the thread that rebuilds.
+ * Stores the partition rows that a rebuild copies from another replica, until they replace the live
+ * rows. Each partition is written under its next key prefix (see {@link LogPlace}). A batch with a
+ * wrong checksum is rejected. Confined to the rebuild thread.
  */
 public final class LogStaging implements Staging {
 
@@ -34,7 +35,7 @@ public final class LogStaging implements Staging {
     this.store = store;
   }
 
-  /** Deletes what a rebuild left that never ended; only while none runs. */
+  /** Deletes rows left by an interrupted rebuild. Call only while no rebuild is running. */
   public static void dropLeftovers(Store store) {
     try (WriteBatch batch = store.newBatch();
         View.Cursor rows = store.scan(Table.PARTITIONS, Keys.FIRST, Keys.last())) {
@@ -109,7 +110,9 @@ public final class LogStaging implements Staging {
     return new FlotillaException(ErrorReason.ERROR_REASON_CORRUPT_DATA, what);
   }
 
-  /** Partitions that only the old rows have were dropped meanwhile, by an entry not seen here. */
+  /**
+   * Also deletes partitions that the copy lacks. An entry that this replica missed dropped them.
+   */
   @Override
   public void moveIn(WriteBatch batch) {
     for (PartitionId id : CarriedPartitions.by(group, store)) {
@@ -124,7 +127,7 @@ public final class LogStaging implements Staging {
           LogPlace.of(store, id).clear(batch);
           place.move(batch);
         });
-    staged.clear(); // Whatever follows, they are not to be deleted.
+    staged.clear(); // These rows are live now, so clear() must not delete them.
     carried.clear();
   }
 }

@@ -24,14 +24,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The state machine of a Raft group that carries partitions, one or many: hands each command to the
- * log of its partition. Confined to the thread that applies. A log is opened from the store when
- * its first command comes, and forgotten when it is dropped. Payload bytes are not copied on the
- * way from the entry to the row.
+ * The state machine of a Raft group that carries one or more partitions. Passes each command to the
+ * log of its partition. Confined to the apply thread. A log is opened from the store on its first
+ * command, and released when its partition is dropped. Payload bytes are not copied between the
+ * entry and the row.
  */
 public final class PartitionGroupMachine implements StateMachine {
 
-  /** The space of a partition with as much is given back at once when it is dropped. */
+  /** If a dropped partition has at least this many bytes, its space is reclaimed immediately. */
   private static final long RECLAIM_BYTES_MIN = 1 << 20;
 
   private final long group;
@@ -41,7 +41,7 @@ public final class PartitionGroupMachine implements StateMachine {
   private final SortedSet<PartitionId> changed = new TreeSet<>();
   private final SortedSet<PartitionId> compacted = new TreeSet<>();
 
-  /** Where dropped partitions were, and the bytes of their events. */
+  /** The key prefixes of dropped partitions, and the size of their events in bytes. */
   private final Map<LogPlace, Long> dropped = new LinkedHashMap<>();
 
   public PartitionGroupMachine(long group, Store store, LogListener listener) {
@@ -88,7 +88,7 @@ public final class PartitionGroupMachine implements StateMachine {
     return answer;
   }
 
-  /** Its topic is no more. */
+  /** Drops a partition whose topic was deleted. */
   private void drop(PartitionId partition, WriteBatch batch) {
     long bytes = new LogReader(batch, partition).state().getStoredBytes();
     dropped.merge(LogPlace.of(batch, partition), bytes, Long::sum);
@@ -108,7 +108,7 @@ public final class PartitionGroupMachine implements StateMachine {
     }
   }
 
-  /** The first command of a partition writes down that the group carries it. */
+  /** Returns a partition's log. The partition's first command records that it is in this group. */
   private EventLog log(PartitionId partition, WriteBatch batch) {
     EventLog log = logs.get(partition);
     if (log == null) {
@@ -125,7 +125,7 @@ public final class PartitionGroupMachine implements StateMachine {
         (place, bytes) -> {
           listener.dropped(place.partition());
           if (bytes > 0) {
-            // Thousands of tiny ones are not worth a compaction each.
+            // Thousands of tiny partitions are not worth a compaction each.
             long worth = bytes < RECLAIM_BYTES_MIN ? bytes : Long.MAX_VALUE;
             store.reclaim(Table.EVENTS, place.from(), place.to(), worth);
           }

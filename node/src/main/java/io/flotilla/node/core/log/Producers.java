@@ -15,24 +15,24 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The producer state of a partition: a cache of table PRODUCERS, with its eviction order. Confined
- * to the thread that applies. Time is the log's own, which no leader's clock can make leap: whoever
- * is forgotten could repeat a batch, and it would be stored twice.
+ * to the apply thread. Expiry uses the log's own time, which does not jump with a leader's clock.
+ * Otherwise a producer could expire early, and a batch that it retries would be stored twice.
  *
- * <p>The order is that of each producer's last append, by its offset, which no two share; so a
- * reopened partition forgets the same producers as one that lived on.
+ * <p>Producers are ordered by the offset of their last append, which is unique. So a reopened
+ * partition evicts the same producers as one that stayed open.
  */
 final class Producers {
 
-  /** A producer that appended nothing for so long is forgotten. */
+  /** A producer expires after this time without an append. */
   static final long IDLE_MS_MAX = 24L * 60 * 60 * 1000;
 
-  /** What a step from append to append counts at most. */
+  /** The most that the log's time advances between two appends. */
   static final long STEP_MS_MAX = 6L * 60 * 60 * 1000;
 
-  /** More producers than this are not remembered: the longest idle goes. */
+  /** Maximum producers per partition. Beyond it, the one that was idle longest is evicted. */
   static final int COUNT_MAX = 10_000;
 
-  /** Eviction is spread over appends, so that none takes long. */
+  /** Eviction is spread over appends, so that no single append is slow. */
   static final int EXPIRED_PER_APPEND_MAX = 16;
 
   private final LogPlace place;
@@ -59,13 +59,13 @@ final class Producers {
     return producers;
   }
 
-  /** The log's own time at an append that is stamped so. */
+  /** Returns the log's own time for an append with the given wall-clock time. */
   static long logTimeMs(PartitionState before, long stampedMs) {
     long step = stampedMs - before.getLogTimeCountedUnixMs();
     return before.getLogTimeMs() + Math.min(Math.max(step, 0), STEP_MS_MAX);
   }
 
-  /** What is remembered of a producer at a log time, or null. */
+  /** A producer's state at the given log time; null if it is unknown or has expired. */
   @Nullable ProducerState find(long producerId, long logTimeMs) {
     ProducerState state = states.get(producerId);
     return state == null || isExpired(state, logTimeMs) ? null : state;
@@ -75,7 +75,7 @@ final class Producers {
     return logTimeMs - state.getLastAppendLogTimeMs() >= IDLE_MS_MAX;
   }
 
-  /** A producer appended: remembers it, in place of what was known. */
+  /** Stores a producer's state after an append, replacing the previous state. */
   void put(long producerId, ProducerState state, WriteBatch batch) {
     ProducerState before = states.get(producerId);
     if (before != null) {
@@ -85,7 +85,7 @@ final class Producers {
     batch.put(Table.PRODUCERS, Keys.of(place.number(), producerId), state.toByteArray());
   }
 
-  /** Forgets some of the expired ones, and what is beyond the maximum. */
+  /** Evicts some expired producers, and any beyond the maximum count. */
   void forgetIdle(long logTimeMs, WriteBatch batch) {
     for (int i = 0; i < EXPIRED_PER_APPEND_MAX && !byLastAppend.isEmpty(); i++) {
       long longestIdle = byLastAppend.firstEntry().getValue();

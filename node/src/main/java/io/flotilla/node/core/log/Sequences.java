@@ -9,13 +9,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The duplicate check of idempotent producers, as Kafka's (KIP-98): pure arithmetic on what is
- * remembered. Sequences count events, 0 to the largest int, and then begin at 0 again. Those that
- * count the events of a whole topic rise with gaps; their producer has one request in flight.
+ * The duplicate check for idempotent producers, as in Kafka (KIP-98): pure arithmetic on the
+ * producer state. Sequences count events from 0 to the largest int, and then wrap to 0. A producer
+ * may also number its events per topic instead of per partition. Each partition then sees gaps, and
+ * the producer has only one request in flight.
  */
 final class Sequences {
 
-  /** Batches of a producer that are remembered: as many as it may have in flight. */
+  /** How many batches are remembered per producer: as many as it may have in flight. */
   static final int BATCHES_KEPT = 5;
 
   /** A batch without a sequence: no duplicate detection. */
@@ -23,12 +24,12 @@ final class Sequences {
 
   private Sequences() {}
 
-  /** The sequence some events after another one. */
+  /** The sequence number that comes a number of events after the given one. */
   static int plus(int sequence, int events) {
     return (sequence + events) & Integer.MAX_VALUE;
   }
 
-  /** The answer to an append that must not happen, or null when it must. */
+  /** The outcome of an append that is rejected or is a duplicate; null if it must be written. */
   static @Nullable AppendOutcome refusalOrRepeat(
       @Nullable ProducerState known, AppendBatch append) {
     if (known == null) {
@@ -67,16 +68,15 @@ final class Sequences {
     if (first == expected || (append.getSequenceGaps() && isBefore(expected, first))) {
       return null;
     }
-    // Something is forgotten only once all places are taken. Before that, an unknown batch was
-    // never
-    // appended, and to call it written would lose it.
+    // Batches are evicted only once the list is full. Until then, an unknown batch was never
+    // appended, and reporting it as written would lose it.
     boolean older = kept.size() == BATCHES_KEPT && isBefore(last, kept.get(0).getFirstSequence());
     return refused(
         older ? ErrorReason.ERROR_REASON_DUPLICATE_TOO_OLD : ErrorReason.ERROR_REASON_SEQUENCE_GAP,
         expected);
   }
 
-  /** Before on the circle of sequences: less than half a turn back. */
+  /** Compares sequence numbers with wraparound: "before" is less than half the range back. */
   private static boolean isBefore(int sequence, int other) {
     int distance = (other - sequence) & Integer.MAX_VALUE;
     return distance != 0 && distance < 1 << 30;
@@ -86,7 +86,7 @@ final class Sequences {
     return AppendOutcome.newBuilder().setError(reason).setExpectedSequence(expected).build();
   }
 
-  /** What is remembered of the producer after an append at an offset. */
+  /** The producer's state after an append at an offset. */
   static ProducerState after(
       @Nullable ProducerState known,
       AppendBatch append,

@@ -17,9 +17,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Events that a newer one has superseded. They are collected by batch in table SUPERSEDED, so that
- * compaction rewrites each batch only once. Confined to the thread that applies; used for one
- * command.
+ * Tracks events that are superseded by a newer event with the same key. They are collected by batch
+ * in table SUPERSEDED, so that compaction rewrites each batch only once. Confined to the apply
+ * thread; used for one command.
  */
 final class SupersededRows {
 
@@ -28,7 +28,7 @@ final class SupersededRows {
   private final CompactionState.Builder state;
   private final BatchLimits limits;
 
-  /** What this step found: base offset → offsets. */
+  /** Superseded events found in this step: the batch's base offset → their offsets. */
   private final SortedMap<Long, NavigableSet<Long>> found = new TreeMap<>();
 
   private long added;
@@ -50,7 +50,7 @@ final class SupersededRows {
     }
   }
 
-  /** Puts what was added into its rows. */
+  /** Writes the offsets found in this step to the table. */
   void write() {
     found.forEach(
         (base, offsets) -> {
@@ -62,10 +62,10 @@ final class SupersededRows {
   }
 
   /**
-   * Takes superseded events out of their batches, the oldest first.
+   * Removes superseded events from their batches, oldest first.
    *
-   * @param bytesMax stored bytes to read, about; one batch at least
-   * @return whether none is left
+   * @param bytesMax approximate limit on stored bytes to read; at least one batch is read
+   * @return true if no superseded events remain
    */
   boolean clean(long logStartOffset, long bytesMax) {
     long id = place.number();
@@ -87,7 +87,7 @@ final class SupersededRows {
     return true;
   }
 
-  /** The bytes that had to be read. */
+  /** Removes events from one batch. Returns the number of bytes read. */
   private int compactBatch(long base, NavigableSet<Long> offsets, long logStartOffset) {
     byte[] key = Keys.of(place.number(), base);
     byte[] row = batch.get(Table.EVENTS, key);
@@ -131,12 +131,12 @@ final class SupersededRows {
     }
   }
 
-  /** Events newly found superseded. */
+  /** The number of superseded events found in this step. */
   long added() {
     return added;
   }
 
-  /** Events that need no removing any more: removed, or trimmed. */
+  /** The number of superseded events that were removed, or were found already trimmed. */
   long gone() {
     return gone;
   }

@@ -6,26 +6,26 @@ import io.flotilla.node.store.WriteBatch;
 import java.util.Arrays;
 
 /**
- * Writes table TIMES: the largest timestamp of each block of offsets. A block of level 1 is 256
- * offsets, each further level takes 256 blocks of the one below together. A batch counts in the
- * block in which it begins. Block 0 has no row above level 1, so that a short log needs one row.
- * Confined to the thread that applies; its fields are a cache of the store.
+ * Writes the time index, table TIMES: the largest timestamp of each block of offsets. A block of
+ * level 1 covers 256 offsets. A block of each higher level covers 256 blocks of the level below. A
+ * batch belongs to the block in which it starts. Block 0 has no row above level 1, so a short log
+ * needs only one row. Confined to the apply thread; its fields are a cache of the store.
  *
- * <p>A row may say more than its block holds (after a trim, say), never less: {@link TimeSearch}
- * then looks in vain, and goes on.
+ * <p>A row's timestamp may be too high (after a trim, for example), but never too low. {@link
+ * TimeSearch} then finds nothing in that block, and continues.
  */
 final class TimeBlocks {
 
   /** 256 blocks of a level make one of the next. */
   static final int FAN_OUT_BITS = 8;
 
-  /** The highest level with rows; the one above it would hold every offset that there can be. */
+  /** The highest level with rows. One block of the next level would cover all possible offsets. */
   static final int LEVEL_MAX = 7;
 
   private static final long NONE = -1;
 
   private final LogPlace place;
-  // Of each level: the block of the last append, and its maximum.
+  // For each level: the block of the last append, and its maximum timestamp.
   private final long[] blocks = new long[LEVEL_MAX + 1];
   private final long[] maxima = new long[LEVEL_MAX + 1];
 
@@ -39,13 +39,13 @@ final class TimeBlocks {
     return level > LEVEL_MAX ? 0 : offset >>> (FAN_OUT_BITS * level);
   }
 
-  /** None of the batch's events counts as later than that. */
+  /** Records an appended batch. {@code maxTimestampMs} is the upper bound of its events' times. */
   void appended(long firstOffset, long maxTimestampMs, WriteBatch batch) {
     for (int level = 1; level == 1 || block(level, firstOffset) > 0; level++) {
       long block = block(level, firstOffset);
       byte[] key = Keys.of(place.number(), level, block);
       if (blocks[level] != block) {
-        // Offsets only grow: a block behind one that was seen here has no row yet.
+        // Offsets only increase, so a block after the cached one has no row yet.
         byte[] row = blocks[level] == NONE ? batch.get(Table.TIMES, key) : null;
         blocks[level] = block;
         maxima[level] = row == null ? NONE : Keys.number(row, 0);
@@ -58,10 +58,10 @@ final class TimeBlocks {
   }
 
   /**
-   * Removes the blocks wholly below the batch that holds log start.
+   * Removes the blocks entirely below the batch that contains the log start.
    *
-   * @param from where the batch began that held log start before
-   * @param to where the one begins that holds it now
+   * @param from the start of the batch that contained the previous log start
+   * @param to the start of the batch that contains the new log start
    */
   static void trimmed(LogPlace place, long from, long to, WriteBatch batch) {
     long id = place.number();

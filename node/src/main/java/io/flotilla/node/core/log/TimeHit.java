@@ -1,4 +1,4 @@
 package io.flotilla.node.core.log;
 
-/** An event found by its time: where it is, and its own timestamp. */
+/** The result of a search by time: the event's offset and its own timestamp. */
 public record TimeHit(long offset, long timestampMs) {}

@@ -18,12 +18,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the earliest event at or after a time between log start and an end. An event counts by its
- * timestamp, but one from the future by its append time. Confined to one thread.
+ * Finds the earliest event at or after a given time, between the log start and an end offset. An
+ * event's time is its timestamp, or its append time if that is earlier. Confined to one thread.
  *
- * <p>Walks down the blocks of table TIMES, from the one that holds the whole log to batches, from
- * left to right, past every block whose maximum is below the time: at most 256 rows a level. Where
- * a maximum says more than the block holds, it finds nothing there and goes on to the right.
+ * <p>Descends the blocks of table TIMES from left to right, from the root block down to the
+ * batches. Skips every block whose maximum is below the time, and reads at most 256 rows per level.
+ * If a block's maximum is too high, the search finds nothing there and continues to the right.
  */
 final class TimeSearch {
 
@@ -64,7 +64,7 @@ final class TimeSearch {
     long from = Math.max(block << FAN_OUT_BITS, block(below, firstKept));
     long to = Math.min((block + 1) << FAN_OUT_BITS, block(below, end - 1) + 1);
     if (from == 0 && below > 1) {
-      // Block 0 has no row there.
+      // Block 0 has no row at this level.
       TimeHit hit = within(below, 0);
       if (hit != null) {
         return hit;
@@ -111,7 +111,7 @@ final class TimeSearch {
       }
       events = BatchCodec.decode(batch, limits);
     } catch (FlotillaException | BadBatchException passedOver) {
-      // Its events cannot be delivered one by one either; the ones behind it can.
+      // Skip the batch. Its events cannot be delivered individually either, but later ones can.
       return null;
     }
     for (int i = BatchOffsets.indexOf(stored, logStart); i < events.size(); i++) {

@@ -8,12 +8,13 @@ import io.flotilla.proto.state.v1.LogMark;
 import io.flotilla.proto.state.v1.PartitionState;
 
 /**
- * Finds how far retention may trim a log, mark by mark, oldest first, up to the first one that must
- * stay. Reads the marks that go and one more, never a batch. Confined to one thread.
+ * Finds the offset up to which retention may trim a log. Scans the log's marks (index rows, about
+ * one per MiB), oldest first, up to the first one that must be kept. It never reads a batch.
+ * Confined to one thread.
  *
- * <p>By time, what lies before a mark may go when its append time is long past; what producers say
- * of their events counts for nothing. By size, it may go while what remains is still at least the
- * limit.
+ * <p>Retention by time deletes the events before a mark when the mark's append time has expired.
+ * The producers' timestamps are ignored. Retention by size deletes them if the remaining size is
+ * still at least the limit.
  */
 record TrimPoint(View view, LogPlace place, PartitionState state, RetentionLimits limits) {
 
@@ -41,7 +42,7 @@ record TrimPoint(View view, LogPlace place, PartitionState state, RetentionLimit
     return mayGo(end(), next, 0, nowMs) ? next : point;
   }
 
-  /** What a mark at the end of the log would say. */
+  /** A synthetic mark for the end of the log. */
   private LogMark end() {
     return LogMark.newBuilder()
         .setAppendedBytes(state.getAppendedBytes())
@@ -49,7 +50,7 @@ record TrimPoint(View view, LogPlace place, PartitionState state, RetentionLimit
         .build();
   }
 
-  /** What lies between log start and the mark may go, if all before the last mark may. */
+  /** Whether retention may delete the events below this mark. Assumes that earlier marks passed. */
   private boolean mayGo(LogMark mark, long offset, long freedBehind, long nowMs) {
     long arrivedMs = ArrivalTime.ofEvent(state, offset - 1, mark.getAppendTimeUnixMs());
     long remaining = state.getAppendedBytes() - mark.getAppendedBytes() - freedBehind;

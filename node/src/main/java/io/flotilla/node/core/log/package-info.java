@@ -1,6 +1,6 @@
 /**
- * The event log as a pure state machine: offsets, duplicate producers, time index. Layer 1; one
- * writer, the Raft thread that applies.
+ * The event log as a pure state machine: offsets, duplicate detection, time index. Layer 1. The
+ * only writer is Raft's apply thread.
  */
 @NullMarked
 package io.flotilla.node.core.log;

@@ -14,14 +14,17 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Users, their tokens, rules and quotas. Confined to the thread that applies. */
+/**
+ * Applies commands that change users and their tokens, ACL rules and quotas. Confined to the apply
+ * thread.
+ */
 record AccessCommands(MetadataState state) {
 
   private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9._-]{1,100}");
   private static final Pattern RESOURCE =
       Pattern.compile("[a-zA-Z0-9._-]{0,200}\\*|[a-zA-Z0-9._-]{1,200}");
 
-  /** Bytes a second. Whoever asks for less has most likely left out the unit. */
+  /** In bytes per second. A lower quota most likely means that the unit was left out. */
   private static final long BYTE_RATE_MIN = 1_000;
 
   void alter(AlterAccess command, long nowMs, WriteBatch batch) {
@@ -35,7 +38,7 @@ record AccessCommands(MetadataState state) {
                 + " is locked out, and would be let in again: others vouch for it. If that is"
                 + " meant, first run flotilla user lock --undo");
       }
-      if (before != null) { // Else it was done before.
+      if (before != null) { // Otherwise already applied.
         state.putAccess(who, null, batch);
         state.raiseRevision(batch);
       }
@@ -53,7 +56,7 @@ record AccessCommands(MetadataState state) {
     }
     if (command.getCreate()) {
       if (before != null && before.getTokensList().containsAll(command.getAddTokensList())) {
-        return; // Done before.
+        return; // Already applied.
       }
       if (before != null) {
         throw new FlotillaException(
@@ -69,7 +72,7 @@ record AccessCommands(MetadataState state) {
                 : AccessState.newBuilder().setWho(who).setCreatedUnixMs(nowMs).build(),
             command);
     check(next, user);
-    // Such a row is there only while it says something.
+    // A row that is not a user's is stored only while it has content.
     boolean empty =
         !user && next.toBuilder().clearWho().clearCreatedUnixMs().build().getSerializedSize() == 0;
     if (empty ? before != null : !next.equals(before)) {
@@ -78,7 +81,9 @@ record AccessCommands(MetadataState state) {
     }
   }
 
-  /** What the two roles may do that are always there is fixed. */
+  /**
+   * Whether the name is a valid role. Throws for the two built-in roles, which cannot be changed.
+   */
   private static boolean isRole(String who) {
     String role = who.startsWith(AccessImage.ROLE) ? who.substring(AccessImage.ROLE.length()) : "";
     if (role.equals(AccessImage.ADMIN) || role.equals(AccessImage.VIEWER)) {

@@ -17,20 +17,20 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Users and their rules at one revision of the metadata. Immutable, for any thread.
+ * Users and their rules at one revision of the metadata. Immutable and thread-safe.
  *
- * @param rows by name: users, {@code role:NAME}, and {@code *} for everybody
- * @param owners who has a token, by its id
+ * @param rows the entries, keyed by user name, {@code role:NAME}, or {@code *} for all users
+ * @param owners the owner of each token, by token id
  */
 public record AccessImage(SortedMap<String, AccessState> rows, Map<String, String> owners) {
 
-  /** May do everything, whatever rules say. */
+  /** This role may do everything, regardless of rules. */
   public static final String ADMIN = "admin";
 
-  /** May describe everything, unless a rule denies it. */
+  /** This role may describe everything, unless a rule denies it. */
   public static final String VIEWER = "viewer";
 
-  /** The rules of this row hold for all users. */
+  /** The rules of this row apply to all users. */
   public static final String EVERYBODY = "*";
 
   static final String ROLE = "role:";
@@ -40,7 +40,7 @@ public record AccessImage(SortedMap<String, AccessState> rows, Map<String, Strin
 
   private static final String ANY = "*";
 
-  /** Who may do these may describe, too, as with Kafka (StandardAuthorizerData). */
+  /** Each of these operations implies DESCRIBE, as in Kafka (StandardAuthorizerData). */
   private static final Set<Operation> DESCRIBING =
       Set.of(
           Operation.OPERATION_READ,
@@ -52,9 +52,9 @@ public record AccessImage(SortedMap<String, AccessState> rows, Map<String, Strin
   public static final AccessImage EMPTY = new AccessImage(Collections.emptySortedMap(), Map.of());
 
   /**
-   * Whether something is allowed.
+   * The result of an authorization check.
    *
-   * @param who whose rule decides; empty when none does
+   * @param who the name of the row whose rule decides; empty when no rule does
    * @param rule that rule; null when none does
    */
   public record Decision(boolean allowed, String who, @Nullable AccessRule rule) {}
@@ -69,7 +69,7 @@ public record AccessImage(SortedMap<String, AccessState> rows, Map<String, Strin
     return new AccessImage(Collections.unmodifiableSortedMap(rows), owners);
   }
 
-  /** The image with another row, or without one. */
+  /** Returns a copy with the row replaced, or removed if it is null. */
   AccessImage with(String who, @Nullable AccessState row) {
     SortedMap<String, AccessState> next = new TreeMap<>(rows);
     if (row == null) {
@@ -84,13 +84,13 @@ public record AccessImage(SortedMap<String, AccessState> rows, Map<String, Strin
     return rows.values().stream().mapToInt(AccessState::getRulesCount).sum();
   }
 
-  /** The user that has this token, and is not locked out; null: nobody. */
+  /** The user that owns this token; null if there is none or the user is locked. */
   public @Nullable AccessState bearer(String tokenId) {
     AccessState row = rows.get(owners.getOrDefault(tokenId, ""));
     return row == null || row.getLocked() ? null : row;
   }
 
-  /** What a token's bearer has to prove to know. */
+  /** The stored token with this id, used to verify a caller's secret; null if there is none. */
   public static @Nullable AccessToken token(AccessState row, String tokenId) {
     return row.getTokensList().stream()
         .filter(token -> token.getId().equals(tokenId))
@@ -98,20 +98,20 @@ public record AccessImage(SortedMap<String, AccessState> rows, Map<String, Strin
         .orElse(null);
   }
 
-  /** Whether this is the name of a user or role for which others vouch. It needs no row. */
+  /** Whether this user or role is authenticated externally. It then needs no row. */
   public static boolean isExternal(String name) {
     return EXTERNAL.matcher(name).matches();
   }
 
-  /** Whether a user was locked out. */
+  /** Whether a user is locked. */
   public boolean isLocked(String user) {
     return rows.getOrDefault(user, AccessState.getDefaultInstance()).getLocked();
   }
 
   /**
-   * All that decides what a user may do: its own row, and those of its roles and of everybody.
+   * The rows that determine a user's permissions: its own, its roles', and the one for all users.
    *
-   * @param roles that came with the proof of an external user
+   * @param roles the roles from an external user's credentials
    */
   public List<AccessState> rights(String user, List<String> roles) {
     AccessState own = rows.get(user);
@@ -140,9 +140,9 @@ public record AccessImage(SortedMap<String, AccessState> rows, Map<String, Strin
   }
 
   /**
-   * Whether a user may do something; a rule that denies wins.
+   * Whether a user may perform an operation. A deny rule takes precedence.
    *
-   * @param name of the resource, or a pattern with *, which stands for all that it can match
+   * @param name the resource's name, or a pattern with * that stands for all matching names
    */
   public static Decision decide(
       List<AccessState> rights, Operation operation, Resource resource, String name) {
@@ -177,7 +177,7 @@ public record AccessImage(SortedMap<String, AccessState> rows, Map<String, Strin
         isOf(rule, operation)
             || (operation == Operation.OPERATION_DESCRIBE
                 && DESCRIBING.contains(rule.getOperation()));
-    // Who may create in the cluster may create any topic.
+    // CREATE on the cluster allows creating any topic.
     boolean everywhere =
         operation == Operation.OPERATION_CREATE && rule.getResource() == Resource.RESOURCE_CLUSTER;
     return does && (everywhere || (rule.getResource() == resource && covers(rule.getName(), name)));
@@ -192,19 +192,19 @@ public record AccessImage(SortedMap<String, AccessState> rows, Map<String, Strin
     return rule.getOperation() == operation || rule.getOperation() == Operation.OPERATION_ALL;
   }
 
-  /** The rule is about all that the name stands for. */
+  /** Whether the rule matches every resource that the name can match. */
   private static boolean covers(String rule, String name) {
     return rule.endsWith(ANY) ? fixed(name).startsWith(fixed(rule)) : rule.equals(name);
   }
 
-  /** The rule is about some of what the name stands for. */
+  /** Whether the rule matches at least one resource that the name can match. */
   private static boolean touches(String rule, String name) {
     return name.contains(ANY)
         ? fixed(rule).startsWith(fixed(name)) || covers(rule, name)
         : covers(rule, name);
   }
 
-  /** What stands before the first *. */
+  /** The prefix before the first *. */
   private static String fixed(String name) {
     int star = name.indexOf('*');
     return star < 0 ? name : name.substring(0, star);

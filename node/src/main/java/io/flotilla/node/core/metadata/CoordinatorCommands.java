@@ -9,8 +9,8 @@ import io.flotilla.proto.state.v1.GroupState;
 import java.util.List;
 
 /**
- * Applies commands that create coordinator groups, which are never removed. Confined to the thread
- * that applies.
+ * Applies commands that create coordinator groups, which are never removed. Confined to the apply
+ * thread.
  */
 record CoordinatorCommands(MetadataState state) {
 

@@ -8,13 +8,16 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Join tokens: each is for one node, until it expires. Confined to the thread that applies. */
+/**
+ * Applies commands for join tokens. Each token is valid for one node, until it expires. Confined to
+ * the apply thread.
+ */
 record JoinTokenCommands(MetadataState state) {
 
   void add(JoinTokenState token, long nowMs, WriteBatch batch) {
     List<JoinTokenState> tokens = valid(nowMs);
     if (tokens.stream().anyMatch(each -> each.getName().equals(token.getName()))) {
-      return; // Done before.
+      return; // Already applied.
     }
     if (tokens.size() >= MetadataLimits.JOIN_TOKENS_MAX) {
       throw FlotillaException.invalid(

@@ -12,15 +12,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that every node knows of the cluster, at one revision. Immutable, for any thread: each map
- * belongs to its image and is never written again; what did not change is shared with the image
- * before.
+ * A snapshot of the cluster metadata at one revision. Immutable and thread-safe. Its maps are never
+ * modified; unchanged ones are shared with the previous image.
  *
- * @param nextTopicId the next topic's number: a lower one that is not in topics has been deleted
- * @param nextGroup the next group's number: a lower one that is not in groups has been removed
+ * @param nextTopicId the id for the next topic. A lower id that is not in {@code topics} belongs to
+ *     a deleted topic
+ * @param nextGroup the number for the next Raft group. A lower number that is not in {@code groups}
+ *     belongs to a removed group
  * @param removed nodes that were removed, as nodeId.incarnation
- * @param featureLevel at which the cluster works; see {@link io.flotilla.node.model.FeatureLevel}
- * @param joinTokens with which new nodes fetch the cluster file
+ * @param featureLevel the cluster's current level; see {@link io.flotilla.node.model.FeatureLevel}
+ * @param joinTokens the tokens with which new nodes fetch the cluster file
  * @param access users and their rules
  */
 public record MetadataImage(
@@ -36,7 +37,7 @@ public record MetadataImage(
     List<JoinTokenState> joinTokens,
     AccessImage access) {
 
-  /** Of a cluster without users, without removed nodes, and at the lowest feature level. */
+  /** Creates an image without users or removed nodes, at the lowest feature level. */
   public MetadataImage(
       long revision,
       SortedMap<Integer, NodeInfo> nodes,
@@ -69,7 +70,7 @@ public record MetadataImage(
           1,
           MetadataLimits.FIRST_GROUP);
 
-  /** The highest feature level that all nodes know. */
+  /** The highest feature level that all nodes support. */
   public int knownFeatureLevel() {
     return nodes.values().stream().mapToInt(NodeInfo::featureLevel).min().orElse(featureLevel);
   }
@@ -78,20 +79,20 @@ public record MetadataImage(
     return nodes.get(nodeId);
   }
 
-  /** The nodes that are to vote on the metadata. */
+  /** The nodes that should be voters of the metadata group. */
   public List<NodeInfo> voters() {
     return nodes.values().stream().filter(node -> !node.observer()).toList();
   }
 
-  /** The node is known, and follows the metadata without a vote. */
+  /** Whether the node is registered and replicates the metadata without a vote. */
   public boolean isObserver(int nodeId) {
     NodeInfo node = nodes.get(nodeId);
     return node != null && node.observer();
   }
 
   /**
-   * An equal image that shares with an earlier one what did not change. An image that was read from
-   * rows shares nothing, so all its readers would take everything for new.
+   * Returns an equal image that reuses the unchanged objects of an earlier one. An image read from
+   * rows shares no objects, so its readers would treat everything as changed.
    */
   public MetadataImage sharingWith(MetadataImage earlier) {
     SortedMap<String, TopicInfo> byName = shared(topics, earlier.topics);
@@ -129,43 +130,43 @@ public record MetadataImage(
   }
 
   /**
-   * Whether an image has the same topics. True only when it shares them, which it does unless one
-   * came, changed or went: so that nobody compares thousands at each revision.
+   * Whether another image has the same topics. Compares by reference, to avoid comparing thousands
+   * of topics at each revision. The map is shared unless a topic was created, changed or deleted.
    */
   @SuppressWarnings("ReferenceEquality")
   public boolean sharesTopics(MetadataImage other) {
     return topics == other.topics;
   }
 
-  /** The same for one topic of this image. */
+  /** Like {@link #sharesTopics}, for one topic of this image. */
   @SuppressWarnings("ReferenceEquality")
   public boolean sharesTopic(TopicInfo topic, MetadataImage other) {
     return topic == other.topic(topic.name());
   }
 
-  /** The same for one group of this image. */
+  /** Like {@link #sharesTopics}, for one Raft group of this image. */
   @SuppressWarnings("ReferenceEquality")
   public boolean sharesGroup(RaftGroupInfo group, MetadataImage other) {
     return group == other.group(group.group());
   }
 
-  /** Topics were deleted after an earlier image, or are unknown to it and were. */
+  /** Whether any topic was deleted since an earlier image, even one that was created after it. */
   public boolean deletedSince(MetadataImage earlier) {
     return nextTopicId - earlier.nextTopicId != topics.size() - earlier.topics.size();
   }
 
-  /** The topic was deleted; false when it is newer than the image. */
+  /** Whether the topic was deleted. False if the topic is newer than this image. */
   public boolean isGone(int topicId) {
     return topicId < nextTopicId && !topicsById.containsKey(topicId);
   }
 
-  /** A partition as people call it: by the name of its topic, as long as there is that topic. */
+  /** A partition's display name. Uses the topic's name while the topic exists. */
   public String nameOf(PartitionId id) {
     TopicInfo topic = topic(id.topicId());
     return "partition " + (topic == null ? id : topic.name() + "-" + id.partition());
   }
 
-  /** What a group carries, in words. Ends with its number, which {@code explain} looks for. */
+  /** Describes a group by its partitions. Ends with its number, which {@code explain} relies on. */
   public String nameOfGroup(RaftGroupInfo group) {
     List<PartitionId> carried = group.partitions();
     String more = carried.size() > 1 ? " and " + (carried.size() - 1) + " more" : "";

@@ -4,7 +4,7 @@ import io.flotilla.node.store.Keys;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** The keys of table METADATA: a kind of row (8 bytes), then what names it. Stateless. */
+/** The keys of table METADATA: row type (8 bytes), then the row's identifier. Stateless. */
 final class MetadataKeys {
 
   static final long COUNTERS = 1;

@@ -1,45 +1,48 @@
 package io.flotilla.node.core.metadata;
 
-/** The bounds that the metadata keeps on apply. They must be the same on every node: constants. */
+/**
+ * The limits that are enforced when a metadata command is applied. They are constants, because they
+ * must be the same on every node.
+ */
 public final class MetadataLimits {
 
-  /** Nodes of a cluster. Each asks all others every second how they are. */
+  /** Maximum nodes per cluster. Each node polls the status of all others every second. */
   public static final int NODES_MAX = 100;
 
-  /** Nodes that vote on the metadata; all others are observers. */
+  /** Maximum voters of the metadata group. All other nodes are observers. */
   public static final int VOTERS_MAX = 5;
 
-  /** The feature level from which there are observers. */
+  /** The feature level that introduces observers. */
   public static final int OBSERVERS_LEVEL = 2;
 
-  /** Nodes of a cluster below that level. */
+  /** Maximum nodes per cluster below that feature level. */
   public static final int NODES_WITHOUT_OBSERVERS_MAX = 9;
 
   public static final int PARTITIONS_PER_TOPIC_MAX = 5_000;
 
-  /** Producer ids that one command may take. */
+  /** Maximum producer ids that one command may allocate. */
   public static final int PRODUCER_IDS_PER_COMMAND_MAX = 10_000;
 
-  /** Producer names that are remembered; each has a row for ever. */
+  /** Maximum producer names. Each has a row that is never deleted. */
   public static final int PRODUCER_NAMES_MAX = 100_000;
 
   public static final int PRODUCER_NAME_CHARS_MAX = 200;
 
-  /** Users, and roles with rules. */
+  /** Maximum total of users and of roles that have rules. */
   public static final int USERS_MAX = 10_000;
 
-  /** Rules of all users and roles. */
+  /** Maximum rules over all users and roles. */
   public static final int ACCESS_RULES_MAX = 10_000;
 
-  /** One in use, and one that takes its place. */
+  /** One token in use, and one to replace it during rotation. */
   public static final int TOKENS_PER_USER_MAX = 2;
 
   public static final int ROLES_PER_USER_MAX = 20;
 
-  /** Join tokens that have not expired, used or not. */
+  /** Maximum unexpired join tokens, used or not. */
   public static final int JOIN_TOKENS_MAX = 20;
 
-  /** Group numbers begin here, so that nobody takes one for a partition's number. */
+  /** Group numbers start here, so that they are not mistaken for partition numbers. */
   public static final long FIRST_GROUP = 1000;
 
   private MetadataLimits() {}

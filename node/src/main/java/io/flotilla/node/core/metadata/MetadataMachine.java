@@ -12,10 +12,10 @@ import io.flotilla.proto.state.v1.MetadataOutcome;
 import java.util.function.Consumer;
 
 /**
- * The state machine of the metadata group. Confined to the thread that applies, but for {@link
- * #image}, which any thread may call. Each command either changes the store and its maps, or is
- * refused and changes nothing: every check comes before the first write. (Of several topics in one
- * command each is refused for itself.)
+ * The state machine of the metadata group. Confined to the apply thread, except {@link #image},
+ * which any thread may call. A command either changes the store and the in-memory state, or is
+ * rejected and changes nothing. All checks run before the first write. In a command with several
+ * topics, each topic is accepted or rejected separately.
  */
 public final class MetadataMachine implements StateMachine {
 
@@ -32,8 +32,8 @@ public final class MetadataMachine implements StateMachine {
   private volatile MetadataImage published;
 
   /**
-   * @param listener hears of each new image, on the thread that applies; must not block. The first
-   *     image, as the store holds it, is had by {@link #image}
+   * @param listener called on the apply thread with each new image; must not block. The initial
+   *     image from the store is available from {@link #image}
    */
   public MetadataMachine(Store store, Consumer<MetadataImage> listener) {
     this.state = new MetadataState(store);
@@ -49,7 +49,7 @@ public final class MetadataMachine implements StateMachine {
     this.published = state.image();
   }
 
-  /** What was last published. */
+  /** The last published image. */
   public MetadataImage image() {
     return published;
   }

@@ -35,12 +35,12 @@ public final class MetadataReader {
 
   private MetadataReader() {}
 
-  /** The image of what the store holds; {@link MetadataImage#EMPTY} when it holds none. */
+  /** Reads an image from the store; {@link MetadataImage#EMPTY} if the store has no metadata. */
   public static MetadataImage open(View view) {
     return image(copy(view));
   }
 
-  /** The revision of what the store holds; 0 when it holds none. */
+  /** The stored metadata revision; 0 if the store has no metadata. */
   public static long revision(View view) {
     return counters(view).getRevision();
   }
@@ -55,7 +55,7 @@ public final class MetadataReader {
     return copy.build();
   }
 
-  /** The image of these rows. */
+  /** Builds an image from these rows. */
   public static MetadataImage image(MetadataCopy copy) {
     SortedMap<Integer, NodeInfo> nodes = new TreeMap<>();
     copy.getNodesList().forEach(row -> nodes.put(row.getNodeId(), node(row)));

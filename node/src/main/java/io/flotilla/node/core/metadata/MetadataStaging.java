@@ -13,12 +13,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Stages the metadata in memory: it is small, and its rows have one place only. Confined to the
- * thread that rebuilds.
+ * Buffers the metadata rows that a rebuild copies from another replica, until they replace the live
+ * rows. They are kept in memory, because they are small and have no spare key prefix on disk.
+ * Confined to the rebuild thread.
  */
 public final class MetadataStaging implements Staging {
 
-  /** Far beyond what a cluster's limits allow; a stream that brings more is broken. */
+  /** The rebuild fails above this size, which is far more than the metadata limits allow. */
   static final long BYTES_MAX = 64L << 20;
 
   private final List<Map.Entry<byte[], byte[]>> rows = new ArrayList<>();

@@ -21,9 +21,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metadata while it is being written: the maps of the next image and the rows behind them,
- * changed together. Confined to the thread that applies. A map is copied at its first change after
- * an image was taken, so images never change and share what did not.
+ * The mutable metadata: in-memory maps and their rows in the store, which change together. A {@link
+ * MetadataImage} is a snapshot of the maps. Confined to the apply thread. The maps are
+ * copy-on-write: each is copied at its first change after an image was taken. So images never
+ * change, and share unchanged maps.
  */
 final class MetadataState {
 
@@ -111,7 +112,7 @@ final class MetadataState {
   }
 
   /**
-   * @param row null: it goes
+   * @param row the new row; null deletes it
    */
   void putAccess(String who, @Nullable AccessState row, WriteBatch batch) {
     access = access.with(who, row);
@@ -168,23 +169,23 @@ final class MetadataState {
     putGroup(row, group.partitions(), batch);
   }
 
-  /** Other members in the place of the group's. */
+  /** Replaces the group's members. */
   void putPeers(RaftGroupInfo group, List<String> peers, WriteBatch batch) {
     putGroup(row(group, peers).build(), group.partitions(), batch);
   }
 
-  /** Its members in another order; the first is to lead, as soon as it can. */
+  /** Reorders the group's members. The first should become the leader as soon as it can. */
   void putWanted(RaftGroupInfo group, List<String> peers, WriteBatch batch) {
     boolean wanted = group.leaderNode() != RaftGroupInfo.nodeId(peers.get(0));
     putGroup(row(group, peers).setLeaderWanted(wanted).build(), group.partitions(), batch);
   }
 
-  /** The members that it is to have; none: it stays. */
+  /** Sets the group's target members. An empty list means that the group does not move. */
   void putTarget(RaftGroupInfo group, List<String> target, WriteBatch batch) {
     putGroup(row(group).clearTarget().addAllTarget(target).build(), group.partitions(), batch);
   }
 
-  /** Its members after a step of a move, and those that it is to have. */
+  /** Stores the group's members and target members after one step of a move. */
   void putMoved(
       RaftGroupInfo group, List<String> peers, List<String> target, long index, WriteBatch batch) {
     GroupState row =
@@ -230,17 +231,17 @@ final class MetadataState {
     return row;
   }
 
-  /** A group that there is carries more partitions. */
+  /** Adds partitions to an existing group. */
   void carry(long number, List<PartitionId> more) {
     RaftGroupInfo group = group(number);
     List<PartitionId> all = new ArrayList<>(group.partitions());
     all.addAll(more);
-    Collections.sort(all); // As they are read from the rows.
+    Collections.sort(all); // Same order as when read from the store.
     ownGroups();
     groups.put(number, group.carrying(all));
   }
 
-  /** A topic's partitions are no more. Their group stays, unless it was the topic's own. */
+  /** Removes a topic's partitions from a group. Removes the group too if it was exclusive. */
   void release(long number, int topicId, WriteBatch batch) {
     RaftGroupInfo group = group(number);
     if (group.exclusive()) {
@@ -259,7 +260,7 @@ final class MetadataState {
     batch.delete(Table.METADATA, MetadataKeys.group(number));
   }
 
-  /** The group that a topic names. */
+  /** Returns a group that a topic refers to. */
   RaftGroupInfo group(long number) {
     RaftGroupInfo group = groups.get(number);
     if (group == null) {

@@ -13,9 +13,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Applies commands that move replicas to other nodes. What is to be is a target in the metadata;
- * the group's leader changes its members until they match, and reports each step. Confined to the
- * thread that applies.
+ * Applies commands that move replicas to other nodes. The metadata stores the target members. The
+ * Raft group's leader changes the members until they match the target, and reports each step.
+ * Confined to the apply thread.
  */
 record MoveCommands(MetadataState state) {
 
@@ -24,7 +24,7 @@ record MoveCommands(MetadataState state) {
     boolean changed = false;
     for (GroupMove move : command.getGroupsList()) {
       RaftGroupInfo group = state.group(move.getGroup());
-      // One that moves already may have changed a member: its leader says when it is back.
+      // A move in flight may have changed a member already. The leader reports when that is undone.
       boolean stays = !group.moves() && same(move.getTargetList(), group.peers());
       if (!stays && !move.getTargetList().equals(group.target())) {
         state.putTarget(group, move.getTargetList(), batch);
@@ -51,7 +51,7 @@ record MoveCommands(MetadataState state) {
     }
   }
 
-  /** Each goes by that name now. */
+  /** Whether each peer id is the current one of a registered node. */
   private boolean areNodes(List<String> peers) {
     return peers.stream()
         .allMatch(
@@ -68,7 +68,7 @@ record MoveCommands(MetadataState state) {
         || command.getRecoveries() != group.recoveries()
         || command.getIndex() < group.membersIndex()
         || !areNodes(command.getPeersList())) {
-      return; // Of the past, or a node with a new disk takes its place first.
+      return; // Stale report, or a node with a new disk must first replace its old peer id.
     }
     boolean done = same(command.getPeersList(), group.target());
     if (done || !same(command.getPeersList(), group.peers())) {
@@ -78,7 +78,9 @@ record MoveCommands(MetadataState state) {
     }
   }
 
-  /** Who comes takes the place of who goes: also as the preferred leader. */
+  /**
+   * Orders the members so that a new one takes the old one's position, even as preferred leader.
+   */
   private static List<String> inPlace(List<String> before, List<String> now) {
     Deque<String> come = new ArrayDeque<>(now);
     come.removeAll(before);

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * The Raft groups that one command may open for its topics. Each is opened, and given its number,
- * when the first topic that names it is written. Confined to the thread that applies.
+ * The Raft groups that one command may create for its topics. A group is created, and gets its
+ * number, when the first topic that uses it is stored. Confined to the apply thread.
  */
 final class NewRaftGroups {
 
@@ -21,7 +21,7 @@ final class NewRaftGroups {
   private final List<ReplicaSet> replicas;
   private final WriteBatch batch;
 
-  /** By their places in the command; 0 = not opened. */
+  /** Group numbers by position in the command; 0 = not created yet. */
   private final long[] numbers;
 
   NewRaftGroups(MetadataState state, List<ReplicaSet> replicas, WriteBatch batch) {
@@ -32,9 +32,9 @@ final class NewRaftGroups {
   }
 
   /**
-   * Refuses what a topic cannot be carried by.
+   * Throws if the chosen group cannot carry the topic.
    *
-   * @param own no other topic may be there
+   * @param own the topic needs a group of its own
    */
   void check(GroupChoice choice, boolean own) {
     long number = choice.getGroup();
@@ -47,7 +47,7 @@ final class NewRaftGroups {
     }
     RaftGroupInfo there = number == 0 ? null : state.groups().get(number);
     if (number != 0 && (there == null || Coordinators.isCoordinator(number))) {
-      throw new FlotillaException( // It is placed again then.
+      throw new FlotillaException( // This error makes the caller place the topic again.
           ErrorReason.ERROR_REASON_LEADER_UNKNOWN,
           "group " + number + " was closed with its last topic");
     }
@@ -75,7 +75,7 @@ final class NewRaftGroups {
     }
   }
 
-  /** The number of a group that was checked; it is opened if it is not there yet. */
+  /** Returns the number of a validated group, and creates the group if needed. */
   long number(GroupChoice choice, boolean own) {
     if (choice.getGroup() != 0) {
       return choice.getGroup();

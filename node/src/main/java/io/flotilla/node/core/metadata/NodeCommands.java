@@ -19,8 +19,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies commands that register, drain and remove nodes, and their reports of what they lead.
- * Confined to the thread that applies.
+ * Applies commands that register, drain and remove nodes, and the nodes' leadership reports.
+ * Confined to the apply thread.
  */
 record NodeCommands(MetadataState state) {
 
@@ -62,7 +62,7 @@ record NodeCommands(MetadataState state) {
     state.raiseRevision(batch);
   }
 
-  /** A founder is a member of the metadata's Raft group already, however late it registers. */
+  /** Never true for a founder: it is in the metadata's Raft group however late it registers. */
   private boolean joinsAsObserver(RegisterNode command) {
     return command.getJoinsAbove() > 0
         && allowsObservers()
@@ -104,7 +104,7 @@ record NodeCommands(MetadataState state) {
     state.raiseRevision(batch);
   }
 
-  /** Who repeats its question gets the same answer. Founders may register after others join. */
+  /** Picks a node id; a retry gets the same one. Founders may register after other nodes join. */
   private int idFor(RegisterNode command) {
     int highest = Math.max(state.counters().getLastNodeId(), command.getJoinsAbove());
     return state.nodes().values().stream()
@@ -115,7 +115,9 @@ record NodeCommands(MetadataState state) {
             () -> 1 + Math.max(highest, state.nodes().keySet().stream().reduce(0, Math::max)));
   }
 
-  /** Who was removed must not come back by itself: whoever starts it again has it join. */
+  /**
+   * Rejects a removed node that restarts: it must join as a new node. Also checks the node limit.
+   */
   private void check(RegisterNode command, NodeInfo now, @Nullable NodeInfo before) {
     boolean gone =
         state.counters().getRemovedPeersList().stream()
@@ -200,7 +202,7 @@ record NodeCommands(MetadataState state) {
     if (node == null) {
       if (counters.getRemovedPeersList().stream()
           .anyMatch(peer -> RaftGroupInfo.nodeId(peer) == nodeId)) {
-        return; // Done before.
+        return; // Already applied.
       }
       throw FlotillaException.invalid(
           "node_id is " + nodeId + "; the nodes are " + state.nodes().keySet());
@@ -215,7 +217,7 @@ record NodeCommands(MetadataState state) {
               : "node " + nodeId + " is not drained, so it may get replicas");
     }
     if (!node.observer() && voters().count() == 1) {
-      throw FlotillaException.notLeader( // To be repeated: an observer is about to get a vote.
+      throw FlotillaException.notLeader( // Retriable: an observer is about to become a voter.
           "node " + nodeId + " is still the only voter of the metadata", null);
     }
     state.removeNode(nodeId, batch);
@@ -237,7 +239,7 @@ record NodeCommands(MetadataState state) {
         .setFeatureLevel(node.featureLevel());
   }
 
-  /** A node with a new disk takes the places that it had in the groups, as a new member. */
+  /** Replaces a node's old peer id with its new one in all groups, after its disk was replaced. */
   private void replace(String before, String now, WriteBatch batch) {
     for (RaftGroupInfo group : List.copyOf(state.groups().values())) {
       if (group.peers().contains(before)) {

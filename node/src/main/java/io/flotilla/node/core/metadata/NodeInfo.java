@@ -4,14 +4,14 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.ErrorReason;
 
 /**
- * A node as it last registered. Immutable.
+ * A node's latest registration. Immutable.
  *
  * @param nodeId its configured id, at least 1
  * @param incarnation changes when its disk was wiped
  * @param host where clients and peers reach it
- * @param rack where it stands; empty when unknown
- * @param draining its replicas are to go to other nodes, and none to it
- * @param featureLevel the highest {@link io.flotilla.node.model.FeatureLevel} that it knows
+ * @param rack its rack; empty when unknown
+ * @param draining its replicas must move to other nodes, and it gets no new ones
+ * @param featureLevel the highest {@link io.flotilla.node.model.FeatureLevel} that it supports
  * @param observer it follows the metadata without a vote
  */
 public record NodeInfo(
@@ -26,7 +26,7 @@ public record NodeInfo(
     int featureLevel,
     boolean observer) {
 
-  /** A voter that keeps its replicas. */
+  /** Creates a voter that is not draining. */
   public NodeInfo(
       int nodeId,
       String incarnation,
@@ -38,7 +38,7 @@ public record NodeInfo(
     this(nodeId, incarnation, host, grpcPort, raftPort, rack, version, false, 1, false);
   }
 
-  /** Refuses a feature level that it does not know. */
+  /** Throws if this node does not support the feature level. */
   public void demandLevel(int level) {
     if (featureLevel < level) {
       throw new FlotillaException(

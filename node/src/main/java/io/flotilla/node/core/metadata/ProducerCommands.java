@@ -11,8 +11,8 @@ import io.flotilla.proto.state.v1.OpenNamedProducer;
 import io.flotilla.proto.types.v1.ErrorReason;
 
 /**
- * Producer identities. Confined to the thread that applies. They are no part of the image, so
- * giving them out raises no revision.
+ * Applies commands for producer ids. Confined to the apply thread. Producer ids are not part of the
+ * {@link MetadataImage}, so allocating them does not increase the metadata revision.
  */
 record ProducerCommands(MetadataState state) {
 
@@ -27,7 +27,7 @@ record ProducerCommands(MetadataState state) {
     outcome.setProducerId(take(count, batch));
   }
 
-  /** The same name gets the same id with the next epoch, which fences whoever had it before. */
+  /** Returns the name's producer id with the next epoch, which fences the previous producer. */
   void open(OpenNamedProducer command, WriteBatch batch, MetadataOutcome.Builder outcome) {
     String name = command.getName();
     int chars = name.codePointCount(0, name.length());

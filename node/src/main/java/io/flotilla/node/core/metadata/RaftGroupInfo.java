@@ -5,18 +5,20 @@ import io.flotilla.node.model.PartitionId;
 import java.util.List;
 
 /**
- * A Raft group that carries partitions, none, one or many. Immutable.
+ * A Raft group that carries zero or more partitions. Immutable.
  *
  * @param peers its members as nodeId.incarnation; the first is the preferred leader
- * @param founders its members when it was made: only they may begin its log, all others join and
- *     are given it. None once it has moved, for a founder may have left it, and come back
- * @param leaderNode who last reported to lead it; 0 = nobody yet. A hint, never a proof
+ * @param founders its initial members. Only they may bootstrap its log; all others join and receive
+ *     it. Empty once replicas have moved to other nodes, because an initial member may have left
+ *     and rejoined
+ * @param leaderNode the last node that reported itself as leader; 0 = none yet. Only a hint
  * @param leaderTerm the Raft term of that report
- * @param leaderWanted the preferred leader was asked for, and has not reported to lead since
- * @param recoveries how often it went on from a single copy, that of its only founder then
- * @param exclusive it carries partitions of one topic only, and goes with it
- * @param target the members that it is to have; empty: those that it has
- * @param membersIndex Raft's index of the change of members that was reported last; 0: none was
+ * @param leaderWanted a transfer to the preferred leader was requested, and that node has not yet
+ *     reported itself as leader
+ * @param recoveries how often it was recovered from a single replica, which became its only founder
+ * @param exclusive it carries partitions of one topic only, and is removed with that topic
+ * @param target the members that it should have; empty = the current ones
+ * @param membersIndex the Raft index of the last reported membership change; 0 = none
  */
 public record RaftGroupInfo(
     long group,
@@ -38,7 +40,7 @@ public record RaftGroupInfo(
     partitions = List.copyOf(partitions);
   }
 
-  /** A group with the members that it was made with. */
+  /** Creates a group that still has its initial members. */
   public RaftGroupInfo(
       long group,
       List<String> peers,
@@ -48,7 +50,7 @@ public record RaftGroupInfo(
     this(group, peers, peers, partitions, leaderNode, leaderTerm, false, 0, false, List.of(), 0);
   }
 
-  /** The same group, which carries other partitions. */
+  /** Returns a copy with different partitions. */
   RaftGroupInfo carrying(List<PartitionId> others) {
     return new RaftGroupInfo(
         group,
@@ -64,42 +66,42 @@ public record RaftGroupInfo(
         membersIndex);
   }
 
-  /** Its replicas are on their way to other nodes. */
+  /** Whether its replicas are being moved to other nodes. */
   public boolean moves() {
     return !target.isEmpty();
   }
 
-  /** The members that it is to have. */
+  /** The target members during a move; otherwise the current members. */
   public List<String> wanted() {
     return moves() ? target : peers;
   }
 
-  /** The nodes of these, the first is to be the preferred leader. */
+  /** The node ids of {@link #wanted}. The first is to be the preferred leader. */
   public List<Integer> wantedNodes() {
     return wanted().stream().map(RaftGroupInfo::nodeId).toList();
   }
 
-  /** A peer has a replica, or is to get one. */
+  /** Whether the peer has a replica, or is about to get one. */
   public boolean isPlacedOn(String peer) {
     return peers.contains(peer) || target.contains(peer);
   }
 
   /**
-   * The index that the log of a peer must have reached for it to vote; -1: none. One that is no
-   * member yet may have been one before, and has deleted its log since. With the last change of
-   * members it has again all that it confirmed then.
+   * The index that a peer's log must reach before it may vote; -1 = no minimum. A joining peer may
+   * be a former member that has deleted its log. Once it has the last membership change, it again
+   * has every entry that it acknowledged as a member.
    */
   public long votesFrom(String peer) {
     return peers.contains(peer) ? -1 : membersIndex;
   }
 
-  /** It carries partitions of several topics. */
+  /** Whether it carries partitions of several topics. */
   public boolean shared() {
     return !partitions.isEmpty()
         && partitions.get(0).topicId() != partitions.get(partitions.size() - 1).topicId();
   }
 
-  /** The node that is to lead when it can. */
+  /** The preferred leader's node id. */
   public int preferredNode() {
     return nodeId(peers.get(0));
   }
@@ -110,9 +112,9 @@ public record RaftGroupInfo(
   }
 
   /**
-   * The member on a node.
+   * The peer id of the member on a node.
    *
-   * @throws FlotillaException when the node has none
+   * @throws FlotillaException if the node has no replica
    */
   public String peerOn(int nodeId) {
     return peers.stream()

@@ -9,18 +9,18 @@ import io.flotilla.proto.state.v1.RecoverGroups;
 import java.util.List;
 
 /**
- * Applies commands that recover Raft groups from a single replica each. Confined to the thread that
- * applies.
+ * Applies commands that recover Raft groups that lost their majority. Each group continues from one
+ * surviving replica. Confined to the apply thread.
  */
 record RecoveryCommands(MetadataState state) {
 
-  /** More than a cluster gives out of these within the moments that a copy may lack. */
+  /** Exceeds the topic ids or group numbers allocated in the short time that a replica may lag. */
   private static final long TOPICS_AND_GROUPS_MAX = 100_000;
 
-  /** The same; revisions and ids of producers rise faster. */
+  /** The same margin for revisions and producer ids, which increase faster. */
   private static final long REVISIONS_AND_PRODUCERS_MAX = 1_000_000;
 
-  /** The same, of ids of nodes. */
+  /** The same margin for node ids. */
   private static final int NODE_IDS_MAX = 9;
 
   void recover(RecoverGroups command, WriteBatch batch) {
@@ -55,8 +55,9 @@ record RecoveryCommands(MetadataState state) {
   }
 
   /**
-   * Nobody is known to lead it; who has the copy is to. Recovered metadata may be older than the
-   * move that gave a node its copy. That node then replaces the last member.
+   * Builds a recovered group's row: no known leader, and the surviving replica as preferred leader.
+   * Recovered metadata may be older than the move that gave a node its replica. That node then
+   * replaces the last member.
    */
   private static GroupState row(RaftGroupInfo group, GroupRecovery recovery) {
     String peer = recovery.getPeer();
@@ -78,10 +79,10 @@ record RecoveryCommands(MetadataState state) {
   }
 
   /**
-   * When the metadata itself went on from a copy: what was given out behind the end of that copy
-   * may still be in use, and must not be given out again.
+   * Advances the id counters after the metadata itself was recovered from one replica. Ids
+   * allocated after that replica's last entry may still be in use, and must not be reused.
    *
-   * @param recoveries how often that has happened by now
+   * @param recoveries how often the metadata has been recovered so far
    */
   void skip(int recoveries, WriteBatch batch) {
     MetadataCounters now = state.counters();

@@ -6,14 +6,15 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Checks that no topic has more replicas than there are nodes that are not drained. Checked when a
- * command is applied, for two that contradict each other may both have been proposed. Pure.
+ * Checks that no topic's replication factor exceeds the number of nodes, not counting draining
+ * nodes. The check runs when a command is applied, because two conflicting commands may both have
+ * been proposed. Pure.
  */
 public final class ReplicaCountCheck {
 
   private ReplicaCountCheck() {}
 
-  /** Refuses a drain that leaves too few. */
+  /** Rejects a drain that would leave fewer nodes than a topic's replication factor. */
   public static void demandWithout(
       List<Integer> drained, Collection<NodeInfo> nodes, Collection<TopicInfo> topics) {
     long left =
@@ -37,7 +38,7 @@ public final class ReplicaCountCheck {
     }
   }
 
-  /** Refuses a number of replicas for which a drain has left too few. */
+  /** Rejects a replication factor for which a drain has left too few nodes. */
   static void demandFor(int replicas, Collection<NodeInfo> nodes) {
     List<Integer> drained =
         nodes.stream().filter(NodeInfo::draining).map(NodeInfo::nodeId).toList();

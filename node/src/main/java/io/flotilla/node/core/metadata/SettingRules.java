@@ -10,12 +10,13 @@ import java.time.Duration;
 import java.util.stream.Collectors;
 
 /**
- * Which settings a topic may have. The bounds are the same on every node: constants. Pure; a
- * refusal names the field, as the API and the state alike call it.
+ * Validates the settings of a topic. The limits are constants, so they are the same on every node.
+ * Pure. An error names the invalid field. Field names are the same in the API and in the stored
+ * metadata.
  */
 public final class SettingRules {
 
-  /** As a value of either retention: nothing goes for it. */
+  /** The value of retention time or size that means no limit. */
   public static final long UNLIMITED = -1;
 
   public static final long RETENTION_MS_MIN = 1_000;
@@ -23,12 +24,12 @@ public final class SettingRules {
   /** A hundred years. */
   public static final long RETENTION_MS_MAX = 3_155_760_000_000L;
 
-  /** Retention by size cuts about so exactly. */
+  /** Roughly the granularity of retention by size. */
   public static final long RETENTION_BYTES_MIN = 1L << 20;
 
   public static final long RETENTION_BYTES_MAX = 1L << 50;
 
-  /** What a topic has that sets nothing of compaction. */
+  /** The default compaction settings. */
   public static final StoredTopicSettings COMPACTION_DEFAULTS =
       StoredTopicSettings.newBuilder()
           .setCleanup(Cleanup.CLEANUP_DELETE)
@@ -40,7 +41,7 @@ public final class SettingRules {
 
   private SettingRules() {}
 
-  /** What a topic has that sets nothing, on a node with this retention. */
+  /** The default topic settings, given the node's default retention. */
   public static StoredTopicSettings defaults(Duration retentionTime, long retentionBytes) {
     return COMPACTION_DEFAULTS.toBuilder()
         .setRetentionMs(retentionTime.toMillis())
@@ -91,7 +92,7 @@ public final class SettingRules {
     }
   }
 
-  /** What a topic sets after a change; refuses a change that is not clear. */
+  /** Returns a topic's explicit settings after a change. Rejects an ambiguous change. */
   public static StoredTopicSettings altered(StoredTopicSettings before, AlterTopic change) {
     if (change.getSet().getAllFields().isEmpty()
         && change.getResetCount() == 0
@@ -120,7 +121,7 @@ public final class SettingRules {
     return after.mergeFrom(change.getSet()).build();
   }
 
-  /** How many partitions a change adds to a topic; refuses what cannot be. */
+  /** Returns how many partitions a change adds. Rejects an invalid partition count. */
   public static int added(TopicInfo topic, AlterTopic change) {
     int now = topic.partitionCount();
     int wanted = change.getPartitions() == 0 ? now : change.getPartitions();

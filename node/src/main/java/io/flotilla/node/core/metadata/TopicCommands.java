@@ -26,10 +26,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.IntSupplier;
 
-/** Applies commands that create, alter and delete topics. Confined to the thread that applies. */
+/** Applies commands that create, alter and delete topics. Confined to the apply thread. */
 record TopicCommands(MetadataState state) {
 
-  /** Of one topic of several: its id, or a refusal, which changes nothing. */
+  /** Applies one topic of a batch. Returns its id, or a rejection, which changes nothing. */
   private static TopicOutcome each(IntSupplier change) {
     try {
       return TopicOutcome.newBuilder().setTopicId(change.getAsInt()).build();
@@ -67,7 +67,7 @@ record TopicCommands(MetadataState state) {
     return write(command, groups, timeMs, batch);
   }
 
-  /** A creation that is retried, because its answer was lost, is answered as the first time. */
+  /** Throws TOPIC_EXISTS unless the command is a retry of the request that created the topic. */
   private static void requireSameRequest(
       TopicInfo existing, CreateTopic command, WriteBatch batch) {
     String requestId = row(existing, batch).getRequestId();
@@ -118,7 +118,7 @@ record TopicCommands(MetadataState state) {
     return topicId;
   }
 
-  /** The groups carry new partitions in turns. */
+  /** Assigns new partitions to the groups round-robin. */
   private void addPartitions(
       TopicState.Builder topic,
       int added,
@@ -137,8 +137,8 @@ record TopicCommands(MetadataState state) {
   }
 
   /**
-   * Changes what a topic sets, or how many replicas it is to have, or adds partitions. A change
-   * that changes nothing is answered like any other.
+   * Changes a topic's settings or replication factor, or adds partitions. A command that changes
+   * nothing also succeeds.
    */
   void alter(AlterTopic command, WriteBatch batch, MetadataOutcome.Builder outcome) {
     TopicInfo topic = existing(command.getName(), command.getTopicId());
@@ -180,7 +180,7 @@ record TopicCommands(MetadataState state) {
     addPartitions(row, added, command.getGroupsList(), groups, own);
   }
 
-  /** Preferring who is preferred already changes nothing, and is answered like any other. */
+  /** Sets the preferred leader. Also succeeds if that node is already preferred. */
   void prefer(PreferLeader command, WriteBatch batch, MetadataOutcome.Builder outcome) {
     TopicInfo topic = existing(command.getTopic(), command.getTopicId());
     int partition = topic.partition(command.getPartition()).partition();
@@ -198,7 +198,7 @@ record TopicCommands(MetadataState state) {
   }
 
   /**
-   * @param topicId 0 = whichever has the name
+   * @param topicId the expected id; 0 = any topic with this name
    */
   private TopicInfo existing(String name, long topicId) {
     TopicInfo topic = state.topics().get(name);

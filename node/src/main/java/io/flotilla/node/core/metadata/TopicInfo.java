@@ -10,10 +10,10 @@ import java.util.List;
 /**
  * A topic. Immutable.
  *
- * @param topicId never used again, unlike the name
+ * @param topicId never reused, unlike the name
  * @param groups the Raft group that carries each partition, by partition number
- * @param settings what the topic itself sets
- * @param growths each time that partitions were added, in order
+ * @param settings the settings that are set explicitly for this topic
+ * @param growths the increases of the partition count, in order
  */
 public record TopicInfo(
     int topicId,
@@ -25,10 +25,10 @@ public record TopicInfo(
     List<Growth> growths) {
 
   /**
-   * Partitions were added.
+   * One increase of the partition count.
    *
-   * @param before how many there were
-   * @param nextProducerId ids below it were given out by then
+   * @param before the previous partition count
+   * @param nextProducerId all lower producer ids had been allocated at that time
    */
   public record Growth(int before, long nextProducerId) {}
 
@@ -37,7 +37,7 @@ public record TopicInfo(
     growths = List.copyOf(growths);
   }
 
-  /** A topic with the partitions that it was created with. */
+  /** Creates a topic whose partition count has never changed. */
   public TopicInfo(
       int topicId,
       String name,
@@ -48,12 +48,12 @@ public record TopicInfo(
     this(topicId, name, replicationFactor, createdUnixMs, groups, settings, List.of());
   }
 
-  /** The settings in force. */
+  /** The effective settings: the topic's own over the defaults. */
   public StoredTopicSettings settingsOver(StoredTopicSettings defaults) {
     return defaults.toBuilder().mergeFrom(settings).build();
   }
 
-  /** Of each key only the last event is kept: events need one. */
+  /** Whether the topic is compacted: only the last event per key is kept, so events need a key. */
   public boolean compacts() {
     return compacts(settings);
   }
@@ -63,7 +63,7 @@ public record TopicInfo(
         || settings.getCleanup() == Cleanup.CLEANUP_BOTH;
   }
 
-  /** Old events go by time and size, or when they are told to. */
+  /** Whether old events are deleted, by retention time and size or on request. */
   public boolean deletes() {
     return settings.getCleanup() != Cleanup.CLEANUP_COMPACT;
   }
@@ -72,7 +72,7 @@ public record TopicInfo(
     return groups.size();
   }
 
-  /** A partition; refuses a number that there is not. */
+  /** Returns a partition's id. Throws if the partition does not exist. */
   public PartitionId partition(int number) {
     if (number < 0) {
       throw FlotillaException.invalid("partition is " + number + "; it must not be negative");
@@ -87,8 +87,8 @@ public record TopicInfo(
   }
 
   /**
-   * How many partitions there were when a producer was first opened. Its numbered requests are
-   * spread over those: a repeated one must get where the first one did.
+   * The partition count at the time when a producer id was allocated. Its sequenced requests are
+   * spread over only those partitions, so that a retry reaches the same partition as the original.
    */
   public int partitionCountFor(long producerId) {
     return growths.stream()

@@ -40,9 +40,9 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * gRPC service that manages users and their rules. Makes the tokens: what is replicated is a hash.
- * Answers when this node's copy of the metadata shows the change, or cannot catch up. Runs on
- * flotilla-call; thread-safe.
+ * gRPC service that manages users and their rules. Creates the tokens; only their hashes are
+ * replicated. Responds once this node's copy of the metadata shows the change, or once the attempt
+ * to catch up has failed. Runs on flotilla-call; thread-safe.
  */
 public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase {
 
@@ -117,7 +117,7 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
         DeleteUserResponse.getDefaultInstance());
   }
 
-  /** Proposes a change that may be repeated, and waits until this node has heard of it. */
+  /** Proposes an idempotent change, and waits until this node has applied it. */
   private <T> void run(AlterAccess.Builder change, StreamObserver<T> observer, T answer) {
     demandEnforced();
     CallScope scope = CallScope.current();
@@ -130,7 +130,10 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
     UnaryAnswer.answer(observer, done, scope, executor);
   }
 
-  /** The change is committed, so it is answered in any case: a new token is shown only once. */
+  /**
+   * The change is committed, so the call succeeds even if catching up fails. A new token is shown
+   * only once.
+   */
   static <T> CompletableFuture<T> whenSeen(
       T answer, Supplier<CompletableFuture<Void>> catchUp, CallScope scope, Executor executor) {
     return new Retrying(scope, true, executor).catchUp(catchUp).handle((seen, fault) -> answer);
@@ -144,7 +147,7 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
     }
   }
 
-  /** Or who mistypes the id of a stolen token would believe it deleted. */
+  /** Rejects an unknown token id. Otherwise a typo would leave a stolen token valid unnoticed. */
   private void demandToken(String name, String id) {
     demandEnforced();
     demandRow(name);
@@ -188,7 +191,7 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
     int size = PageToken.size(request.getPageSize());
     MetadataImage image = router.wholeImage();
     ListUsersResponse.Builder page = ListUsersResponse.newBuilder();
-    // The smallest name that sorts behind another is that name with a NUL behind it.
+    // The smallest name that sorts after a given name is that name followed by a NUL.
     String from = PageToken.name(request.getPageToken()) + "\0";
     for (AccessState row : image.access().rows().tailMap(from).values()) {
       if (page.getUsersCount() == size) {

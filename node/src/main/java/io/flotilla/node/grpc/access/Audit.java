@@ -15,10 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes who was refused, who changed what, and who logged in to the console, to the logger {@code
- * flotilla.audit}: one JSON object a line. Equal lines within ten seconds become two, the second
- * with their number. Of refusals beyond {@value #LINES_MAX} different ones only the number is
- * written; changes always are. Thread-safe.
+ * Writes the audit log: rejected calls, changes and console logins, each with its user. Writes one
+ * JSON object per line to the logger {@code flotilla.audit}. Repeats of a line within ten seconds
+ * are written as one more line, with their count. Beyond {@value #LINES_MAX} distinct lines in that
+ * time, rejections are only counted. Changes are always written. Thread-safe.
  */
 public final class Audit {
 
@@ -26,16 +26,16 @@ public final class Audit {
   private static final Duration TOGETHER = Duration.ofSeconds(10);
   private static final int LINES_MAX = 1_000;
 
-  /** Stands for all lines that there was no room for. */
+  /** Written in place of further lines once too many distinct lines are tracked. */
   private static final Map<String, Object> OTHERS = Map.of("event", "others");
 
   private final JsonMapper json = new JsonMapper();
   private final Map<Map<String, Object>, AtomicLong> recent = new ConcurrentHashMap<>();
 
   /**
-   * Somebody was refused.
+   * Records a rejected call.
    *
-   * @param user empty: not known
+   * @param user empty if unknown
    */
   void refused(String user, String address, String method, FlotillaException refusal) {
     Map<String, Object> line = line("refused", user, address, method);
@@ -45,10 +45,10 @@ public final class Audit {
   }
 
   /**
-   * Somebody changed something, or tried.
+   * Records a change, or an attempted change.
    *
    * @param what the request, without secrets
-   * @param result {@code OK}, or why not
+   * @param result {@code OK}, or the reason for the failure
    */
   void changed(String user, String address, String method, String what, String result) {
     Map<String, Object> line = line("change", user, address, method);
@@ -57,11 +57,11 @@ public final class Audit {
     if (recent.size() < LINES_MAX) {
       write(line);
     } else {
-      log(line); // Nobody can hide a change behind refusals.
+      log(line); // Never suppressed, so a flood of rejections cannot hide a change.
     }
   }
 
-  /** Somebody logged in. */
+  /** Records a login. */
   void loggedIn(String user, String address, String method) {
     log(line("login", user, address, method));
   }

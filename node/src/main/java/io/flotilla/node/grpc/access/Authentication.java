@@ -33,9 +33,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out who calls: another node by its certificate, everybody else by a token or a certificate.
- * A node that observes serves unknown callers, too, except about users and rules. Where {@code
- * security.mode} is none, nobody is asked. Runs on flotilla-call; thread-safe.
+ * Authenticates the caller: another node by its certificate, a user by a token or a certificate. In
+ * the mode {@code observe}, unauthenticated callers are served too, except for calls about users
+ * and rules. If {@code security.mode} is none, callers are not authenticated. Runs on
+ * flotilla-call; thread-safe.
  */
 public final class Authentication implements BiFunction<ServerCall<?, ?>, Metadata, Caller> {
 
@@ -44,7 +45,10 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
 
   private static final String BEARER = "bearer ";
 
-  /** Nodes that are still open call these services. They are no programs to be moved. */
+  /**
+   * Nodes that are not secured yet call these services. Such calls are not recorded, since they do
+   * not come from clients that need migration.
+   */
   private static final String BETWEEN_NODES = "flotilla.internal.";
 
   private static final int UNKNOWN_MAX = 10_000;
@@ -55,7 +59,7 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
   private final Time time;
   private final RefreshGate refreshes;
 
-  /** Ids of tokens that no user had when this node asked for them: no user will ever have them. */
+  /** Token ids that were still unknown after a metadata refresh. No user will ever have them. */
   private final Set<String> unknown =
       Collections.newSetFromMap(
           Collections.synchronizedMap(
@@ -74,7 +78,7 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
     this.refreshes = new RefreshGate(time);
   }
 
-  /** There are users: {@code security.mode} is not none. */
+  /** Whether {@code security.mode} is other than none. */
   public boolean secured() {
     return security.tls() != null;
   }
@@ -91,7 +95,7 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
     }
     try {
       return caller(tls, call, header);
-    } catch (FlotillaException refusal) { // Or this node could not find out.
+    } catch (FlotillaException refusal) { // Also if this node could not check the credentials.
       if (!isEnforced(call)) {
         return Caller.anonymous(refusal, record(call, Observations.ANONYMOUS), time);
       }
@@ -105,7 +109,7 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
         || AccessServiceGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName());
   }
 
-  /** Where a call's refusals are written down. */
+  /** The callback that records a call's rejections. */
   private Consumer<FlotillaException> record(ServerCall<?, ?> call, String user) {
     String host = CallGate.host(call);
     MethodDescriptor<?, ?> method = call.getMethodDescriptor();
@@ -140,7 +144,7 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
     return ofToken(tls, token, proof -> user(call, proof));
   }
 
-  /** Whose token it is, outside of a call. Refuses as a call would, but records nothing. */
+  /** Authenticates a token outside of a call. Rejects it as a call would, but records nothing. */
   Caller ofToken(String token) {
     return ofToken(
         Objects.requireNonNull(security.tls(), "an open cluster has no users"),
@@ -199,7 +203,7 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
     return new AuthenticatedUser(user.getWho(), List.of(), id, null);
   }
 
-  /** Whose token it is. Before this node has caught up, it may not know who was locked out. */
+  /** Finds the token's user. Until this node has caught up, it may not know who was locked out. */
   private @Nullable AccessState bearer(String tokenId) {
     AccessState known = router.wholeImage().access().bearer(tokenId);
     if (known != null || unknown.contains(tokenId)) {

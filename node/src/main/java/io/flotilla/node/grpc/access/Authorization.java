@@ -17,8 +17,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks each request by {@link Permissions} before its handler sees it, and has changes written to
- * the audit log. What it throws, the fault barrier around it turns into a refusal. Thread-safe.
+ * Checks each request against {@link Permissions} before its handler runs, and writes changes to
+ * the audit log. {@code FaultBarrier} converts the exceptions of this class to gRPC statuses.
+ * Thread-safe.
  */
 public final class Authorization implements ServerInterceptor {
 
@@ -28,7 +29,7 @@ public final class Authorization implements ServerInterceptor {
   private final boolean enforced;
 
   /**
-   * @param enforced false: {@code security.mode} is none, and nothing is written
+   * @param enforced false if {@code security.mode} is none; nothing is logged then
    */
   public Authorization(Audit audit, boolean enforced) {
     this.audit = audit;
@@ -50,7 +51,7 @@ public final class Authorization implements ServerInterceptor {
         super.onMessage(request);
       }
 
-      // Now the handler runs: a client may let time pass between its request and this.
+      // The handler runs now. Check again, since a client may delay the half-close.
       @Override
       public void onHalfClose() {
         Object request = served.request;
@@ -62,7 +63,7 @@ public final class Authorization implements ServerInterceptor {
     };
   }
 
-  /** A call whose end is written down, if it got as far as its handler. */
+  /** A call whose result is written to the audit log, if it reached its handler. */
   private static final class Audited<Q, A> extends SimpleForwardingServerCall<Q, A> {
     private final Caller caller;
     private final @Nullable Audit audit;

@@ -20,8 +20,8 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notes for each connection whose certificate it has shown: a node's, a user's, or none. Runs on
- * event loops; thread-safe.
+ * Records which certificate each connection presented: a node's, a user's, or none. Runs on event
+ * loops; thread-safe.
  */
 final class ClientCertificates extends ServerTransportFilter {
 
@@ -38,7 +38,7 @@ final class ClientCertificates extends ServerTransportFilter {
     return call.getAttributes().get(NODE) != null;
   }
 
-  /** The user's name; null: the connection has no user's certificate. */
+  /** The user's name; null if the connection has no user certificate. */
   static @Nullable String user(ServerCall<?, ?> call) {
     return call.getAttributes().get(USER);
   }
@@ -68,7 +68,7 @@ final class ClientCertificates extends ServerTransportFilter {
     }
   }
 
-  /** The URI name, as with SPIFFE; else the common name; else empty. */
+  /** The certificate's URI name, as in SPIFFE. Falls back to the common name, then to empty. */
   private static String name(X509Certificate certificate) {
     List<String> uris = NodeTrust.names(certificate, NodeTrust.URI_NAME);
     if (!uris.isEmpty()) {

@@ -13,12 +13,15 @@ import java.net.InetSocketAddress;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 
-/** Sets up TLS on the client port. Nodes show a certificate there, and users may. Stateless. */
+/**
+ * Sets up TLS on the client port. Nodes present a certificate there; for users it is optional.
+ * Stateless.
+ */
 public final class ClientPortTls {
 
   private ClientPortTls() {}
 
-  /** A server that encrypts as {@code security.mode} says. */
+  /** A server builder with the encryption that {@code security.mode} requires. */
   public static NettyServerBuilder server(InetSocketAddress address, NodeSecurity security) {
     NettyServerBuilder server = NettyServerBuilder.forAddress(address);
     NodeTls tls = security.tls();

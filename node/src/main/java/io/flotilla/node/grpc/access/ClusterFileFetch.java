@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetches the cluster file for a new node that has a join token. The token goes only to a node of
- * the CA that it names. Blocks the starting thread.
+ * Fetches the cluster file for a new node that has a join token. The token contains the fingerprint
+ * of a CA, and is sent only to a node with a certificate from that CA. Blocks the starting thread.
  */
 public final class ClusterFileFetch {
 
@@ -44,7 +44,9 @@ public final class ClusterFileFetch {
   private final String fingerprint;
   private final Path file;
 
-  /** On disk before the token leaves: with it this node may ask again, also after a crash. */
+  /**
+   * A secret that is stored before the token is sent. It lets this node retry, even after a crash.
+   */
   private final Path claim;
 
   private ClusterFileFetch(String token, String fingerprint, NodeConfig config) {
@@ -55,9 +57,9 @@ public final class ClusterFileFetch {
   }
 
   /**
-   * Does nothing where the file is there, or no token is. Waits until a node answers.
+   * Fetches the file, unless it exists or no token is set. Waits until a node responds.
    *
-   * @throws ConfigException when the token is refused
+   * @throws ConfigException if the token is rejected
    */
   public static void ifMissing(NodeConfig config, Map<String, String> environment)
       throws IOException, InterruptedException {
@@ -86,7 +88,7 @@ public final class ClusterFileFetch {
                 .build());
     Path fetched = file.resolveSibling(file.getFileName() + ".fetched");
     DurableFiles.replaceSecret(fetched, text.getBytes(StandardCharsets.UTF_8));
-    String ca = ClusterFile.read(fetched).fingerprint(); // One that is not whole is not kept.
+    String ca = ClusterFile.read(fetched).fingerprint(); // Throws if the file is incomplete.
     DurableFiles.rename(fetched, file);
     Files.delete(claim);
     LOG.info("cluster file fetched; the join token is no longer needed file={} ca={}", file, ca);
@@ -133,7 +135,10 @@ public final class ClusterFileFetch {
     }
   }
 
-  /** Anybody can show the CA's certificate. The channel demands a node's that the CA has signed. */
+  /**
+   * Any server can present the CA's certificate, so the channel requires a node certificate that
+   * the CA has signed.
+   */
   private ManagedChannel connect(String server) throws IOException {
     X509Certificate authority = ServerAuthority.of(server);
     if (!NodeTrust.fingerprint(authority).equals(fingerprint)) {

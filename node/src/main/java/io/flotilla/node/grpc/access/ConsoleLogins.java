@@ -11,18 +11,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Checks the name and token that a browser sends with each request, and writes logins and refusals
- * to the audit log. Makes no connection and never retries, so invented tokens hold up nobody. Runs
- * on flotilla-https; thread-safe.
+ * Checks the name and token that a browser sends with each request, and writes logins and
+ * rejections to the audit log. Opens no connection and never retries, so invalid tokens delay no
+ * other request. Runs on flotilla-https; thread-safe.
  */
 public final class ConsoleLogins {
 
   private static final String METHOD = "Console";
 
-  /** These may see all topics and groups, as every page shows them. */
+  /** The roles that may use the console. Its pages show all topics and groups. */
   private static final Set<String> SEEING = Set.of("admin", "viewer");
 
-  /** A user's first request from an address after so long a silence is a login. */
+  /** A user's first request from an address after this much idle time counts as a login. */
   private static final Duration SILENCE = Duration.ofMinutes(10);
 
   private static final int PRESENT_MAX = 1_000;
@@ -30,7 +30,7 @@ public final class ConsoleLogins {
   private final Authentication callers;
   private final Audit audit;
 
-  /** By user and address. */
+  /** The active sessions, keyed by user and address. */
   private final Cache<List<String>, Boolean> present =
       CacheBuilder.newBuilder().maximumSize(PRESENT_MAX).expireAfterWrite(SILENCE).build();
 
@@ -40,10 +40,11 @@ public final class ConsoleLogins {
   }
 
   /**
-   * Refuses a token that is not valid or is another user's, and who may not see everything.
+   * Rejects a token that is invalid or belongs to another user. Also rejects users who may not see
+   * everything.
    *
-   * @param name as it was typed; never logged, for it may be a token
-   * @param address of the browser
+   * @param name the name as typed; never logged, since it may be a token
+   * @param address the browser's address
    */
   public void check(String name, String token, String address) {
     String user = "";

@@ -43,8 +43,9 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
- * gRPC service that makes join tokens, and gives the cluster file for them. The file leaves only
- * when the metadata group has agreed who used the token. Runs on flotilla-call; thread-safe.
+ * gRPC service that creates join tokens, and returns the cluster file in exchange for one. The file
+ * is sent only after the metadata group has recorded the use of the token. Runs on flotilla-call;
+ * thread-safe.
  */
 public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
 
@@ -68,7 +69,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
     this.refreshes = new RefreshGate(time);
   }
 
-  /** Finds out who calls: by a join token where one is redeemed, and else as the others say. */
+  /** Authenticates calls that redeem a join token by that token. Delegates all other calls. */
   public BiFunction<ServerCall<?, ?>, Metadata, Caller> before(
       BiFunction<ServerCall<?, ?>, Metadata, Caller> others) {
     String redeem = JoinServiceGrpc.getRedeemJoinTokenMethod().getFullMethodName();
@@ -78,7 +79,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
             : others.apply(call, headers);
   }
 
-  /** Whoever has no valid token gets no further, and so cannot write to the Raft log. */
+  /** Rejects callers without a valid join token, so that they cannot write to the Raft log. */
   private Caller bearer(ServerCall<?, ?> call, Metadata headers) {
     String header = Objects.requireNonNullElse(headers.get(JoinTokens.HEADER), "");
     String token = header.replace(JoinTokens.BEARER, "");
@@ -99,7 +100,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
         throw AuthenticatedUser.refusal(
             "the user who made the join token is no administrator any more");
       }
-      return Caller.administrator(stored.getName()); // For this one method.
+      return Caller.administrator(stored.getName()); // Only for this method.
     } catch (FlotillaException refusal) {
       audit.refused("", CallGate.host(call), REDEEM, refusal);
       throw refusal;
@@ -163,7 +164,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
     UnaryAnswer.answer(observer, answer, scope, executor);
   }
 
-  /** The audit log gets the token's name in place of the request, which may have a secret. */
+  /** The audit log records the token's name instead of the request, which may contain a secret. */
   private CompletableFuture<MetadataOutcome> propose(
       MetadataCommand.Builder change, String method, String name) {
     CallScope scope = CallScope.current();
@@ -181,7 +182,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
             executor);
   }
 
-  /** While nodes observe, whoever reaches them can write metadata, and become an administrator. */
+  /** Fails in the mode observe, where any client can write metadata and become an administrator. */
   private ClusterFile cluster() {
     NodeTls tls = security.tls();
     Supplier<ClusterFile> cluster = tls == null ? null : tls.cluster();
@@ -194,7 +195,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
     return cluster.get();
   }
 
-  /** Each time, for the file may be replaced while the node runs. */
+  /** Reads the file on each call, since it may be replaced while the node runs. */
   private String read() {
     try {
       return Files.readString(Path.of(security.clusterFile()));

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Join tokens: {@code flj_CA_SECRET}. The first part is the SHA-256 of the CA's certificate. The
- * secret has 256 random bits and ends in a checksum of the whole. Stateless.
+ * secret has 256 random bits and ends in a checksum of the whole token. Stateless.
  */
 final class JoinTokens {
 
@@ -20,7 +20,7 @@ final class JoinTokens {
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
   static final String BEARER = "Bearer ";
 
-  /** Of a token's secret, and of a claim. */
+  /** The size of a token's secret, and of the secret in the join-claim file. */
   static final int SECRET_BYTES = 32;
 
   private static final String FINGERPRINT = "sha256:";
@@ -46,7 +46,7 @@ final class JoinTokens {
     return secret;
   }
 
-  /** The fingerprint of the CA in a token; null when it is no token, or not whole. */
+  /** The CA fingerprint in a token; null if the token is malformed or incomplete. */
   static @Nullable String fingerprint(String token) {
     Matcher form = FORM.matcher(token);
     return form.matches() && form.group(3).equals(shortHash(form.group(1)))
@@ -54,7 +54,7 @@ final class JoinTokens {
         : null;
   }
 
-  /** How its bearer is called. No user has such a name. */
+  /** The caller name for the token's holder. No user can have such a name. */
   static String name(String token) {
     return "join:" + shortHash(token);
   }

@@ -13,12 +13,12 @@ import io.grpc.netty.shaded.io.netty.util.AsciiString;
 import java.util.List;
 
 /**
- * Takes connections with and without TLS on the client port, for a node that observes. gRPC has no
- * public way to do that. Runs on event loops.
+ * Accepts connections with and without TLS on the client port, in the mode {@code observe}. gRPC
+ * has no public API for that. Runs on event loops.
  */
 record OptionalTls(SslContext tls) implements ProtocolNegotiator {
 
-  /** The first byte of TLS: RFC 8446, 5.1. */
+  /** The first byte of a TLS connection: RFC 8446, 5.1. */
   private static final int HANDSHAKE = 0x16;
 
   @Override

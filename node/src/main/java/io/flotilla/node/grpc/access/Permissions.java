@@ -35,9 +35,9 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
- * What a caller needs for each method: the whole table. A method that is not in it is refused.
- * Streams that bring several requests check each one themselves, so that one refusal does not end
- * the stream. Stateless.
+ * The complete table of the permissions that each method requires. A method that is not in the
+ * table is rejected. A stream with several requests authorizes each request itself, so that one
+ * rejection does not end the stream. Stateless.
  */
 final class Permissions {
 
@@ -73,7 +73,7 @@ final class Permissions {
           caller.demand(OPERATION_DESCRIBE, RESOURCE_TOPIC, r.getTopic());
         });
 
-    any(GroupAdminServiceGrpc.getListGroupsMethod()); // lists those that the caller may describe
+    any(GroupAdminServiceGrpc.getListGroupsMethod()); // lists only groups the caller may describe
     need(
         GroupAdminServiceGrpc.getDescribeGroupMethod(),
         (caller, r) -> caller.demand(OPERATION_DESCRIBE, RESOURCE_GROUP, r.getGroup()));
@@ -110,7 +110,7 @@ final class Permissions {
         AdminServiceGrpc.getTrimPartitionMethod(),
         (caller, r) -> caller.demand(OPERATION_DELETE, RESOURCE_TOPIC, r.getTopic()));
     topic(AdminServiceGrpc.getDescribeTopicMethod(), OPERATION_DESCRIBE, r -> r.getTopic());
-    any(AdminServiceGrpc.getListTopicsMethod()); // lists those that the caller may describe
+    any(AdminServiceGrpc.getListTopicsMethod()); // lists only topics the caller may describe
     operate(AdminServiceGrpc.getMoveLeaderMethod());
     operate(AdminServiceGrpc.getVerifyPartitionMethod());
 
@@ -121,7 +121,7 @@ final class Permissions {
             caller.demand(OPERATION_DESCRIBE, RESOURCE_CLUSTER, "");
           }
         });
-    any(ClusterServiceGrpc.getWatchTopologyMethod()); // tells topics that the caller may describe
+    any(ClusterServiceGrpc.getWatchTopologyMethod()); // sends only topics the caller may describe
     operate(ClusterServiceGrpc.getRecoverClusterMethod());
     operate(ClusterServiceGrpc.getDrainNodesMethod());
     operate(ClusterServiceGrpc.getRemoveNodeMethod());
@@ -157,7 +157,7 @@ final class Permissions {
 
   private Permissions() {}
 
-  /** Refuses a request that its caller may not make. */
+  /** Rejects a request that the caller is not permitted to make. */
   static void check(MethodDescriptor<?, ?> method, Caller caller, Object request) {
     BiConsumer<Caller, Object> need = NEEDS.get(method.getFullMethodName());
     if (need == null) {
@@ -173,7 +173,9 @@ final class Permissions {
     return CHANGES.contains(method.getFullMethodName());
   }
 
-  /** An empty name stands for a producer without one, which fences nobody: anybody may. */
+  /**
+   * An empty name means an anonymous producer. It fences no producer, so it needs no permission.
+   */
   static void demandProducer(Caller caller, String name) {
     if (!name.isEmpty()) {
       caller.demand(OPERATION_WRITE, RESOURCE_PRODUCER, name);
@@ -197,7 +199,7 @@ final class Permissions {
     }
   }
 
-  @SuppressWarnings("unchecked") // A method's requests are of its type.
+  @SuppressWarnings("unchecked") // The cast is safe: the method defines the request type.
   private static <Q> void need(MethodDescriptor<Q, ?> method, BiConsumer<Caller, Q> needs) {
     NEEDS.put(method.getFullMethodName(), (BiConsumer<Caller, Object>) needs);
   }
@@ -212,17 +214,17 @@ final class Permissions {
     need(method, (caller, r) -> caller.demand(operation, RESOURCE_TOPIC, topic.apply(r)));
   }
 
-  /** Costs all nodes something, or changes them. */
+  /** Registers a method that loads or changes all nodes. It needs CONFIGURE on the cluster. */
   private static <Q> void operate(MethodDescriptor<Q, ?> method) {
     change(method, (caller, r) -> caller.demand(OPERATION_CONFIGURE, RESOURCE_CLUSTER, ""));
   }
 
-  /** Whoever is logged in. */
+  /** Registers a method that any authenticated caller may use. */
   private static <Q> void any(MethodDescriptor<Q, ?> method) {
     need(method, (caller, r) -> {});
   }
 
-  /** The class that serves the stream checks each request. */
+  /** Registers a stream whose own class authorizes each request. */
   private static <Q> void streams(MethodDescriptor<Q, ?> method) {
     any(method);
   }

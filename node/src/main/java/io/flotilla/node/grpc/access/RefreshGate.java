@@ -5,8 +5,9 @@ import io.flotilla.node.model.Time;
 import java.time.Duration;
 
 /**
- * A token may be newer than what this node has heard. This lets unknown tokens make the node ask
- * for newer metadata, but once a second at most: anybody can invent them. Thread-safe.
+ * Rate-limits the metadata refreshes that unknown tokens trigger. A token may be newer than this
+ * node's metadata. But any client can send invalid tokens, so there is at most one refresh per
+ * second. Thread-safe.
  */
 final class RefreshGate {
 
@@ -20,7 +21,7 @@ final class RefreshGate {
     this.nextNanos = time.nanos();
   }
 
-  /** Refuses with THROTTLED unless the node may ask now. */
+  /** Throws THROTTLED unless a refresh is allowed now. */
   synchronized void pass() { // guards nextNanos
     long now = time.nanos();
     if (nextNanos - now > 0) {

@@ -21,13 +21,13 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Says how this node is secured, and asks the others. Thread-safe. */
+/** Reports how this node is secured, and collects the reports of the other nodes. Thread-safe. */
 public record SecurityReport(NodeSecurity security, Router router, OpenStreams streams) {
 
   private static final Logger LOG = LoggerFactory.getLogger(SecurityReport.class);
   private static final Duration ASKING_MAX = Duration.ofSeconds(5);
 
-  /** Of this node. */
+  /** The report of this node. */
   public NodeProtection here() {
     NodeProtection.Builder node =
         NodeProtection.newBuilder()
@@ -54,7 +54,7 @@ public record SecurityReport(NodeSecurity security, Router router, OpenStreams s
         .build();
   }
 
-  /** Of all nodes; of one that does not answer only its id. */
+  /** The reports of all nodes. A node that does not respond is listed with only its id. */
   CompletableFuture<DescribeSecurityResponse> all(CallScope scope) {
     CompletableFuture<DescribeSecurityResponse.Builder> all =
         CompletableFuture.completedFuture(DescribeSecurityResponse.newBuilder());

@@ -13,9 +13,9 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tokens of users: {@code flt_ID_SECRET}. The secret has 256 random bits and ends in a checksum, so
- * that one that was copied in part is told apart from one that is not valid. The cluster stores the
- * id and a hash. Stateless.
+ * User tokens: {@code flt_ID_SECRET}. The secret has 256 random bits and ends in a checksum, which
+ * distinguishes a partly copied token from an invalid one. The cluster stores the id and a hash.
+ * Stateless.
  */
 final class UserTokens {
 
@@ -39,7 +39,7 @@ final class UserTokens {
     return text.matches("[0-9a-z]{" + ID_CHARS + "}");
   }
 
-  /** The text without the secrets of tokens that somebody has put into it by mistake. */
+  /** Masks the secrets of any tokens that the text contains by mistake. */
   static String hidden(String text) {
     return SECRET.matcher(text).replaceAll("$1...");
   }
@@ -64,7 +64,7 @@ final class UserTokens {
     return digits(BigInteger.valueOf(crc.getValue()), CHECK_CHARS);
   }
 
-  /** The id in a token; null when it is none, or not whole. */
+  /** The id in a token; null if the token is malformed or incomplete. */
   static @Nullable String id(String token) {
     Matcher form = FORM.matcher(token);
     int end = token.length() - CHECK_CHARS;
@@ -73,7 +73,7 @@ final class UserTokens {
         : null;
   }
 
-  /** What the cluster stores of a token. */
+  /** The form in which the cluster stores a token. */
   static AccessToken stored(String token, long nowMs) {
     String id = id(token);
     if (id == null) {
@@ -86,7 +86,7 @@ final class UserTokens {
         .build();
   }
 
-  /** In constant time, so that the time it takes tells nothing of the hash. */
+  /** Compares in constant time, so that timing reveals nothing about the hash. */
   static boolean matches(AccessToken stored, String token) {
     return MessageDigest.isEqual(stored.getHash().toByteArray(), hash(token));
   }

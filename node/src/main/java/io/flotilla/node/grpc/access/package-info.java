@@ -1,7 +1,7 @@
 /**
- * Who calls, and what they may do: finds out the caller by certificate or token, checks each call
- * by the table in {@code Permissions}, and manages users. Also sets up TLS on the client port, and
- * has both sides of join tokens. Start with {@code Authentication}.
+ * Authentication and authorization: identifies the caller by certificate or token, checks each call
+ * against the table in {@code Permissions}, and manages users. Also sets up TLS on the client port,
+ * and issues and redeems join tokens. Start with {@code Authentication}.
  */
 @NullMarked
 package io.flotilla.node.grpc.access;

@@ -41,9 +41,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * gRPC service that manages topics. Reads answer from this node's copy of the metadata. Changes run
- * on the metadata's leader, and answer when this node's copy shows them, so the caller sees what it
- * did. Runs on flotilla-call; thread-safe.
+ * gRPC service that manages topics. Reads are served from this node's copy of the metadata. Changes
+ * run on the metadata leader. They return when this node's copy shows them, so the caller reads its
+ * own writes. Runs on flotilla-call; thread-safe.
  */
 public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
@@ -59,8 +59,8 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   private final TopicsOnDemand onDemand;
 
   /**
-   * @param defaults for what topics do not set
-   * @param autoCreate publishing creates topics that are not there
+   * @param defaults the values of settings that a topic does not set
+   * @param autoCreate whether publishing creates missing topics
    */
   public AdminService(
       Router router,
@@ -81,7 +81,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     this.onDemand = new TopicsOnDemand(router, topics, autoCreate);
   }
 
-  /** For who publishes. */
+  /** The component that creates topics automatically for producers. */
   public TopicsOnDemand onDemand() {
     return onDemand;
   }
@@ -102,7 +102,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
   @Override
   public void alterTopic(AlterTopicRequest request, StreamObserver<AlterTopicResponse> observer) {
-    // By id, so that repeating it after an unknown outcome cannot alter a successor of that name.
+    // Use the id, so that a retry after an unknown outcome cannot alter a recreated topic.
     int topicId = idNow(request.getTopic(), request.getTopicId());
     AlterTopicRequest exact = request.toBuilder().setTopicId(topicId).build();
     AlterTopic change =
@@ -134,7 +134,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     UnaryAnswer.answer(observer, seen, scope, threads);
   }
 
-  /** Without an id the topic is meant that has the name now, not when this node last heard. */
+  /** Resolves the topic id. If the request has none, refreshes the metadata before the lookup. */
   private int idNow(String topic, long id) {
     TopicName.check(topic);
     if (id == 0) {
@@ -143,7 +143,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     return router.topic(topic, id).topicId();
   }
 
-  /** Nothing is left to change; the topic may be gone, too. */
+  /** Whether the image shows the complete change, or the topic was deleted. */
   private static boolean shows(MetadataImage image, int topicId, AlterTopic change) {
     TopicInfo topic = image.topic(topicId);
     return topic == null
@@ -159,7 +159,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
         : change.getReplicationFactor();
   }
 
-  /** The topic with its change, which this node's metadata image need not show yet. */
+  /** Describes the topic with the change applied, even if the local image does not show it yet. */
   private AlterTopicResponse altered(int topicId, AlterTopic change) {
     TopicInfo topic = router.image().topic(topicId);
     if (topic == null) {
@@ -189,7 +189,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
   @Override
   public void moveLeader(MoveLeaderRequest request, StreamObserver<MoveLeaderResponse> observer) {
-    // By id, so that repeating it cannot move a successor of that name.
+    // Use the id, so that a retry cannot affect a recreated topic with the same name.
     int topicId = idNow(request.getTopic(), request.getTopicId());
     CallScope scope = CallScope.current();
     var moved =

@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * gRPC service that describes, watches, drains and recovers the cluster. Runs on flotilla-call;
- * thread- safe.
+ * thread-safe.
  */
 public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplBase {
 
@@ -72,10 +72,10 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
   private final MetadataLeaderCalls leader;
 
   /**
-   * @param connectivity who watches here is sent elsewhere when it is lost
-   * @param defaults for what topics do not set
-   * @param silence how long ago another node answered last; null: it has not since the start
-   * @param topicAutoCreate clients are told that they may create what they publish to
+   * @param connectivity ends topology watches when this node loses contact with the cluster
+   * @param defaults the values of settings that a topic does not set
+   * @param silence the time since a node last responded; null if it has not since startup
+   * @param topicAutoCreate reported to clients: whether they may create topics by publishing
    */
   public ClusterService(
       Router router,
@@ -205,7 +205,9 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         stub -> stub.upgradeCluster(request));
   }
 
-  /** Has the metadata's leader answer. Whoever asks this node next is to see what was done. */
+  /**
+   * Runs the call on the metadata leader, then catches up so that later reads here see the result.
+   */
   private <T> void atLeader(
       StreamObserver<T> observer,
       Supplier<CompletableFuture<T>> here,

@@ -22,8 +22,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts metadata to the messages that describe topics and nodes to clients; adds the defaults
- * for what topics do not set. Pure.
+ * Converts metadata to the messages that describe topics and nodes to clients. Adds the defaults
+ * for settings that a topic does not set. Pure.
  */
 final class Descriptions {
 
@@ -61,7 +61,7 @@ final class Descriptions {
     return description.build();
   }
 
-  /** Every partition has a leader, as far as the image knows. */
+  /** Whether the image has a leader for every partition. */
   static boolean led(MetadataImage image, TopicInfo topic) {
     for (int i = 0; i < topic.partitionCount(); i++) {
       RaftGroupInfo group = image.group(topic, i);
@@ -72,7 +72,7 @@ final class Descriptions {
     return true;
   }
 
-  /** Which replicas are on their way, in words. */
+  /** Describes the replica moves in progress, as text. */
   static List<String> moves(MetadataImage image) {
     return image.groups().values().stream()
         .filter(RaftGroupInfo::moves)
@@ -84,7 +84,7 @@ final class Descriptions {
         .toList();
   }
 
-  /** All nodes, with how much each leads and holds. */
+  /** All nodes, with their counts of leaders and replicas. */
   static List<Node> nodes(MetadataImage image) {
     Map<Integer, Integer> leads = new HashMap<>();
     Map<Integer, Integer> holds = new HashMap<>();
@@ -121,7 +121,7 @@ final class Descriptions {
         .setReplicaCount(holds.getOrDefault(node.nodeId(), 0));
   }
 
-  /** A node's disk as other nodes are told. */
+  /** A node's disk status, as reported to other nodes. */
   static NodeDisk disk(DiskStatus disk) {
     return NodeDisk.newBuilder()
         .setFull(disk.state() == DiskLevel.FULL)
@@ -132,7 +132,7 @@ final class Descriptions {
         .build();
   }
 
-  /** A node that answered, with what it told. */
+  /** Describes a node that responded, including its report. */
   static Node answered(Node node, ReplicaCollector.Told told) {
     DescribeReplicasResponse answer = told.answer();
     NodeDisk disk = answer.getDisk();
@@ -163,7 +163,7 @@ final class Descriptions {
         .build();
   }
 
-  /** A node that did not answer, and how long ago it did; null: it has not since the start. */
+  /** Describes a node that did not respond. The silence is null if it has not since startup. */
   static Node silent(Node node, @Nullable Duration silence) {
     Node.Builder description = node.toBuilder().setState(NodeState.NODE_STATE_UNREACHABLE);
     return silence == null

@@ -13,14 +13,14 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Changes many topics at once; each succeeds or fails independently. Stateless. */
+/** Changes many topics in one call; each succeeds or fails independently. Stateless. */
 final class EachTopic {
 
   private EachTopic() {}
 
   /**
-   * Has topics changed that pass their checks, all in one step. Answers their ids, 0 for those that
-   * were only checked.
+   * Validates each request, and changes the valid topics in one step. Returns their ids, or 0 for
+   * topics that were only validated.
    */
   static <Q, C> List<CompletableFuture<Integer>> change(
       List<Q> requests,
@@ -61,7 +61,7 @@ final class EachTopic {
     return ids;
   }
 
-  /** Why each was refused. Fails as a whole with what another attempt may fix. */
+  /** The error of each topic, if any. The whole future fails if one of the errors is retriable. */
   static CompletableFuture<List<Optional<FlotillaException>>> refusals(
       List<CompletableFuture<Integer>> ids) {
     return CompletableFuture.allOf(ids.toArray(CompletableFuture<?>[]::new))

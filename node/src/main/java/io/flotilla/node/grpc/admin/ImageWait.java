@@ -8,7 +8,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
-/** Waits until this node's metadata image shows something; no thread waits. Thread-safe. */
+/**
+ * Waits until this node's metadata image meets a condition, without blocking a thread. Thread-safe.
+ */
 final class ImageWait {
 
   private final Router router;
@@ -19,7 +21,7 @@ final class ImageWait {
     this.executor = executor;
   }
 
-  /** True once the image shows it; false when it did not in time. */
+  /** Completes with true once the image meets the condition, or with false on a timeout. */
   CompletableFuture<Boolean> until(Predicate<MetadataImage> shows, Duration atMost) {
     CompletableFuture<Boolean> seen = new CompletableFuture<>();
     Runnable look =

@@ -16,8 +16,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Runs a change of the metadata where its leader is: here, or by passing the call on to that node.
- * Changes are made repeatable by the caller, so unknown outcomes are tried again, too. Thread-safe.
+ * Runs a metadata change on the metadata leader: locally, or by forwarding the call. The caller
+ * makes changes idempotent, so calls with an unknown outcome are retried, too. Thread-safe.
  */
 final class MetadataLeaderCalls {
 
@@ -37,7 +37,7 @@ final class MetadataLeaderCalls {
   }
 
   /**
-   * @param stubs of the service that has the call
+   * @param stubs creates a stub of the call's service
    */
   <S extends AbstractStub<S>, T> CompletableFuture<T> run(
       CallScope scope,
@@ -57,9 +57,7 @@ final class MetadataLeaderCalls {
             });
   }
 
-  /**
-   * Completes when this node's metadata image has all that was committed to the metadata by now.
-   */
+  /** Completes when the local image includes all metadata that has been committed so far. */
   CompletableFuture<Void> seen(CallScope scope) {
     return new Retrying(scope, true, executor).catchUp(router::catchUp);
   }

@@ -15,8 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One MoveLeader: stores the preferred leader in the metadata, which every node's balancer follows.
- * Then it waits until this node's metadata image shows the new leader. Repeating it does no harm.
+ * One MoveLeader call: stores the preferred leader in the metadata, and the nodes' leader balancers
+ * transfer the leadership. The call waits until this node's metadata image shows the new leader.
+ * Idempotent.
  */
 record MoveLeaderCall(
     Router router,
@@ -28,7 +29,7 @@ record MoveLeaderCall(
   private static final Duration LEADS_WAIT_MAX = Duration.ofSeconds(10);
 
   /**
-   * @param exact with the topic's id
+   * @param exact the request, with the topic id set
    */
   CompletableFuture<MoveLeaderResponse> run(MoveLeaderRequest exact) {
     int topicId = Math.toIntExact(exact.getTopicId());
@@ -36,7 +37,7 @@ record MoveLeaderCall(
     PartitionId id = router.partition(topic, exact.getPartition());
     RaftGroupInfo now = group(router.image(), id);
     if (now != null) {
-      now.peerOn(exact.getNodeId()); // Or it is refused.
+      now.peerOn(exact.getNodeId()); // Throws if the node has no replica.
     }
     PreferLeader change =
         PreferLeader.newBuilder()
@@ -56,7 +57,7 @@ record MoveLeaderCall(
     if (exact.getValidateOnly() || scope.direct()) {
       return kept;
     }
-    return kept.thenCompose(done -> leader.seen(scope)) // What this node shows may be older.
+    return kept.thenCompose(done -> leader.seen(scope)) // The local image may be stale.
         .thenCompose(seen -> images.until(image -> leads(image, id, exact.getNodeId()), patience()))
         .thenApply(shown -> answer(id, exact.getNodeId()));
   }

@@ -3,10 +3,10 @@ package io.flotilla.node.grpc.admin;
 import java.util.function.LongSupplier;
 
 /**
- * Data from other components for a node's description of itself. Thread-safe.
+ * Values that other components supply for this node's status report. Thread-safe.
  *
- * @param consoleAddress where its web console answers, as {@code host:port}; empty: it has none
- * @param elections elections that replicas here stood in, since the process began
- * @param leaderships times that a replica here became the leader, since the process began
+ * @param consoleAddress the address of its web console, as {@code host:port}; empty if it has none
+ * @param elections elections in which local replicas were candidates, since the process started
+ * @param leaderships times that a local replica became the leader, since the process started
  */
 public record NodeFacts(String consoleAddress, LongSupplier elections, LongSupplier leaderships) {}

@@ -55,8 +55,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * gRPC service for calls between nodes. Hello answers from the first moment. Runs on flotilla-
- * call; thread-safe.
+ * gRPC service for calls between nodes. Hello is served even while the node is starting. Runs on
+ * flotilla-call; thread-safe.
  */
 public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
 
@@ -112,7 +112,9 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
     observer.onCompleted();
   }
 
-  /** Not before its vote on the metadata counts no more: until then it has to go on. */
+  /**
+   * A removed node is notified only after it has lost its metadata vote. Until then it must run.
+   */
   private boolean isRemoved(HelloRequest caller) {
     String peer = caller.getNodeId() + "." + caller.getIncarnation();
     return router.image().removed().contains(peer) && !router.metadataGroup().mayNeed(peer);
@@ -196,7 +198,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
     UnaryAnswer.answer(observer, answer, CallScope.current(), threads);
   }
 
-  /** What the metadata refused is an outcome like any other; what may pass stays a failure. */
+  /** Converts a permanent rejection to a normal outcome. Rethrows all other errors. */
   private static MetadataOutcome refusal(Throwable thrown) {
     Throwable cause =
         thrown instanceof CompletionException && thrown.getCause() != null
@@ -247,7 +249,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
     PartitionId id = ReplicaDigests.id(request.getPartitionId());
     router.rebuild(id, request.getFromNodesList());
     LOG.error(
-        "replica here is damaged and will be rebuilt partition={} offset={} what={} from={}",
+        "local replica is damaged and will be rebuilt partition={} offset={} what={} from={}",
         id,
         request.getBadOffset(),
         request.getWhy(),

@@ -19,9 +19,10 @@ import java.time.Duration;
 import java.util.concurrent.Executor;
 
 /**
- * Streams a Raft group's rows to another node, as fast as that one takes it. Confined to its serial
- * executor, on which it also reads the disk, a few chunks a turn. A reader that takes nothing for a
- * while is cut off; the rows wait for it a little longer.
+ * Streams a snapshot of a Raft group's stored rows to another node, as fast as that node reads
+ * them. Confined to its serial executor, on which it also reads the disk, a few chunks per task. A
+ * reader that stalls for a while is disconnected. The snapshot is kept for a short time, so that
+ * the reader can resume.
  */
 final class RaftGroupStreamCall {
 
@@ -38,7 +39,7 @@ final class RaftGroupStreamCall {
   private final StallWatch stall;
   private boolean complete;
 
-  /** Fails as {@link RaftGroupExports#open} does. */
+  /** Throws the same errors as {@link RaftGroupExports#open}. */
   RaftGroupStreamCall(
       StreamGroupRequest request,
       RaftGroupExports exports,
@@ -119,7 +120,7 @@ final class RaftGroupStreamCall {
     stall.blocked();
   }
 
-  /** The transport has taken all of it, or the refusal. */
+  /** Called when the transport has taken the whole snapshot, or the error. */
   private void closed() {
     stall.cleared();
     if (complete) {

@@ -36,8 +36,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One RecoverCluster: asks all nodes what they have, and compares the answer with what the caller
- * gives up. Then the metadata goes on first, for it has to say that the other groups do.
+ * One RecoverCluster call: queries all nodes for the state of their replicas, and checks that the
+ * caller has named exactly the lost nodes. The metadata is recovered first, because the recovery of
+ * the other Raft groups is a metadata command.
  */
 record RecoverCall(
     Router router,
@@ -74,7 +75,7 @@ record RecoverCall(
     return CompletableFuture.completedFuture(value);
   }
 
-  /** What those nodes say that answer in time. */
+  /** The reports of the nodes that respond in time. */
   private CompletableFuture<List<DescribeGroupsResponse>> told(MetadataImage image) {
     CallScope asking = scope.asking(ASKING_MAX);
     List<CompletableFuture<Optional<DescribeGroupsResponse>>> asked = new ArrayList<>();

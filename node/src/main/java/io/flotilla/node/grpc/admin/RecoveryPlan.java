@@ -17,36 +17,38 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which Raft groups lost the majority of their replicas, and whose copy of each is the most
- * complete. A replica counts as lost when its node does not answer, or answers under another name:
- * on another disk. Immutable.
+ * Lists the Raft groups that lost the majority of their replicas, and the most up-to-date surviving
+ * replica of each. A replica counts as lost when its node does not respond, or responds with a
+ * different peer id because its disk was replaced. Immutable.
  */
 record RecoveryPlan(List<Loss> losses) {
 
   /**
-   * A group that lost its majority.
+   * A Raft group that lost its majority.
    *
-   * @param best the most complete copy that is left; null = there is none
-   * @param recoveries how often the group will have been recovered
-   * @param lostNodes where its lost replicas were
+   * @param best the most complete remaining copy; null if there is none
+   * @param recoveries the group's number of recoveries, including this one
+   * @param lostNodes the nodes of its lost replicas
    */
   record Loss(long group, @Nullable Copy best, int recoveries, SortedSet<Integer> lostNodes) {}
 
-  /** A replica's copy, and its name in the group. */
+  /** A replica's copy, and its peer name in the Raft group. */
   record Copy(String peer, GroupCopy state) {
 
     int node() {
       return NodeIdentity.nodeIdOf(peer);
     }
 
-    /** It has something, and takes part. A node with a new disk only waits to be let in. */
+    /**
+     * Whether the replica has data and is a member. A node with a new disk only waits to be added.
+     */
     private boolean isMember() {
       return state.getLastIndex() >= 0 && state.getMembersList().contains(peer);
     }
   }
 
   /**
-   * @param told what the nodes say that answer
+   * @param told the reports of the nodes that responded
    */
   static RecoveryPlan of(MetadataImage image, Collection<DescribeGroupsResponse> told) {
     List<Loss> losses = new ArrayList<>();
@@ -71,7 +73,7 @@ record RecoveryPlan(List<Loss> losses) {
     }
     int newest = copies.stream().mapToInt(c -> c.state().getRecoveries()).max().orElse(0);
     copies.removeIf(copy -> copy.state().getRecoveries() < newest);
-    copies.removeIf(copy -> !copy.isMember()); // Those keep the last leader that they knew.
+    copies.removeIf(copy -> !copy.isMember()); // Non-members may report a stale leader.
     if (copies.stream().anyMatch(copy -> copy.state().getLed())) {
       return;
     }
@@ -92,12 +94,12 @@ record RecoveryPlan(List<Loss> losses) {
     }
   }
 
-  /** What can be recovered. */
+  /** The Raft groups that can be recovered. */
   List<Loss> recoverable() {
     return losses.stream().filter(loss -> loss.best() != null).toList();
   }
 
-  /** The loss of the metadata; null = it has its majority. */
+  /** The loss of the metadata's Raft group; null if it still has a majority. */
   @Nullable Loss metadata() {
     return recoverable().stream()
         .filter(loss -> loss.group() == RaftGroupIds.METADATA)
@@ -105,15 +107,15 @@ record RecoveryPlan(List<Loss> losses) {
         .orElse(null);
   }
 
-  /** No node that answers is a member of the metadata's Raft group. */
+  /** Whether none of the responding nodes is a member of the metadata's Raft group. */
   boolean lacksVoter() {
     return losses.stream()
         .anyMatch(loss -> loss.group() == RaftGroupIds.METADATA && loss.best() == null);
   }
 
   /**
-   * Topics that other nodes know, and the copy of the metadata that goes on does not. An observer
-   * can be ahead of all voters that are left.
+   * Topics that other nodes know, but that are missing from the metadata copy chosen for recovery.
+   * An observer can be ahead of all surviving voters.
    */
   SortedSet<String> forgottenTopics(Collection<DescribeGroupsResponse> told) {
     Loss metadata = metadata();
@@ -131,7 +133,7 @@ record RecoveryPlan(List<Loss> losses) {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** The nodes whose replicas are given up. */
+  /** The nodes whose replicas are abandoned. */
   SortedSet<Integer> lostNodes() {
     SortedSet<Integer> lost = new TreeSet<>();
     recoverable().forEach(loss -> lost.addAll(loss.lostNodes()));

@@ -18,7 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks every node for its replicas and disk, all at once, and gives them two seconds. Thread-safe.
+ * Queries all nodes concurrently for the state of their replicas and disks, with a timeout of two
+ * seconds. Thread-safe.
  */
 final class ReplicaCollector {
 
@@ -34,14 +35,14 @@ final class ReplicaCollector {
   }
 
   /**
-   * What a node told.
+   * A node's response.
    *
-   * @param clockAheadMs by how much its clock is ahead of the one here, give or take half of the
-   *     time that asking took; null when it did not say
+   * @param clockAheadMs how far its clock is ahead of the local clock, accurate to half of the
+   *     round-trip time; null if it did not report its clock
    */
   record Told(DescribeReplicasResponse answer, @Nullable Long clockAheadMs) {}
 
-  /** What each node told; nodes that did not answer are missing. */
+  /** The response of each node. Nodes that did not respond are omitted. */
   CompletableFuture<Map<Integer, Told>> collect(MetadataImage image, CallScope scope) {
     CallScope asking = scope.asking(ASKING_MAX);
     Map<Integer, CompletableFuture<Optional<Told>>> asked = new HashMap<>();
@@ -84,7 +85,7 @@ final class ReplicaCollector {
         });
   }
 
-  /** Nodes of an earlier version do not tell their clock. */
+  /** Nodes of an earlier version do not report their clock. */
   private @Nullable Long ahead(long theirsMs, long sentMs) {
     return theirsMs == 0 ? null : (Long) (theirsMs - (sentMs + self.clockMs()) / 2);
   }

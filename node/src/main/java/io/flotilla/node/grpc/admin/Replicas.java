@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Replicas as clients see them, and how far each is behind its leader. Pure. */
+/**
+ * Builds the replica descriptions for clients, including each replica's lag behind its leader.
+ * Pure.
+ */
 final class Replicas {
 
   static final int MAX = 10_000;
@@ -25,7 +28,7 @@ final class Replicas {
 
   private Replicas() {}
 
-  /** The replicas of one node; those of topics that are gone from the image are left out. */
+  /** The replicas of one node. Omits those whose topic is no longer in the image. */
   static List<Replica> here(MetadataImage image, int nodeId, List<ReplicaStatus> statuses) {
     List<Replica> replicas = new ArrayList<>();
     for (ReplicaStatus status : statuses) {
@@ -48,8 +51,8 @@ final class Replicas {
   }
 
   /**
-   * All replicas that there should be, by topic, partition and node, at most {@link #MAX}: as their
-   * nodes told, with their lag; without a role where none told.
+   * All expected replicas, sorted by topic, partition and node, at most {@link #MAX}. Each has the
+   * state that its node reported, and its lag. A replica without a report has no role.
    */
   static List<Replica> all(MetadataImage image, Collection<Replica> told) {
     Map<At, Replica> byPlace = new HashMap<>();

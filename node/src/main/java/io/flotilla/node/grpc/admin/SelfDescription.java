@@ -24,8 +24,8 @@ public final class SelfDescription {
   private final Time time;
 
   /**
-   * @param limits as they are on this machine
-   * @param facts what others are told of it beside
+   * @param limits the limits that apply on this machine
+   * @param facts further information to report about this node
    */
   public SelfDescription(
       Router router,

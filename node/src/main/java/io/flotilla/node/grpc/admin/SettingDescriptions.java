@@ -4,8 +4,8 @@ import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.v1.TopicSettings;
 
 /**
- * Converts topic settings between the client protocol and the metadata; the fields and the values
- * of the enum have the same numbers. Pure.
+ * Converts topic settings between the client protocol and the metadata. Both use the same protobuf
+ * numbers for fields and enum values. Pure.
  */
 final class SettingDescriptions {
 

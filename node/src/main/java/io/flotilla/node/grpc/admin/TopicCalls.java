@@ -34,8 +34,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates and deletes topics, one or many: on the metadata's leader, in one step. Answers when this
- * node's metadata image shows what was done. Thread-safe; no thread waits.
+ * Creates and deletes one or many topics, in one step on the metadata leader. Responds when this
+ * node's metadata image shows the change. Thread-safe; non-blocking.
  */
 final class TopicCalls {
 
@@ -51,7 +51,7 @@ final class TopicCalls {
   private final CallThreads threads;
 
   /**
-   * @param defaults for what topics do not set
+   * @param defaults the values of settings that a topic does not set
    */
   TopicCalls(
       Router router,
@@ -95,7 +95,7 @@ final class TopicCalls {
     limit(request.getTopicsCount());
     CreateTopicsRequest.Builder repeatable = request.toBuilder();
     for (CreateTopicRequest.Builder topic : repeatable.getTopicsBuilderList()) {
-      // With an id it can be repeated after an unknown outcome without TOPIC_EXISTS.
+      // With a request id, a retry after an unknown outcome does not fail with TOPIC_EXISTS.
       if (topic.getRequestId().isEmpty() && !topic.getValidateOnly()) {
         topic.setRequestId(UUID.randomUUID().toString());
       }
@@ -151,7 +151,7 @@ final class TopicCalls {
             });
   }
 
-  /** Empty when it was only to be checked. */
+  /** Builds the command; empty if the request only validates. */
   private Optional<CreateTopic> wanted(CreateTopicRequest request) {
     check(request);
     CreateTopic topic =
@@ -170,7 +170,7 @@ final class TopicCalls {
     return Optional.of(topic);
   }
 
-  /** Waits for leaders, as long as the deadline allows. */
+  /** Waits until the new partitions have leaders, as long as the deadline allows. */
   private CompletableFuture<List<Optional<FlotillaException>>> ready(
       List<CompletableFuture<Integer>> ids,
       List<Optional<FlotillaException>> refusals,
@@ -193,7 +193,7 @@ final class TopicCalls {
   }
 
   /**
-   * @param topicId 0 = it was only checked
+   * @param topicId 0 if the request only validated
    */
   private CreateTopicResponse created(CreateTopicRequest request, int topicId) {
     MetadataImage image = router.image();
@@ -226,7 +226,7 @@ final class TopicCalls {
         .build();
   }
 
-  /** Waits until this node's metadata image shows them, too. */
+  /** Waits until this node's metadata image shows the new topics. */
   private CompletableFuture<CreateTopicsResponse> seen(
       CreateTopicsResponse answer, CallScope scope) {
     List<CreateTopicResponse> made =
@@ -261,7 +261,7 @@ final class TopicCalls {
 
   CompletableFuture<DeleteTopicsResponse> delete(DeleteTopicsRequest request, CallScope scope) {
     limit(request.getTopicsCount());
-    router.refresh(); // Ids are those of now, not of when this node last heard.
+    router.refresh(); // Resolve ids from current metadata, not from a stale copy.
     MetadataImage before = router.image();
     DeleteTopicsRequest exact = exact(request, before);
     return leader
@@ -270,9 +270,7 @@ final class TopicCalls {
         .thenCompose(answer -> gone(exact, answer, scope));
   }
 
-  /**
-   * By id, so that repeating it after an unknown outcome cannot delete a successor of that name.
-   */
+  /** Adds topic ids, so that a retry after an unknown outcome cannot delete a recreated topic. */
   private static DeleteTopicsRequest exact(DeleteTopicsRequest request, MetadataImage image) {
     DeleteTopicsRequest.Builder exact = request.toBuilder();
     for (DeleteTopicRequest.Builder topic : exact.getTopicsBuilderList()) {
@@ -285,8 +283,8 @@ final class TopicCalls {
   }
 
   /**
-   * What was there before, and is not, is deleted: by the same call, when its first answer was
-   * lost.
+   * Reports a topic as deleted if it existed before the call and is now not found. An earlier
+   * attempt whose response was lost has deleted it.
    */
   private static DeleteTopicsResponse repeated(
       DeleteTopicsRequest request, DeleteTopicsResponse answer, MetadataImage before) {
@@ -347,7 +345,7 @@ final class TopicCalls {
     return Optional.of(topic);
   }
 
-  /** Waits until this node's metadata image shows none of them, either. */
+  /** Waits until this node's metadata image no longer shows the deleted topics. */
   private CompletableFuture<DeleteTopicsResponse> gone(
       DeleteTopicsRequest request, DeleteTopicsResponse answer, CallScope scope) {
     List<Integer> gone = new ArrayList<>();

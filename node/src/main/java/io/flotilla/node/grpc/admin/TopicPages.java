@@ -12,22 +12,22 @@ import io.flotilla.proto.v1.ListTopicsResponse;
 import java.util.SortedMap;
 
 /**
- * Pagination of the topic list. A token holds the last name of its page, so topics made or deleted
- * in between neither repeat nor hide others. Pure.
+ * Pagination of the topic list. A token holds the last name of its page. So creating or deleting
+ * topics between pages neither repeats nor hides other topics. Pure.
  */
 final class TopicPages {
 
   private TopicPages() {}
 
   /**
-   * @param caller is told of topics that he may describe
+   * @param caller sees only the topics that it may describe
    */
   static ListTopicsResponse page(
       MetadataImage image, ListTopicsRequest request, StoredTopicSettings defaults, Caller caller) {
     int size = PageToken.size(request.getPageSize());
     String prefix = request.getPrefix();
     String after = PageToken.name(request.getPageToken());
-    // The smallest name that sorts behind another is that name with a NUL behind it.
+    // The smallest name that sorts after a given name is that name followed by a NUL.
     String from = after.isEmpty() ? prefix : max(prefix, after + "\0");
     SortedMap<String, TopicInfo> rest = image.topics().tailMap(from);
     ListTopicsResponse.Builder page = ListTopicsResponse.newBuilder();

@@ -16,9 +16,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Creates topics that are published to and are not there, on nodes with {@code topics.auto-create}.
- * One that was deleted while this node ran stays away, however busy its producers are, until
- * somebody creates it. Thread-safe.
+ * Creates a missing topic when a client publishes to it, on nodes with {@code topics.auto-create}.
+ * A topic that was deleted while this node was running is not recreated by publishing. It must be
+ * created explicitly. Thread-safe.
  */
 public final class TopicsOnDemand {
 
@@ -43,16 +43,17 @@ public final class TopicsOnDemand {
   }
 
   /**
-   * Completes when the topic is there, or is not to be created: then nothing is refused here.
+   * Completes when the topic exists. Also completes without an error if auto-creation does not
+   * apply.
    *
-   * @param topicId who names one does not mean a new topic
+   * @param topicId if not 0, the caller means an existing topic, and none is created
    */
   public CompletableFuture<Void> demand(String topic, long topicId, CallScope scope) {
     if (!on || topicId != 0 || router.image().topics().containsKey(topic)) {
       return THERE;
     }
     if (!scope.caller().may(Operation.OPERATION_CREATE, Resource.RESOURCE_TOPIC, topic)) {
-      router.refresh(); // Somebody else may have created it just now.
+      router.refresh(); // Another client may have just created it.
       if (router.image().topics().containsKey(topic)) {
         return THERE;
       }

@@ -27,9 +27,9 @@ import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 
 /**
- * One WatchTopology: sends the full topology first, then the changes. While the transport is not
- * ready images come and go unseen, so a slow watcher gets fewer, larger differences and costs one
- * image. Confined to its serial executor; images only signal.
+ * One WatchTopology call: sends the full topology first, then the changes. Images are skipped while
+ * the transport is not ready. So a slow watcher gets fewer, larger updates and retains only one
+ * image. Confined to its serial executor; new images only wake it.
  */
 final class TopologyWatch {
 
@@ -102,7 +102,7 @@ final class TopologyWatch {
   private void pump() {
     writer.drain();
     MetadataImage image = router.image();
-    if (!caller.rights().equals(rights)) { // A new stream begins with all topics that he sees.
+    if (!caller.rights().equals(rights)) { // A new stream starts with all topics now visible.
       fail(
           new FlotillaException(
               ErrorReason.ERROR_REASON_STREAM_ENDED, "what the caller may see has changed"));
@@ -112,7 +112,7 @@ final class TopologyWatch {
     }
   }
 
-  /** Looks at topics only when some have changed, or the leaders or replicas of a group. */
+  /** Compares topics only if a topic has changed, or a Raft group's leader or replicas. */
   private WatchTopologyResponse difference(MetadataImage image) {
     WatchTopologyResponse.Builder response =
         WatchTopologyResponse.newBuilder()
@@ -144,7 +144,7 @@ final class TopologyWatch {
     return response.build();
   }
 
-  /** Its partitions have another leader, the same one elsewhere, or other replicas. */
+  /** Whether the Raft group's leader, term, leader address or replicas have changed. */
   private boolean hasMoved(MetadataImage image, RaftGroupInfo group) {
     RaftGroupInfo before = told.group(group.group());
     return before == null

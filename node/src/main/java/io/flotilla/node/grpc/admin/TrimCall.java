@@ -17,12 +17,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * One TrimPartition, run by the partition's leader: here, or passed on. Repeating it does no harm,
- * so unknown outcomes are tried again.
+ * One TrimPartition call, run on the partition's leader: locally, or forwarded. It is idempotent,
+ * so calls with an unknown outcome are retried.
  */
 record TrimCall(Router router, TrimPartitionRequest request, CallScope scope, Executor executor) {
 
-  /** As before_offset: all events that there are. */
+  /** The value of before_offset that trims all existing events. */
   private static final long HIGH_WATERMARK = -1;
 
   CompletableFuture<TrimPartitionResponse> run() {
@@ -39,7 +39,7 @@ record TrimCall(Router router, TrimPartitionRequest request, CallScope scope, Ex
           ErrorReason.ERROR_REASON_POLICY_VIOLATION,
           "topic \"" + topic.name() + "\" has cleanup=compact: its events go by their keys alone");
     }
-    // By id, so that repeating it cannot trim a successor of that name.
+    // Use the id, so that a retry cannot trim a recreated topic with the same name.
     TrimPartitionRequest exact = request.toBuilder().setTopicId(topic.topicId()).build();
     return new Retrying(scope, true, executor).run(() -> attempt(id, exact));
   }

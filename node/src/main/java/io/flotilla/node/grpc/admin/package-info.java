@@ -1,6 +1,6 @@
 /**
- * AdminService, ClusterService and PeerService: topics, the description of the cluster, node to
- * node. Layer 5; runs on flotilla-call.
+ * AdminService, ClusterService and PeerService: topics, the description of the cluster, and calls
+ * between nodes. Layer 5; runs on flotilla-call.
  */
 @NullMarked
 package io.flotilla.node.grpc.admin;

@@ -20,26 +20,27 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds the connections on which nobody has logged in yet. When they are too many, the oldest is
- * closed. When they may hold too much memory together, a very large one is closed, or else the
- * oldest. A new connection is never refused for their sake, so they keep no user out. As an
- * interceptor behind the {@link CallGate} it learns who has logged in. Thread-safe.
+ * Limits the connections that have not authenticated yet. When there are too many, the oldest is
+ * closed. When their estimated total memory exceeds a limit, the largest is closed if it is
+ * unusually large, otherwise the oldest. Unauthenticated connections never cause a new connection
+ * to be rejected, so they cannot lock users out. As an interceptor behind the {@link CallGate}, it
+ * detects which connections have authenticated. Thread-safe.
  */
 final class AnonymousConnections implements ServerInterceptor {
 
   private static final int CONNECTIONS_MAX = 1_000;
   private static final long BYTES_MAX = 32 << 20;
 
-  /** A user's first calls may bring this much before they are authenticated. */
+  /** A legitimate client's first calls may send this much before they are authenticated. */
   private static final long USUAL_BYTES_MAX = 2 << 20;
 
-  /** About what an open HTTP/2 stream takes of the heap; a dozen bytes are enough to open one. */
+  /** The approximate heap use of an open HTTP/2 stream. A dozen bytes are enough to open one. */
   private static final long STREAM_BYTES = 4 << 10;
 
-  /** All that a call knows of its connection. */
+  /** The two addresses of a connection, by which a call identifies it. */
   private record Ends(@Nullable SocketAddress local, @Nullable SocketAddress remote) {}
 
-  private final Map<Ends, Anonymous> open = new ConcurrentHashMap<>(); // changed under this
+  private final Map<Ends, Anonymous> open = new ConcurrentHashMap<>(); // written under this lock
   private final RequestMeters meters;
   private long accepted; // guarded by this
   private long bytes; // guarded by this
@@ -48,7 +49,7 @@ final class AnonymousConnections implements ServerInterceptor {
     this.meters = meters;
   }
 
-  /** Follows a connection that was just accepted. */
+  /** Starts tracking a connection that was just accepted. */
   void watch(Channel connection) {
     connection.pipeline().addLast(new Anonymous(connection));
   }
@@ -67,7 +68,7 @@ final class AnonymousConnections implements ServerInterceptor {
     return next.startCall(call, headers);
   }
 
-  /** Makes room for another connection; false if all have logged in. */
+  /** Closes the oldest unauthenticated connection. Returns false if there is none. */
   boolean evictOldest() {
     return evict(each -> -each.number);
   }
@@ -85,7 +86,7 @@ final class AnonymousConnections implements ServerInterceptor {
 
   private synchronized void add(Anonymous connection) { // guards open and accepted
     connection.number = accepted++;
-    Anonymous closed = open.get(connection.ends); // Its event loop has not said so yet.
+    Anonymous closed = open.get(connection.ends); // Closed, but not yet reported by its event loop.
     if (closed != null) {
       forget(closed);
     }
@@ -112,7 +113,7 @@ final class AnonymousConnections implements ServerInterceptor {
     }
   }
 
-  /** One of them. Sees its bytes before TLS does, on its event loop. */
+  /** An unauthenticated connection. Receives its bytes before TLS does, on its event loop. */
   private final class Anonymous extends ChannelInboundHandlerAdapter {
     private final Ends ends;
     private Runnable close = () -> {};
@@ -129,7 +130,7 @@ final class AnonymousConnections implements ServerInterceptor {
     public void handlerAdded(ChannelHandlerContext context) {
       close =
           () -> {
-            var unused = context.close(); // From here outwards: gRPC would wait for its calls.
+            var unused = context.close(); // Bypasses gRPC, which would wait for its calls.
           };
       add(this);
       var unused = context.channel().closeFuture().addListener(closed -> forget(this));

@@ -20,12 +20,12 @@ import java.util.function.BooleanSupplier;
 /**
  * Admission control: rejects a call before its request is read. The reasons are too many calls, a
  * node that is starting or stopping, an expired deadline, and a failed authentication. Puts the
- * {@link CallScope} into the context of the other calls. Runs on flotilla-call, or on an event loop
- * when the queue is full. Thread-safe.
+ * {@link CallScope} into the gRPC context of each accepted call. Runs on flotilla-call, or on an
+ * event loop when the task queue is full. Thread-safe.
  */
 public final class CallGate implements ServerInterceptor {
 
-  // Between nodes: what has to work before a cluster is formed, and until a node has left it.
+  // Calls between nodes. They must work before the cluster is formed, and during a shutdown.
   private static final String PEERS = "flotilla.internal.v1.PeerService";
   private static final Duration TURNED_AWAY_WAIT = Duration.ofMillis(200);
 
@@ -36,10 +36,10 @@ public final class CallGate implements ServerInterceptor {
   private final BiFunction<ServerCall<?, ?>, Metadata, Caller> callers;
 
   /**
-   * @param started the cluster's metadata is known
-   * @param leaving the node is shutting down
-   * @param alone it has lost contact with the cluster
-   * @param callers finds out who calls, or refuses
+   * @param started whether the cluster's metadata is known
+   * @param leaving whether the node is shutting down
+   * @param alone whether the node has lost contact with the cluster
+   * @param callers authenticates the caller, or throws
    */
   public CallGate(
       Duration deadlineDefault,
@@ -80,7 +80,7 @@ public final class CallGate implements ServerInterceptor {
         next);
   }
 
-  /** The address from which a call comes, as far as this node can see. */
+  /** The remote address of a call, as this node sees it. */
   public static String host(ServerCall<?, ?> call) {
     return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress at
         ? at.getHostString()

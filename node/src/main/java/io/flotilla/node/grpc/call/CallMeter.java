@@ -16,8 +16,8 @@ import io.grpc.protobuf.StatusProto;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Counts every call once, by how it ends, what the gate refuses included: the outermost of the
- * interceptors. Runs on the call's thread; thread-safe.
+ * Counts every call once, by its result, including calls that {@link CallGate} rejects. It is the
+ * outermost interceptor. Runs on the call's thread; thread-safe.
  */
 public final class CallMeter implements ServerInterceptor {
 
@@ -41,7 +41,7 @@ public final class CallMeter implements ServerInterceptor {
     };
   }
 
-  /** The reason of our catalogue, or gRPC's code where there is none. */
+  /** The Flotilla error reason, or the gRPC status code if there is none. */
   private static String reason(Status status, Metadata trailers) {
     com.google.rpc.Status details = StatusProto.fromStatusAndTrailers(status, trailers);
     try {

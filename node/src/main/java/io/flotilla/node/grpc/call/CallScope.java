@@ -13,14 +13,14 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is known of a call beside its request: who calls, whether it may be forwarded, and until
- * when it must be answered. Immutable; travels in the gRPC context from the gate to the service.
+ * The context of a call: its caller, whether it may be forwarded, and its deadline. Immutable;
+ * passed in the gRPC context from {@link CallGate} to the service.
  *
- * @param caller who calls, and what he may do
- * @param direct this node must answer itself or refuse with a leader hint
- * @param deadline when the caller stops waiting; for a stream without one, far away
- * @param alone this node has lost contact with the cluster: waiting is of no use
- * @param trace in whose trace it is; null: in none
+ * @param caller the caller and its permissions
+ * @param direct true if this node must serve the call itself, or reject it with a leader hint
+ * @param deadline when the caller stops waiting; far in the future for a stream without a deadline
+ * @param alone whether this node has lost contact with the cluster; retries are useless then
+ * @param trace the trace that the call belongs to; null if none
  */
 public record CallScope(
     Caller caller,
@@ -29,7 +29,7 @@ public record CallScope(
     BooleanSupplier alone,
     @Nullable TraceContext trace) {
 
-  /** {@code direct} or {@code any}; absent = any. */
+  /** {@code direct} or {@code any}; the default is {@code any}. */
   public static final Metadata.Key<String> ROUTE =
       Metadata.Key.of("flotilla-route", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -46,7 +46,7 @@ public record CallScope(
   static final Context.Key<Long> CONNECTED_NANOS = Context.key("flotilla-connected-nanos");
 
   private static final Duration FAR = Duration.ofDays(365);
-  // Answers must still travel: what would end at the deadline itself is never heard.
+  // A response needs time to travel. One that is sent at the deadline would arrive too late.
   private static final long MARGIN_MS_MAX = 200;
 
   /** The scope of the call that runs on this thread. */
@@ -55,18 +55,18 @@ public record CallScope(
     return scope != null ? scope : of(far());
   }
 
-  /** Of something that this node does by itself. */
+  /** A scope for work that this node starts itself. */
   public static CallScope of(Deadline deadline) {
     return new CallScope(Caller.NODE, false, deadline, () -> false, null);
   }
 
-  /** Where the call that runs on this thread comes from, as far as this node can see. */
+  /** The remote address of this thread's call, as this node sees it. */
   public static String host() {
     String host = HOST.get();
     return host != null ? host : "";
   }
 
-  /** How old the connection is on which the call came that runs on this thread. */
+  /** The age of the connection that carries this thread's call. */
   static Duration connectedFor() {
     Long began = CONNECTED_NANOS.get();
     return began == null ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - began);
@@ -92,7 +92,7 @@ public record CallScope(
     return parent == null ? null : TraceContext.parse(parent, headers.get(TRACE_STATE));
   }
 
-  /** The stub, with what it is asked for in the trace. */
+  /** Returns the stub with the trace context attached to its calls. */
   public static <S extends AbstractStub<S>> S traced(S stub, @Nullable TraceContext trace) {
     if (trace == null) {
       return stub;
@@ -102,15 +102,13 @@ public record CallScope(
     return stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
-  /** Time left in which an answer can still be heard. */
+  /** The time left to send a response that still arrives before the deadline. */
   public Duration left() {
     long ms = deadline.timeRemaining(TimeUnit.MILLISECONDS);
     return Duration.ofMillis(Math.max(0, ms - Math.min(MARGIN_MS_MAX, ms / 10)));
   }
 
-  /**
-   * The same, for what this node must find out elsewhere to answer, within at most the given time.
-   */
+  /** A scope for requests that this node sends to serve the call, limited to the given time. */
   public CallScope asking(Duration atMost) {
     return new CallScope(
         caller,
@@ -120,12 +118,12 @@ public record CallScope(
         trace);
   }
 
-  /** The stub with this scope's deadline, asking the other node to answer itself. */
+  /** Returns the stub with this scope's deadline. The other node must not forward its calls. */
   public <S extends AbstractStub<S>> S toPeer(S stub) {
     return direct(stub).withDeadline(deadline);
   }
 
-  /** The stub, asking the other node to answer itself. */
+  /** Returns a stub whose calls the other node must not forward. */
   public static <S extends AbstractStub<S>> S direct(S stub) {
     Metadata headers = new Metadata();
     headers.put(ROUTE, "direct");

@@ -17,17 +17,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The threads {@code flotilla-call-*}, on which all calls run. Once {@link #QUEUE_MAX} tasks wait,
- * a new call is refused on the event loop. Tasks of calls already taken are never refused. Each
- * call and each stream has at most one task waiting, so the queue is bounded. Thread-safe.
+ * The threads {@code flotilla-call-*}, on which all calls run. Once {@link #QUEUE_MAX} tasks are
+ * queued, a new call is rejected on the event loop. Tasks of accepted calls are never rejected.
+ * Each call and each stream has at most one queued task, so the queue is bounded. Thread-safe.
  */
 public final class CallThreads implements ServerCallExecutorSupplier, Executor {
 
-  /** Put on a call that was turned away; the gate refuses it. */
+  /** Marks a call that arrived while the queue was full. {@link CallGate} rejects it. */
   static final Metadata.Key<String> TURNED_AWAY =
       Metadata.Key.of("flotilla-turned-away", Metadata.ASCII_STRING_MARSHALLER);
 
-  /** Calls that wait for a thread; further ones are refused with THROTTLED. */
+  /** The limit on calls that wait for a thread. Further calls are rejected with THROTTLED. */
   private static final int QUEUE_MAX = 4096;
 
   /** gRPC splits binary headers at commas, so a few bytes can become megabytes in the queue. */
@@ -49,7 +49,7 @@ public final class CallThreads implements ServerCallExecutorSupplier, Executor {
               thread.setDaemon(true);
               return thread;
             },
-            // Only after close, when every call has ended: there is nobody left to tell.
+            // Tasks are rejected only after close, when all calls have ended.
             new ThreadPoolExecutor.DiscardPolicy());
   }
 
@@ -73,8 +73,8 @@ public final class CallThreads implements ServerCallExecutorSupplier, Executor {
   }
 
   /**
-   * Runs what it is given one after the other, in order, on these threads; what a task throws goes
-   * to the handler, in turn.
+   * Creates a serial executor, which runs its tasks in order on these threads. A task's exception
+   * is passed to the handler, in the same order.
    */
   public Executor serial(Consumer<Throwable> onFault) {
     Executor sequential = MoreExecutors.newSequentialExecutor(pool);
@@ -89,7 +89,7 @@ public final class CallThreads implements ServerCallExecutorSupplier, Executor {
             });
   }
 
-  /** Runs the task on these threads (or through the given serial executor) after a while. */
+  /** Runs the task on the given executor after a delay. */
   public static Alarm after(long delayMs, Executor executor, Runnable task) {
     CompletableFuture<Void> due =
         new CompletableFuture<Void>().completeOnTimeout(null, delayMs, TimeUnit.MILLISECONDS);
@@ -97,13 +97,13 @@ public final class CallThreads implements ServerCallExecutorSupplier, Executor {
     return () -> due.cancel(false);
   }
 
-  /** Something that will happen unless it is cancelled. */
+  /** A scheduled task that can be cancelled. */
   @FunctionalInterface
   public interface Alarm {
     void cancel();
   }
 
-  /** Waits until the threads have done their work; new work is dropped. */
+  /** Waits until the threads have finished their tasks. New tasks are dropped. */
   public void close() {
     pool.shutdown();
     TaskThread.end(pool, "flotilla-call");

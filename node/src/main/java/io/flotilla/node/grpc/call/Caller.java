@@ -24,25 +24,28 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who made a call, and what they may do. Remembers what was allowed, so that a stream looks at each
- * rule once, until users or rules change. Thread-safe.
+ * The caller of a call, and its permissions. Caches granted permissions until users or rules
+ * change, so that a stream checks each rule only once. Thread-safe.
  */
 public final class Caller {
 
-  /** What is known before the first look. Comes first: the callers below need it. */
+  /** The image before the first check. Declared first, because the constants below need it. */
   private static final AccessImage NOTHING =
       new AccessImage(Collections.emptySortedMap(), Map.of());
 
-  /** Whoever calls where {@code security.mode} is none. */
+  /** Every caller when {@code security.mode} is none. */
   public static final Caller ANYBODY = new Caller("anybody", Kind.ADMINISTRATOR);
 
-  /** Another node: it has checked what it forwards. */
+  /** Another node. It has already authorized the calls that it forwards. */
   public static final Caller NODE = new Caller("node", Kind.NODE);
 
-  /** On one stream. Who uses more is checked anew each time, and has to open it anew in time. */
+  /**
+   * The limit on cached permissions per stream. A caller that uses more is checked on every
+   * request, and must reopen the stream in time.
+   */
   private static final int REMEMBERED_MAX = 10_000;
 
-  /** How long a call may go on after its token has ended: a stream has to end in order. */
+  /** How long a call may continue after its token has expired, so that a stream can end cleanly. */
   static final Duration ENDED_GRACE = Duration.ofSeconds(10);
 
   private static final int TOLERATED_MAX = 100;
@@ -54,15 +57,15 @@ public final class Caller {
     NODE
   }
 
-  /** Something that was asked for. */
+  /** A requested permission. */
   private record Need(Operation operation, Resource resource, String name) {}
 
   /**
-   * What is known by one image.
+   * The cached results for one image.
    *
-   * @param valid the token still is
-   * @param allowed what was asked for and is allowed; for many threads
-   * @param lost something was allowed before, and is not any more
+   * @param valid the token is still valid
+   * @param allowed the permissions that were requested and granted; thread-safe
+   * @param lost a permission that was granted before has been revoked
    */
   private record Known(AccessImage at, boolean valid, Set<Need> allowed, boolean lost) {}
 
@@ -74,7 +77,7 @@ public final class Caller {
   private final Consumer<FlotillaException> refused;
   private final Time time;
 
-  /** Would have been refused, where the node only observes. */
+  /** In the mode observe: the requests that would have been rejected. */
   private final Map<Need, FlotillaException> tolerated = new ConcurrentHashMap<>();
 
   private volatile Known known;
@@ -106,16 +109,16 @@ public final class Caller {
     this.known = new Known(NOTHING, true, ConcurrentHashMap.newKeySet(), false);
   }
 
-  /** Who may do everything, whatever the rules say. */
+  /** A caller that may do everything, regardless of the rules. */
   public static Caller administrator(String name) {
     return new Caller(name, Kind.ADMINISTRATOR);
   }
 
   /**
-   * A user that has shown a valid token or certificate.
+   * A user that has presented a valid token or certificate.
    *
-   * @param enforced false: refusals are told, and the caller is served all the same
-   * @param refused told of each refusal, for the audit log
+   * @param enforced if false, rejections are only reported, and the caller is still served
+   * @param refused called for each rejection, for the audit log
    */
   public static Caller user(
       AuthenticatedUser proof,
@@ -126,10 +129,10 @@ public final class Caller {
     return new Caller(proof, Kind.USER, enforced, access, refused, time);
   }
 
-  /** Who is not known, and is served only because the node observes. */
+  /** An unauthenticated caller, which is served only because the node is in the mode observe. */
   public static Caller anonymous(
       FlotillaException why, Consumer<FlotillaException> refused, Time time) {
-    // Where the node could not find out yet, a stream is opened anew soon.
+    // If the node could not check the credentials yet, the stream must be reopened soon.
     Instant until =
         why.reason() == ErrorReason.ERROR_REASON_UNAUTHENTICATED
             ? null
@@ -151,13 +154,15 @@ public final class Caller {
     return kind == Kind.ANONYMOUS;
   }
 
-  /** Until its token ends; below zero if it has. The largest long: it does not end by itself. */
+  /**
+   * The time until the token expires; negative if it has. {@code Long.MAX_VALUE} if it never does.
+   */
   long validMs() {
     Instant until = proof.until();
     return until == null ? Long.MAX_VALUE : until.toEpochMilli() - time.unixMs();
   }
 
-  /** Tells again what would be refused, for a stream that is still open. */
+  /** Reports the would-be rejections again, for a stream that is still open. */
   void tellTolerated() {
     tolerated.forEach(
         (need, why) -> {
@@ -171,7 +176,7 @@ public final class Caller {
     return name;
   }
 
-  /** Those that the cluster has given to the user. */
+  /** The roles that the cluster has assigned to the user. */
   public List<String> roles() {
     return rights().stream().limit(1).flatMap(own -> own.getRolesList().stream()).toList();
   }
@@ -180,12 +185,12 @@ public final class Caller {
     return kind == Kind.NODE;
   }
 
-  /** Refuses with PERMISSION_DENIED what the caller may not do. */
+  /** Throws PERMISSION_DENIED unless the caller is permitted the operation. */
   public void demand(Operation operation, Resource resource, String of) {
     if (kind != Kind.USER) {
       return;
     }
-    if (of.length() > TopicName.CHARS_MAX) { // Before it is kept, or told.
+    if (of.length() > TopicName.CHARS_MAX) { // Checked before the name is cached or logged.
       throw FlotillaException.invalid("names have at most " + TopicName.CHARS_MAX + " characters");
     }
     Need need = new Need(operation, resource, of);
@@ -203,7 +208,7 @@ public final class Caller {
     }
   }
 
-  /** Refuses a user whose token has ended or was deleted since the call began, or who is locked. */
+  /** Rejects a user who is locked, or whose token expired or was deleted since the call began. */
   public void demandValid() {
     boolean ended = validMs() < -ENDED_GRACE.toMillis();
     if (enforced && kind == Kind.USER && (ended || !now().valid)) {
@@ -215,7 +220,7 @@ public final class Caller {
     return AuthenticatedUser.refusal("the token of " + name + " is no longer valid");
   }
 
-  /** Why something is refused; null: it is allowed, which is remembered. */
+  /** Returns the rejection, or null if the permission is granted. A grant is cached. */
   private synchronized @Nullable FlotillaException ask(Need need) { // guards known
     Known now = now();
     if (!now.valid) {
@@ -243,7 +248,7 @@ public final class Caller {
     return refusal;
   }
 
-  /** Refuses all but the other nodes of the cluster. Nodes without a certificate are anonymous. */
+  /** Rejects all callers except the cluster's nodes. A node without a certificate is anonymous. */
   public void demandNode() {
     if (kind != Kind.NODE && !equals(ANYBODY) && !isAnonymous()) {
       throw told(
@@ -252,7 +257,7 @@ public final class Caller {
     }
   }
 
-  /** Refuses all but those whom no rule binds. */
+  /** Rejects all callers except those that are exempt from the rules. */
   public void demandAdministrator() {
     boolean role = rights().stream().anyMatch(r -> r.getRolesList().contains(AccessImage.ADMIN));
     demandValid();
@@ -262,25 +267,27 @@ public final class Caller {
     }
   }
 
-  /** Whether the caller may do something; nothing is refused, and nobody is told. */
+  /** Whether the caller is permitted the operation. Throws nothing and logs nothing. */
   public boolean may(Operation operation, Resource resource, String of) {
     return kind != Kind.USER
         || !enforced
         || decide(access.get(), new Need(operation, resource, of)).allowed();
   }
 
-  /** The token is still valid, and all that was allowed still is. */
+  /** Whether the token is still valid, and no permission granted so far has been revoked. */
   boolean holds() {
     Known now = now();
     return now.valid && !now.lost;
   }
 
-  /** What decides what the caller may do. Equal as long as nothing of it changes. */
+  /**
+   * The records that determine the caller's permissions. The list stays equal until one changes.
+   */
   public List<AccessState> rights() {
     return kind == Kind.USER ? access.get().rights(name, proof.roles()) : List.of();
   }
 
-  @SuppressWarnings("ReferenceEquality") // An image that is shared has not changed.
+  @SuppressWarnings("ReferenceEquality") // The same instance means that nothing has changed.
   private Known now() {
     Known before = known;
     return access.get() == before.at ? before : renewed();
@@ -334,12 +341,14 @@ public final class Caller {
         null);
   }
 
-  /** For a shell: callers choose these words, and administrators paste the command. */
+  /**
+   * Quotes a word for a shell. Callers choose these words, and administrators paste the command.
+   */
   private static String quoted(String word) {
     return word.matches("[\\w.:/@-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
   }
 
-  /** A rule in the words of the command line. */
+  /** A rule in the syntax of the command line. */
   public static String text(AccessRule rule) {
     String resource = word(rule.getResource().name());
     return word(rule.getOperation().name())
@@ -347,7 +356,7 @@ public final class Caller {
         + (rule.getName().isEmpty() ? resource : resource + ":" + rule.getName());
   }
 
-  /** {@code OPERATION_READ} is read. */
+  /** For example, {@code OPERATION_READ} becomes {@code read}. */
   private static String word(String constant) {
     return constant.substring(constant.indexOf('_') + 1).toLowerCase(Locale.ROOT);
   }

@@ -24,11 +24,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The socket of the port for clients. Counts its connections and closes those beyond the limit as
- * soon as they are accepted, so that clients never take the files that store and Raft log need;
- * whoever is turned away sees UNAVAILABLE, and tries another node or later. Connections that have
- * not logged in make room first. Closes also those from which nothing came for too long, not even
- * an answer to a ping. Thread-safe.
+ * The socket of the client port. Counts its connections, and closes those beyond the limit as soon
+ * as they are accepted. So clients never use up the file descriptors that the store and the Raft
+ * log need. A rejected client gets UNAVAILABLE, and retries on another node or later.
+ * Unauthenticated connections are evicted first. Also closes connections that have sent nothing for
+ * too long, not even a response to a ping. Thread-safe.
  */
 @ChannelHandler.Sharable
 public final class ClientSocket extends ChannelInboundHandlerAdapter implements AutoCloseable {
@@ -46,13 +46,13 @@ public final class ClientSocket extends ChannelInboundHandlerAdapter implements 
           new DefaultThreadFactory("flotilla-grpc-io", true),
           Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
 
-  /** Whether connections are being turned away; said once, until a tenth of them has gone. */
+  /** Whether connections are being rejected. Logged once, and reset below 90 % of the limit. */
   private volatile boolean full;
 
   /**
-   * @param max connections that may be open
-   * @param silenceMax a connection from which nothing came for so long is closed
-   * @param encrypted others are told that they have to be
+   * @param max the limit on open connections
+   * @param silenceMax a connection that receives nothing for this long is closed
+   * @param encrypted whether TLS is required; plaintext clients then get an error
    */
   public ClientSocket(int max, Duration silenceMax, RequestMeters meters, boolean encrypted) {
     this.encrypted = encrypted;
@@ -62,14 +62,12 @@ public final class ClientSocket extends ChannelInboundHandlerAdapter implements 
     this.anonymous = new AnonymousConnections(meters);
   }
 
-  /**
-   * Belongs behind the {@link CallGate}: the connection of a call that gets there has logged in.
-   */
+  /** Marks a call's connection as authenticated. Must run after the {@link CallGate}. */
   public ServerInterceptor logins() {
     return anonymous;
   }
 
-  /** Has the server listen on this socket. */
+  /** Makes the server listen on this socket. */
   public void serve(NettyServerBuilder server) {
     server.bossEventLoopGroup(loops).workerEventLoopGroup(loops).channelFactory(this::open);
   }
@@ -77,11 +75,11 @@ public final class ClientSocket extends ChannelInboundHandlerAdapter implements 
   private ServerChannel open() {
     ServerChannel socket =
         Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
-    socket.pipeline().addLast(this); // Ahead of what gRPC adds.
+    socket.pipeline().addLast(this); // Runs before gRPC's handlers.
     return socket;
   }
 
-  /** A connection was accepted; always on the same event loop. */
+  /** Handles an accepted connection. Always runs on the same event loop. */
   @Override
   public void channelRead(ChannelHandlerContext context, Object accepted) {
     Channel connection = (Channel) accepted;
@@ -89,13 +87,14 @@ public final class ClientSocket extends ChannelInboundHandlerAdapter implements 
       connection.unsafe().closeForcibly();
       if (!full) {
         full = true;
-        LOG.warn("connections are refused, {} are open: grpc.connections-max, ulimit -n", max);
+        LOG.warn(
+            "rejecting new connections, {} are open; see grpc.connections-max, ulimit -n", max);
       }
       return;
     }
     meters.connected();
     var unused = connection.closeFuture().addListener(closed -> gone());
-    connection.pipeline().addLast(new SilenceWatch(silenceMax)); // Ahead of what gRPC adds.
+    connection.pipeline().addLast(new SilenceWatch(silenceMax)); // Runs before gRPC's handlers.
     if (encrypted) {
       anonymous.watch(connection);
       connection.pipeline().addLast(new EncryptionNotice());
@@ -104,16 +103,16 @@ public final class ClientSocket extends ChannelInboundHandlerAdapter implements 
   }
 
   /**
-   * gRPC's own way would cancel each call, and a client that was only stopped for a while, as on a
-   * laptop that slept, would be told CANCELLED, which nobody retries. A connection that is gone is
-   * UNAVAILABLE.
+   * Closes an idle connection, which the client sees as UNAVAILABLE. gRPC's own mechanism would
+   * cancel each call. A client that was only paused, as on a sleeping laptop, would then get
+   * CANCELLED, which clients do not retry.
    */
   private static final class SilenceWatch extends IdleStateHandler {
     SilenceWatch(Duration silenceMax) {
       super(silenceMax.toMillis(), 0, 0, TimeUnit.MILLISECONDS);
     }
 
-    /** Closes from here on outwards: no handler says a last word. */
+    /** Closes the socket directly, so that no later handler can send a final message. */
     @Override
     protected void channelIdle(ChannelHandlerContext context, IdleStateEvent event) {
       var unused = context.close();
@@ -128,7 +127,7 @@ public final class ClientSocket extends ChannelInboundHandlerAdapter implements 
     }
   }
 
-  /** Ends the event loops, when the server has ended. */
+  /** Stops the event loops. Called after the server has stopped. */
   @Override
   public void close() {
     var unused = loops.shutdownGracefully(0, END_SECONDS_MAX, TimeUnit.SECONDS);

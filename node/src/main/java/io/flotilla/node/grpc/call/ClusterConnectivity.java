@@ -7,10 +7,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 
 /**
- * Tracks whether this node is in contact with the cluster. Without a known leader of the metadata
- * for three seconds, it is probably cut off. It then refuses calls that need other nodes, so that
- * clients ask another node. Watchers are sent to another node, too. It still serves what it leads
- * and knows. Checks every 250 ms on {@code flotilla-contact}; thread-safe.
+ * Tracks whether this node is in contact with the cluster. After three seconds without a known
+ * metadata leader, it is probably partitioned from the others. It then rejects calls that need
+ * other nodes, so that clients try another node. Topology watchers are also sent to other nodes. It
+ * still serves the partitions that it leads and the data that it has. Checks every 250 ms on {@code
+ * flotilla-contact}; thread-safe.
  */
 public final class ClusterConnectivity implements AutoCloseable {
   private static final Duration LOOK_EVERY = Duration.ofMillis(250);
@@ -24,13 +25,13 @@ public final class ClusterConnectivity implements AutoCloseable {
   private long ledNanos = System.nanoTime(); // confined to the thread
 
   /**
-   * @param led a leader of the metadata is known now
+   * @param led whether a metadata leader is currently known
    */
   public ClusterConnectivity(BooleanSupplier led) {
     this.led = led;
   }
 
-  /** Begins to look. */
+  /** Starts the periodic check. */
   public void start() {
     thread.repeat(LOOK_EVERY, LOOK_EVERY, this::look);
   }
@@ -42,16 +43,16 @@ public final class ClusterConnectivity implements AutoCloseable {
       lost = false;
     } else if (!lost && now - ledNanos > LOST_AFTER.toNanos()) {
       lost = true;
-      watching.forEach(thread::execute); // One that throws does not stop the others.
+      watching.forEach(thread::execute); // A task that throws does not stop the others.
     }
   }
 
-  /** Nothing has been heard for too long. */
+  /** Whether no metadata leader has been known for too long. */
   public boolean isLost() {
     return lost;
   }
 
-  /** Runs the task each time that contact is lost; hand off. Answers how to end that. */
+  /** Runs the task each time contact is lost. It must not block. The result unregisters it. */
   public Runnable whenLost(Runnable task) {
     watching.add(task);
     return () -> watching.remove(task);

@@ -3,10 +3,13 @@ package io.flotilla.node.grpc.call;
 import io.grpc.Attributes;
 import io.grpc.ServerTransportFilter;
 
-/** Notes when each connection began, for the streams on it. On event loops; stateless. */
+/**
+ * Records when each connection was opened, so that its streams can read its age. Runs on event
+ * loops; stateless.
+ */
 public final class ConnectionAge extends ServerTransportFilter {
 
-  /** By the monotonic clock. */
+  /** When the connection was opened, by the monotonic clock. */
   static final Attributes.Key<Long> BEGAN_NANOS = Attributes.Key.create("flotilla-began-nanos");
 
   @Override

@@ -6,14 +6,14 @@ import java.io.InputStream;
 import java.util.zip.InflaterInputStream;
 
 /**
- * Messages compressed by "deflate", which is zlib's format: Python, Ruby, PHP and C++ offer it, and
- * grpc-java knows gzip only. Stateless.
+ * The message compression "deflate", which is zlib's format. Python, Ruby, PHP and C++ offer it,
+ * but grpc-java supports only gzip. Stateless.
  */
 public final class Deflate implements Decompressor {
 
   private Deflate() {}
 
-  /** What grpc-java can unpack, and this. */
+  /** The decompressors of grpc-java, plus deflate. */
   public static DecompressorRegistry known() {
     return DecompressorRegistry.getDefaultInstance().with(new Deflate(), true);
   }

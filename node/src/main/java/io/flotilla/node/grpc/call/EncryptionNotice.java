@@ -10,20 +10,20 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tells a client that does not encrypt why it is refused, on a port that takes encrypted
- * connections only. Without it the connection would end without a word. Each call is answered with
- * UNAUTHENTICATED, as far as HTTP/2 (RFC 9113) and its headers (RFC 7541) are needed for that. One
- * for each connection, confined to its event loop.
+ * Sends an error to a plaintext client on a port that requires TLS. Otherwise the connection would
+ * close without an explanation. Each call fails with UNAUTHENTICATED. Implements only as much of
+ * HTTP/2 (RFC 9113) and its headers (RFC 7541) as that needs. One per connection, confined to its
+ * event loop.
  */
 final class EncryptionNotice extends ChannelInboundHandlerAdapter {
 
-  /** What an encrypted connection begins with: the record of a handshake (RFC 8446 5.1). */
+  /** The first byte of an encrypted connection: a TLS handshake record (RFC 8446 5.1). */
   private static final int HANDSHAKE = 0x16;
 
   private static final String TEXT =
       "this server takes encrypted connections only: use TLS, and send a token";
 
-  /** "PRI * HTTP/2.0" and what follows it, before the first frame. */
+  /** The size of the connection preface ("PRI * HTTP/2.0..."), which precedes the first frame. */
   private static final int PREFACE_BYTES = 24;
 
   private static final int HEAD_BYTES = 9;
@@ -32,10 +32,10 @@ final class EncryptionNotice extends ChannelInboundHandlerAdapter {
   private static final int END_OF_STREAM_AND_HEADERS = 0x5;
   private static final int STATUS_200 = 0x88;
 
-  /** Until then the client has read its answer and hung up, or never will. */
+  /** After this time the client has read the error and disconnected, or never will. */
   private static final long CLOSE_MS = 1_000;
 
-  /** The head of the frame that the client sends; its content is passed over. */
+  /** The header of the frame being received. The frame's payload is skipped. */
   private final ByteBuf head = Unpooled.buffer(HEAD_BYTES, HEAD_BYTES);
 
   private int skip = PREFACE_BYTES;
@@ -90,7 +90,7 @@ final class EncryptionNotice extends ChannelInboundHandlerAdapter {
     return frame(HEADERS, END_OF_STREAM_AND_HEADERS, stream, headers);
   }
 
-  /** A literal that is not kept; both are shorter than 127 bytes. */
+  /** Writes an HPACK literal without indexing. Name and value must be shorter than 127 bytes. */
   private static void header(ByteBuf headers, String name, String value) {
     headers.writeByte(0);
     for (String text : new String[] {name, value}) {

@@ -9,8 +9,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the catalogue in errors.proto says about each reason, read from the options of its enum: the
- * only table of codes and retries there is. Immutable.
+ * Reads the protobuf options of each ErrorReason in errors.proto. They are the only source of a
+ * reason's gRPC status code and retry rule. Immutable.
  */
 public final class ErrorCatalogue {
 
@@ -19,7 +19,7 @@ public final class ErrorCatalogue {
 
   private ErrorCatalogue() {}
 
-  /** How the reason behaves; reasons unknown here behave as INTERNAL. */
+  /** The options of a reason. Unknown reasons are treated as INTERNAL. */
   public static ErrorSpec spec(ErrorReason reason) {
     ErrorSpec spec = SPECS.get(reason);
     return spec != null ? spec : SPECS.getOrDefault(internal(), ErrorSpec.getDefaultInstance());
@@ -29,7 +29,7 @@ public final class ErrorCatalogue {
     return spec(reason).getRetry();
   }
 
-  /** The reason as it stands in ErrorInfo. */
+  /** The reason's name in ErrorInfo. */
   public static String nameOf(ErrorReason reason) {
     return reason == ErrorReason.UNRECOGNIZED
         ? reason.name()

@@ -12,15 +12,17 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The trace context that an event carries in its headers, as W3C names them. Stateless. */
+/**
+ * The trace context that an event carries in its headers, under the W3C header names. Stateless.
+ */
 public final class EventTraces {
 
-  /** Bytes that the two headers take at most, with what is around them. */
+  /** The maximum size of the two headers, including their overhead. */
   public static final int BYTES_MAX = 768;
 
   private EventTraces() {}
 
-  /** The first context among the events that anybody records; null when there is none. */
+  /** The first sampled trace context among the events; null if there is none. */
   public static @Nullable TraceContext sampled(List<Event> events) {
     for (Event event : events) {
       TraceContext context = of(event);
@@ -31,7 +33,7 @@ public final class EventTraces {
     return null;
   }
 
-  /** The event's own context; null when it has none, or one that W3C has us ignore. */
+  /** The event's trace context; null if it has none, or if the W3C standard says to ignore it. */
   static @Nullable TraceContext of(Event event) {
     String parent = header(event, TraceContext.PARENT);
     return parent == null ? null : TraceContext.parse(parent, header(event, TraceContext.STATE));
@@ -48,9 +50,9 @@ public final class EventTraces {
   }
 
   /**
-   * The events, those without a context with this one, as headers behind their own.
+   * Appends this trace context to the headers of each event that has none.
    *
-   * @param limits an event that has about as much in its headers stays as it is
+   * @param limits an event whose headers are close to these limits is left unchanged
    */
   public static List<Event> with(TraceContext context, List<Event> events, BatchLimits limits) {
     List<Event> traced = new ArrayList<>(events.size());
@@ -82,7 +84,7 @@ public final class EventTraces {
     return Header.newBuilder().setKey(name).setValue(ByteString.copyFromUtf8(value)).build();
   }
 
-  /** Tells of events that go to a client. */
+  /** Records spans for events that are delivered to a client. */
   public static void delivered(
       Traces traces, String topic, String group, List<ReceivedEvent> events) {
     if (!traces.on()) {

@@ -13,9 +13,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns everything that a service throws, or passes to {@code onError}, into a status with details:
- * the one way out for errors, so services may hand over exceptions as they are. A call is closed
- * once, whoever comes first. Runs on the call's thread. Thread-safe.
+ * Converts every exception that a service throws, or passes to {@code onError}, into a status with
+ * details. All errors take this path, so services need not convert exceptions. A call is closed
+ * only once; the first close wins. Runs on the call's thread. Thread-safe.
  */
 public final class FaultBarrier implements ServerInterceptor {
 

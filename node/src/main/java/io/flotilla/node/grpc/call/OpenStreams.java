@@ -11,16 +11,17 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * The streams that are open, so that all of them can be told when the node leaves. When a
- * connection has become old, which gRPC tells the client, its streams are told to be opened anew:
- * not all at once, and in time before the connection is cut off. Thread-safe.
+ * Tracks the open streams, so that all can be notified when the node shuts down. When a connection
+ * reaches its maximum age, gRPC notifies the client, and this class sends GoAway on each stream so
+ * that the client reopens it. These messages are staggered, and are sent before the connection is
+ * closed. Thread-safe.
  */
 public final class OpenStreams {
 
-  /** gRPC makes connections a tenth older or younger than it is told, so that they spread. */
+  /** gRPC varies the maximum connection age by 10 % either way, to spread reconnects. */
   private static final double AGE_SPREAD = 0.1;
 
-  /** How long a stream may take to end in order once its grace is over. */
+  /** How long a stream may take to end cleanly after its grace period. */
   public static final Duration END_MAX = Duration.ofSeconds(1);
 
   private static final GoAway LOST =
@@ -29,7 +30,7 @@ public final class OpenStreams {
   private static final GoAway TOKEN_ENDS =
       message("the token ends: open a new stream with a new one", Caller.ENDED_GRACE.dividedBy(2));
 
-  /** What happens when a stream is old, and whose it is. */
+  /** A stream's timer for the maximum connection age, and its caller. */
   private record Open(Alarm old, Caller caller) {}
 
   private final Map<Leaving, Open> streams = new ConcurrentHashMap<>();
@@ -39,9 +40,9 @@ public final class OpenStreams {
   private final Duration silenceMax;
 
   /**
-   * @param ageMax how long a connection may live
-   * @param grace how long a stream may go on that was told to go away
-   * @param silenceMax how long a client may hear nothing on a stream
+   * @param ageMax the maximum age of a connection
+   * @param grace how long a stream may continue after GoAway
+   * @param silenceMax the longest time that a stream may send nothing to its client
    */
   public OpenStreams(Executor executor, Duration ageMax, Duration grace, Duration silenceMax) {
     this.executor = executor;
@@ -50,7 +51,7 @@ public final class OpenStreams {
     this.silenceMax = silenceMax;
   }
 
-  /** A stream that can be asked to go elsewhere; hands off, never blocks. */
+  /** A stream that can be asked to reconnect elsewhere. Only hands off; never blocks. */
   @FunctionalInterface
   public interface Leaving {
     void goAway(GoAway goAway);
@@ -73,17 +74,17 @@ public final class OpenStreams {
         CallThreads.after(
             Math.max(0, Math.min(leftMs, tokenMs)), executor, () -> stream.goAway(old));
     streams.put(stream, new Open(alarm, caller));
-    if (!caller.holds()) { // Since the stream was asked for.
+    if (!caller.holds()) { // Permissions may have changed since the call began.
       stream.goAway(LOST);
     }
   }
 
-  /** How long connections must outlive their age, so that streams have the whole grace. */
+  /** How long a connection must outlive its maximum age, so that streams get their full grace. */
   public static Duration connectionGrace(Duration ageMax, Duration grace) {
     return grace.plus(Duration.ofMillis((long) (ageMax.toMillis() * 4 * AGE_SPREAD)));
   }
 
-  /** What a stream ends with, when it was told to go away. */
+  /** The error that ends a stream after GoAway. */
   public static FlotillaException end(GoAway goAway) {
     return new FlotillaException(ErrorReason.ERROR_REASON_STREAM_ENDED, goAway.getMessage());
   }
@@ -95,7 +96,10 @@ public final class OpenStreams {
     }
   }
 
-  /** Users or rules have changed: ends streams whose callers lost a right, or are locked out. */
+  /**
+   * Ends the streams whose callers lost a permission or are locked out. Called when users or rules
+   * change.
+   */
   public void checkCallers() {
     streams.forEach(
         (stream, open) -> {
@@ -105,12 +109,12 @@ public final class OpenStreams {
         });
   }
 
-  /** Records again which of them would be refused, where the node only observes. */
+  /** In the mode observe, records again which streams would be rejected. */
   public void tellTolerated() {
     streams.values().forEach(open -> open.caller.tellTolerated());
   }
 
-  /** Tells all of them. */
+  /** Sends GoAway on all streams. */
   public void goAway(String why, Duration within) {
     GoAway goAway = message(why, within);
     streams.keySet().forEach(stream -> stream.goAway(goAway));

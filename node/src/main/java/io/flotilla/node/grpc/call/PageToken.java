@@ -16,7 +16,7 @@ public final class PageToken {
 
   private PageToken() {}
 
-  /** The size that was asked for; 0 = the default. */
+  /** The effective page size. A requested size of 0 means the default. */
   public static int size(int asked) {
     int size = asked == 0 ? SIZE_DEFAULT : asked;
     if (size < 1 || size > SIZE_MAX) {
@@ -25,14 +25,14 @@ public final class PageToken {
     return size;
   }
 
-  /** The token of the page behind a name. */
+  /** The token of the page that begins after a name. */
   public static String behind(String name) {
     return Base64.getUrlEncoder()
         .withoutPadding()
         .encodeToString((FORM + name).getBytes(StandardCharsets.UTF_8));
   }
 
-  /** The name behind which the page begins; empty = the first page. */
+  /** The name after which the page begins; empty for the first page. */
   public static String name(String token) {
     if (token.isEmpty()) {
       return "";

@@ -18,34 +18,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes unparseable requests to the {@link FaultBarrier} as null, which refuses them with
- * INVALID_ARGUMENT. By itself gRPC would end such a call as UNKNOWN, as if the node had failed.
+ * Passes unparseable requests to the {@link FaultBarrier} as null, which rejects them with
+ * INVALID_ARGUMENT. By default gRPC would end such a call as UNKNOWN, as if the node had failed.
  * Stateless.
  */
 public final class Parsing {
 
   private static final Logger LOG = LoggerFactory.getLogger(Parsing.class);
 
-  /** Why the message that this thread was handed last did not parse: read right after. */
+  /** Why this thread's last message could not be parsed. Read immediately afterwards. */
   private static final ThreadLocal<@Nullable Status> FAULT = new ThreadLocal<>();
 
   private Parsing() {}
 
-  /** How to end the call whose message has just come as null on this thread. */
+  /** The status for the call whose message this thread has just received as null. */
   static Status refusal() {
     Status fault = FAULT.get();
     FAULT.remove();
     return fault != null && fault.getCode() == Status.Code.RESOURCE_EXHAUSTED
-        ? fault // Larger than allowed once it is decompressed.
+        ? fault // The decompressed message is too large.
         : Status.INVALID_ARGUMENT;
   }
 
-  /** The same service; its handlers must be behind a barrier. */
+  /** Wraps the service's request parsing. Its handlers must be behind a {@link FaultBarrier}. */
   public static ServerServiceDefinition guarded(ServerServiceDefinition service) {
     return guarded(service, UnaryOperator.identity());
   }
 
-  /** The same, but no more than so many bytes of a request are decompressed and parsed. */
+  /** Like the other overload, but decompresses and parses at most {@code bytesMax} per request. */
   public static ServerServiceDefinition guarded(ServerServiceDefinition service, int bytesMax) {
     return guarded(service, stream -> ByteStreams.limit(stream, bytesMax));
   }

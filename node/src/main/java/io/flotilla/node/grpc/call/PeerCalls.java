@@ -7,12 +7,12 @@ import com.google.common.util.concurrent.MoreExecutors;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Unary calls to other nodes, as the JDK's futures that fail with refusals. Stateless. */
+/** Unary calls to other nodes, as JDK futures that fail with Flotilla's errors. Stateless. */
 public final class PeerCalls {
 
   private PeerCalls() {}
 
-  /** Completes on the channel's thread: hand off from there. */
+  /** The future completes on the channel's thread, so callbacks must not block. */
   public static <T> CompletableFuture<T> future(ListenableFuture<T> call) {
     CompletableFuture<T> future = new CompletableFuture<>();
     Futures.addCallback(

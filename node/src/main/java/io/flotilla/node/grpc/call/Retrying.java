@@ -9,10 +9,11 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * Tries something again while its refusal is definite and the call has time left, so that a
- * fail-over is a pause and not an error. Calls that must not be forwarded are not retried: whoever
- * sent them does that. Nor is anything on a node that has lost contact with the cluster: the caller
- * is to ask another one.
+ * Retries an operation until the call's deadline, as long as it fails with a retriable error. An
+ * unknown outcome is retried only for idempotent operations. So a failover causes a pause and not
+ * an error. Calls that must not be forwarded are not retried here; their sender retries them.
+ * Nothing is retried on a node that has lost contact with the cluster: the caller should try
+ * another node.
  */
 public final class Retrying {
 
@@ -23,8 +24,8 @@ public final class Retrying {
   private final Executor executor;
 
   /**
-   * @param unknownToo also try again when it is unknown whether it happened: for reads, and writes
-   *     that never happen twice
+   * @param unknownToo whether to retry after an unknown outcome, too; for reads and idempotent
+   *     writes
    */
   public Retrying(CallScope scope, boolean unknownToo, Executor executor) {
     this.scope = scope;
@@ -32,13 +33,13 @@ public final class Retrying {
     this.executor = executor;
   }
 
-  /** The first answer, or the last refusal. The attempt may throw, too. */
+  /** Completes with the first success, or with the last error. An attempt may also throw. */
   public <T> CompletableFuture<T> run(Supplier<CompletableFuture<T>> attempt) {
     return new RetryLoop<FlotillaException>(PAUSE, StatusMapper::refusal, this::again, executor)
         .run(attempt);
   }
 
-  /** Runs {@code Router.catchUp} until it succeeds: whatever fails it may pass with an election. */
+  /** Retries {@code Router.catchUp} after any error, since an election may resolve it. */
   public CompletableFuture<Void> catchUp(Supplier<CompletableFuture<Void>> once) {
     return run(
         () ->
@@ -46,7 +47,7 @@ public final class Retrying {
                 .exceptionally(
                     fault -> {
                       throw FlotillaException.notLeader(
-                          "the metadata's leader does not say what there is", null);
+                          "cannot catch up with the metadata leader", null);
                     }));
   }
 

@@ -6,8 +6,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects a reader that reads nothing for a long time though data waits for it. Confined to the
- * stream's serial executor, on which it also raises the alarm.
+ * Detects a reader that reads nothing for a long time although data is waiting. Confined to the
+ * stream's serial executor, on which it also reports the stall.
  */
 public final class StallWatch {
 
@@ -22,7 +22,7 @@ public final class StallWatch {
     this.onStall = onStall;
   }
 
-  /** Data waits and the transport takes nothing: the time runs, unless it does already. */
+  /** Starts the timer, unless it is running. Called when data waits for the transport. */
   public void blocked() {
     if (alarm == null) {
       alarm =
@@ -37,7 +37,7 @@ public final class StallWatch {
     }
   }
 
-  /** Something was taken, or nothing waits, or the stream is over. */
+  /** Stops the timer. Called when data was sent, no data is waiting, or the stream has ended. */
   public void cleared() {
     Alarm running = alarm;
     alarm = null;

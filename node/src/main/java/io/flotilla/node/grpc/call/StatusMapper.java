@@ -27,9 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The only place where refusals become gRPC statuses or Failures, and statuses of other nodes
- * become refusals again, nothing lost on the way. A fault that is not a refusal is logged under a
- * short id and answered as INTERNAL with that id; the caller never sees more of it. Stateless.
+ * The only place that converts errors to gRPC statuses or {@code Failure} messages, and statuses
+ * from other nodes back to errors, without loss. An unexpected exception is logged under a short id
+ * and returned as INTERNAL with that id. The caller sees no other detail. Stateless.
  */
 public final class StatusMapper {
 
@@ -39,14 +39,14 @@ public final class StatusMapper {
   private static final Logger LOG = LoggerFactory.getLogger(StatusMapper.class);
 
   /**
-   * Clients take 8 KiB of trailers, unless they are told. A message travels in them twice, once
-   * with three bytes for each byte that is not ASCII.
+   * By default, clients accept 8 KiB of trailers. They contain the message twice, and one copy
+   * takes three bytes for each non-ASCII byte.
    */
   private static final int MESSAGE_BYTES_MAX = 1_000;
 
   private StatusMapper() {}
 
-  /** As a unary call, or a whole stream, fails with it. */
+  /** Converts an error to the status that fails a unary call or an entire stream. */
   public static StatusRuntimeException toStatus(FlotillaException refusal) {
     com.google.rpc.Status.Builder status =
         com.google.rpc.Status.newBuilder()
@@ -77,7 +77,7 @@ public final class StatusMapper {
     return StatusProto.toStatusRuntimeException(status.build());
   }
 
-  /** As it travels inside a stream. */
+  /** Converts an error to a message for use inside a stream. */
   public static Failure toFailure(FlotillaException refusal) {
     Failure.Builder failure =
         Failure.newBuilder()
@@ -108,9 +108,7 @@ public final class StatusMapper {
         failure.getRetryAfterMs() > 0 ? Duration.ofMillis(failure.getRetryAfterMs()) : null);
   }
 
-  /**
-   * Whatever went wrong, as a refusal. Faults of this node's own are logged here, and only here.
-   */
+  /** Converts any exception to a client error. Internal errors are logged here, and only here. */
   public static FlotillaException refusal(Throwable thrown) {
     Throwable cause = FlotillaException.unwrap(thrown);
     if (cause instanceof FlotillaException refusal) {
@@ -138,8 +136,9 @@ public final class StatusMapper {
   }
 
   /**
-   * The status with which another node, or the way to it, refused. Without details of ours it is
-   * NODE_UNREACHABLE only if the request cannot have left this node, else OUTCOME_UNKNOWN.
+   * Converts the status of a failed call to another node. Without Flotilla's error details, the
+   * reason is NODE_UNREACHABLE only if the request cannot have been sent. Otherwise it is
+   * OUTCOME_UNKNOWN.
    */
   public static FlotillaException fromPeer(Throwable thrown) {
     io.grpc.Status status = io.grpc.Status.fromThrowable(thrown);
@@ -155,7 +154,7 @@ public final class StatusMapper {
               neverConnected(status.getCause())
                   ? ErrorReason.ERROR_REASON_NODE_UNREACHABLE
                   : ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN;
-          // UNKNOWN: what grpc-java says of a call that was sent while its connection broke.
+          // grpc-java returns UNKNOWN for a call that was sent while its connection broke.
           case CANCELLED, UNKNOWN -> ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN;
           case DEADLINE_EXCEEDED -> ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED;
           default -> ErrorReason.ERROR_REASON_INTERNAL;
@@ -164,7 +163,7 @@ public final class StatusMapper {
         reason, "another node had to be asked and answered " + status.getCode() + ": " + said);
   }
 
-  /** Where the leader is, on the wire. */
+  /** Converts a leader's location to its wire format. */
   public static LeaderHint hint(Leader leader) {
     return LeaderHint.newBuilder()
         .setNodeId(leader.nodeId())
@@ -214,7 +213,7 @@ public final class StatusMapper {
     }
     int end = MESSAGE_BYTES_MAX;
     while ((bytes[end] & 0xC0) == 0x80) {
-      end--; // Not within a letter.
+      end--; // Do not cut inside a character.
     }
     return new String(bytes, 0, end, StandardCharsets.UTF_8) + "...";
   }

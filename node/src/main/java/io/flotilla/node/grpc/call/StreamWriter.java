@@ -11,9 +11,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one writer of a stream's answers. Writes while the transport is ready and keeps the rest, in
- * order; what it keeps is bounded by its owner, which stops reading requests while {@link #behind}.
- * Confined to the stream's serial executor.
+ * The only writer of a stream's responses. Writes while the transport is ready, and buffers the
+ * rest in order. Its owner bounds the buffer: it stops reading requests while {@link #behind} is
+ * true. Confined to the stream's serial executor.
  */
 public final class StreamWriter<T> {
 
@@ -30,7 +30,7 @@ public final class StreamWriter<T> {
   }
 
   /**
-   * Writes an answer whenever nothing was written for so long: proxies end streams that are silent.
+   * Sends a keepalive response after this much idle time, because proxies close idle streams.
    *
    * @param serial the stream's executor
    */
@@ -50,12 +50,12 @@ public final class StreamWriter<T> {
             1 + left / 1_000_000, serial, () -> fillSilence(silenceMax, serial, answer));
   }
 
-  /** Something could be written now without being kept. */
+  /** Whether a response could be written now without being queued. */
   public boolean ready() {
     return !ended && waiting.isEmpty() && observer.isReady();
   }
 
-  /** Answers wait for the transport. */
+  /** Whether responses are queued for the transport. */
   public boolean behind() {
     return !waiting.isEmpty();
   }
@@ -72,7 +72,7 @@ public final class StreamWriter<T> {
     drain();
   }
 
-  /** Writes what waits; called when the transport became ready. */
+  /** Writes queued responses. Called when the transport becomes ready. */
   public void drain() {
     while (!ended && !waiting.isEmpty() && observer.isReady()) {
       write(waiting.remove());
@@ -82,13 +82,13 @@ public final class StreamWriter<T> {
     }
   }
 
-  /** Ends the stream well, after what waits. */
+  /** Completes the stream normally, after the queued responses. */
   public void complete() {
     completeWhenEmpty = true;
     drain();
   }
 
-  /** Ends the stream with a refusal, after what waits. */
+  /** Ends the stream with an error, after the queued responses. */
   public void fail(Throwable thrown) {
     if (failure == null) {
       failure = thrown;
@@ -96,7 +96,7 @@ public final class StreamWriter<T> {
     complete();
   }
 
-  /** Ends the stream now: one last word, even to a transport that is not ready, and why. */
+  /** Ends the stream now with a last response and an error, even if the transport is not ready. */
   public void endWith(T last, FlotillaException why) {
     if (!ended) {
       failure = why;
@@ -106,7 +106,7 @@ public final class StreamWriter<T> {
     }
   }
 
-  /** The other side is gone: drops everything. */
+  /** Drops everything, because the peer has cancelled the stream. */
   public void cancelled() {
     ended = true;
     silence.cancel();

@@ -5,17 +5,17 @@ import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
 /**
- * Delays the events of a stream whose user is over its quota, and wakes the stream later. All else
- * on the stream must go on: acknowledgements, assignments, messages against silence. Never blocks.
+ * Delays the events of a stream whose user is over quota, and wakes the stream later. All other
+ * messages on the stream must continue: acknowledgements, assignments and heartbeats. Never blocks.
  * Confined to the stream's serial executor.
  */
 public final class Throttle {
 
-  /** For how many milliseconds the call that runs on this thread has to wait. */
+  /** The quota delay of this thread's call, in milliseconds. */
   public static final Context.Key<LongSupplier> DELAY_MS =
       Context.keyWithDefault("flotilla-delay-ms", () -> 0);
 
-  /** Then the stream asks again: the quota may have been raised. */
+  /** After this time the stream checks again, since the quota may have been raised. */
   private static final long SLEEP_MS_MAX = 250;
 
   private final LongSupplier delayMs = DELAY_MS.get();
@@ -23,7 +23,7 @@ public final class Throttle {
   private final Runnable wake;
   private boolean sleeping;
 
-  /** For the call that runs on this thread. */
+  /** Creates the throttle for this thread's call. */
   public Throttle(Executor serial, Runnable wake) {
     this.serial = serial;
     this.wake = wake;

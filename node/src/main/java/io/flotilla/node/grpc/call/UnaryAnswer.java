@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
-/** Answers unary calls from futures, with an error if the result is not known by the deadline. */
+/** Completes unary calls from futures, with an error if the result is not known by the deadline. */
 public final class UnaryAnswer {
 
   private UnaryAnswer() {}

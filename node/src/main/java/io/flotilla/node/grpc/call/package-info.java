@@ -1,6 +1,6 @@
 /**
- * What all calls share: errors as statuses, deadlines, threads, flow control, time. Imported by the
- * services beside it. Layer 5.
+ * Code that all calls share: error statuses, deadlines, threads, flow control and time. Imported by
+ * the services in the sibling packages. Layer 5.
  */
 @NullMarked
 package io.flotilla.node.grpc.call;

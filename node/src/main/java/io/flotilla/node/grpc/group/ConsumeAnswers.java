@@ -15,7 +15,7 @@ import io.flotilla.proto.v1.Revoked;
 import io.flotilla.proto.v1.TopicPartition;
 import java.util.List;
 
-/** Builds the messages that a member of a consumer group is sent. Stateless. */
+/** Builds the messages that are sent to a member of a consumer group. Stateless. */
 final class ConsumeAnswers {
 
   private ConsumeAnswers() {}

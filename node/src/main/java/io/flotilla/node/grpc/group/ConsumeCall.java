@@ -31,11 +31,11 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member's Consume stream: passes its requests to its session and its partitions, and their
- * responses back. Delivers while the transport is ready and the member acknowledges, so a slow
- * member costs one read a partition and what it was granted. Told to go away, it delivers no more,
- * and ends when all that it delivered is acknowledged, or the grace is over. Everything runs on its
- * serial executor; it has no thread of its own.
+ * A member's Consume stream: passes its requests to its session and its partitions, and returns
+ * their responses. Delivers while the transport is ready and the member acknowledges. So only one
+ * read per partition and the read-ahead are buffered for a slow member. After GoAway, it stops
+ * delivering, and ends once all delivered events are acknowledged or the grace period ends. Runs
+ * entirely on its serial executor; it has no thread of its own.
  */
 final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartitions.Listener {
 
@@ -58,7 +58,7 @@ final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartiti
   private boolean leaves;
   private boolean finishing;
   private Alarm grace = () -> {};
-  private @Nullable FlotillaException ending; // it was told to go away: what it ends with
+  private @Nullable FlotillaException ending; // after GoAway: the error that ends the stream
 
   ConsumeCall(
       GroupContext context, String host, ServerCallStreamObserver<ConsumeResponse> observer) {
@@ -99,7 +99,7 @@ final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartiti
     serial.execute(this::cancelled);
   }
 
-  /** The member says no more: it leaves, unless its instance id is to keep its place. */
+  /** The member has half-closed the stream. It leaves the group unless it has an instance id. */
   @Override
   public void onCompleted() {
     serial.execute(
@@ -179,7 +179,7 @@ final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartiti
                 serial);
   }
 
-  /** What the coordinator says. */
+  /** Handles the messages from the coordinator. */
   private final class SessionNews implements MemberSession.Listener {
     @Override
     public void joined(SessionJoined as) {
@@ -205,7 +205,7 @@ final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartiti
       JoinGroup wanted = join;
       boolean fenced = why.reason() == ErrorReason.ERROR_REASON_MEMBER_FENCED;
       if (!told && fenced && wanted != null && !wanted.getSessionToken().isEmpty()) {
-        enter(wanted.toBuilder().clearSessionToken().build()); // What it would resume is over.
+        enter(wanted.toBuilder().clearSessionToken().build()); // The old session has ended.
       } else {
         fail(why);
       }
@@ -251,7 +251,7 @@ final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartiti
       }
       return;
     }
-    // Once full it is filled up again from half on, not event by event.
+    // Once the limit is reached, delivery resumes at half the limit, not event by event.
     full = mine.unacked() >= unackedMax || (full && mine.unacked() > unackedMax / 2);
     for (int i = 0; i < CHUNKS_A_TURN && writer.ready() && !full && throttle.allows(); i++) {
       HeldPartitions.Taken taken = mine.next(TopicReader.READ_BYTES, unackedMax - mine.unacked());
@@ -295,15 +295,15 @@ final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartiti
     pump();
   }
 
-  /** Coordinators may be silent: the member is told why before its connection is cut. */
+  /** The coordinator may not respond, so the member gets the error before its connection is cut. */
   private void graceIsOver(FlotillaException why) {
     grace = CallThreads.after(OpenStreams.END_MAX.toMillis(), serial, () -> fail(why));
     finishInOrder();
   }
 
   /**
-   * A member to whom events are delivered leaves the group, so that its partitions go on elsewhere
-   * at once; one that fetches by itself resumes, and one with an instance id finds its place again.
+   * A member that has events pushed to it leaves the group, so its partitions are reassigned
+   * immediately. A member that fetches events itself, or has an instance id, resumes later.
    */
   private void finishInOrder() {
     if (!writer.ended() && !finishing && join != null) {
@@ -311,7 +311,7 @@ final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartiti
     }
   }
 
-  /** Commits what was acknowledged, then leaves or not. */
+  /** Commits the acknowledged events, then leaves the group if requested. */
   private void finish(boolean leavesGroup) {
     MemberPartitions mine = partitions;
     finishing = true;
@@ -369,7 +369,7 @@ final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartiti
     MemberSession open = session;
     if (leaves && open != null) {
       letGo();
-      open.leave(() -> {}); // What it said counts, though it does not wait.
+      open.leave(() -> {}); // The member still leaves, although it no longer waits.
     } else {
       end();
     }

@@ -19,8 +19,8 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
 /**
- * gRPC service through which other nodes reach the coordinators on this node. Runs on flotilla-
- * call; thread-safe.
+ * gRPC service through which other nodes reach the coordinators on this node. Runs on
+ * flotilla-call; thread-safe.
  */
 public final class CoordinatorService extends CoordinatorServiceGrpc.CoordinatorServiceImplBase {
 

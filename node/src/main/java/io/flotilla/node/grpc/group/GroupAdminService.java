@@ -65,7 +65,7 @@ public final class GroupAdminService extends GroupAdminServiceGrpc.GroupAdminSer
     UnaryAnswer.answer(observer, visible.thenApply(all -> page(all, size)), scope, threads);
   }
 
-  /** The next groups that the caller may describe, by name. */
+  /** The next groups that the caller may describe, sorted by name. */
   private CompletableFuture<List<ConsumerGroup>> visible(
       String prefix, String after, int count, List<ConsumerGroup> visible, CallScope scope) {
     return next(prefix, after, count, scope)

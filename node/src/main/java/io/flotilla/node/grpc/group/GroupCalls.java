@@ -27,7 +27,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * Calls the leaders of coordinators, with retries until the deadline. Thread-safe; no thread waits.
+ * Sends requests to the leader of a group coordinator, with retries until the deadline.
+ * Thread-safe; non-blocking.
  */
 public final class GroupCalls {
 
@@ -41,7 +42,7 @@ public final class GroupCalls {
     this.executor = executor;
   }
 
-  /** Runs a command that may be repeated. */
+  /** Runs an idempotent command. */
   CompletableFuture<ConsumerGroupOutcome> propose(ConsumerGroupCommand command, CallScope scope) {
     ProposeGroupRequest request =
         ProposeGroupRequest.newBuilder().setCommand(command.toByteString()).build();
@@ -57,7 +58,7 @@ public final class GroupCalls {
     }
   }
 
-  /** Makes the group if there is none; GROUP_NOT_EMPTY while it has members. */
+  /** Creates the consumer group if needed. Fails with GROUP_NOT_EMPTY while it has members. */
   CompletableFuture<ConsumerGroupOutcome> open(String group, CallScope scope) {
     ConsumerGroupCommand command =
         ConsumerGroupCommand.newBuilder()
@@ -67,12 +68,12 @@ public final class GroupCalls {
     return make(group, scope).thenCompose(made -> propose(command, scope));
   }
 
-  /** Makes the coordinator of a consumer group, if there is none. */
+  /** Creates the coordinator of a consumer group, if it does not exist. */
   private CompletableFuture<Void> make(String group, CallScope scope) {
     return new Retrying(scope, true, executor).run(() -> routes.make(group));
   }
 
-  /** A consumer group; GROUP_NOT_FOUND when there is none. */
+  /** Reads a consumer group. Fails with GROUP_NOT_FOUND if it does not exist. */
   CompletableFuture<GroupSnapshot> read(String group, boolean members, CallScope scope) {
     return read(
             ReadGroupsRequest.newBuilder()
@@ -95,7 +96,7 @@ public final class GroupCalls {
         ErrorReason.ERROR_REASON_GROUP_NOT_FOUND, "there is no consumer group \"" + group + "\"");
   }
 
-  /** Consumer groups of a coordinator, by name. */
+  /** Reads the consumer groups of a coordinator, sorted by name. */
   CompletableFuture<List<GroupSnapshot>> read(ReadGroupsRequest request, CallScope scope) {
     return routes
         .isMade(request.getCoordinator())
@@ -107,7 +108,7 @@ public final class GroupCalls {
                     : CompletableFuture.completedFuture(List.of()));
   }
 
-  /** The node that leads a coordinator, as far as this one knows; 0 = none known. */
+  /** The last known leader of a coordinator; 0 if unknown. */
   int leaderOf(long coordinator) {
     Route route = routes.leaderOf(coordinator);
     if (route instanceof Route.Here) {

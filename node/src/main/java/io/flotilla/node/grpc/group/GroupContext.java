@@ -8,7 +8,7 @@ import io.flotilla.node.router.CoordinatorRoutes;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.Traces;
 
-/** What every member's stream needs of its node. Immutable. */
+/** The node's components that every member's stream needs. Immutable. */
 public record GroupContext(
     Router router,
     CoordinatorRoutes routes,

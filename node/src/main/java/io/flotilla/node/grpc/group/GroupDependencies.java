@@ -9,11 +9,11 @@ import java.time.Duration;
 /**
  * Dependencies of the consumer-group services. Immutable.
  *
- * @param coordinators those on this node
- * @param routes the way to those elsewhere
- * @param partitions those on this node
- * @param offsetRetention how long offsets stay that nobody asks for
- * @param time what offsets are forgotten by
+ * @param coordinators the coordinators on this node
+ * @param routes the routes to coordinators on other nodes
+ * @param partitions the partitions on this node
+ * @param offsetRetention how long unused offsets are kept
+ * @param time the clock for the expiry of offsets
  */
 public record GroupDependencies(
     CoordinatorSet coordinators,

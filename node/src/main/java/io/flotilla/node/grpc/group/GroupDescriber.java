@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /** Describes consumer groups from the state of their coordinators and partitions. Thread-safe. */
 final class GroupDescriber {
 
-  /** What partitions without a leader hold up a description. */
+  /** The longest time that partitions without a leader can delay a description. */
   private static final Duration GLANCE_MAX = Duration.ofSeconds(3);
 
   private final Router router;
@@ -53,7 +53,7 @@ final class GroupDescriber {
     this.committedOffsets = committedOffsets;
   }
 
-  /** Without members and partitions. */
+  /** Describes a group without its members and partitions. */
   ConsumerGroup brief(GroupSnapshot snapshot) {
     return builder(snapshot, state(snapshot)).build();
   }
@@ -77,7 +77,9 @@ final class GroupDescriber {
         .setCoordinatorNode(calls.leaderOf(Coordinators.of(state.getName())));
   }
 
-  /** With members and partitions; GROUP_NOT_FOUND when there is none. */
+  /**
+   * Describes a group with its members and partitions. Fails with GROUP_NOT_FOUND if it is absent.
+   */
   CompletableFuture<ConsumerGroup> describe(String group, CallScope scope) {
     return calls
         .read(group, true, scope)
@@ -97,7 +99,7 @@ final class GroupDescriber {
             });
   }
 
-  /** Without the topics that the caller may not describe. */
+  /** Removes the topics that the caller may not describe. */
   private static ConsumerGroup visible(ConsumerGroup group, Caller caller) {
     Predicate<String> seen =
         topic -> caller.may(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, topic);

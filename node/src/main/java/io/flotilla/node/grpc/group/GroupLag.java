@@ -8,21 +8,21 @@ import io.flotilla.proto.v1.GroupPartition;
 import io.flotilla.proto.v1.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-/** How far behind a consumer group is in a partition, in events and in time. Stateless. */
+/** The lag of a consumer group in a partition, in events and in time. Stateless. */
 final class GroupLag {
 
   private static final double MS_A_SECOND = 1_000;
 
-  /** Rates over less than this say nothing. */
+  /** A rate over a shorter time is not meaningful. */
   private static final long RATE_MS_MIN = 1_000;
 
   private GroupLag() {}
 
   /**
-   * What is told of a partition.
+   * Describes a group's progress in one partition.
    *
-   * @param owner the member that has it; null = none
-   * @param unread the group has members, and none reads the topic
+   * @param owner the member that owns the partition; null if none
+   * @param unread whether the group has members, but none of them reads the topic
    */
   static GroupPartition partition(
       TopicPartition name, @Nullable String owner, boolean unread, OffsetSnapshot snapshot) {
@@ -58,7 +58,7 @@ final class GroupLag {
     if (told.getUnread()) {
       return;
     }
-    // What was trimmed or compacted away cannot be processed any more.
+    // Events that were trimmed or removed by compaction can no longer be processed.
     long next =
         Math.max(
             snapshot.hasWaitingOffset() ? snapshot.getWaitingOffset() : committed.getOffset(),

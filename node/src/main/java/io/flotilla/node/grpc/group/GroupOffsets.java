@@ -35,20 +35,20 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls the leaders of partitions about committed offsets, locally or with one call for each node.
- * It retries until the deadline, since all commands are idempotent. What one of them is refused
- * with fails no other. Thread-safe; no thread waits.
+ * Sends requests about committed offsets to the partition leaders, locally or with one call per
+ * node. Retries until the deadline, since all commands are idempotent. Each command fails
+ * independently of the others. Thread-safe; non-blocking.
  */
 public final class GroupOffsets {
 
   /**
    * A command for the leader of a partition.
    *
-   * @param initial of a claim: where to begin when there is no committed offset; else null
+   * @param initial for a claim, the start position if there is no committed offset; otherwise null
    */
   record OffsetUpdate(PartitionId id, OffsetCommand command, @Nullable Position initial) {}
 
-  /** What came of it: an outcome or a failure. */
+  /** The result of a command: an outcome or a failure. */
   record Result(@Nullable AppendOutcome outcome, @Nullable FlotillaException failure) {
 
     static Result of(@Nullable AppendOutcome outcome, @Nullable Throwable fault) {
@@ -57,20 +57,20 @@ public final class GroupOffsets {
           : new Result(null, StatusMapper.refusal(fault));
     }
 
-    /** Throws why it was refused, if it was. */
+    /** Throws the failure, if there is one. */
     void demand() {
       if (failure != null) {
         throw failure;
       }
     }
 
-    /** It is definite: asking again would answer the same. */
+    /** Whether the result is final, so that a retry would return the same. */
     boolean isFinal() {
       return failure == null || ErrorCatalogue.retry(failure.reason()) == Retry.RETRY_NEVER;
     }
   }
 
-  /** A node that hangs holds up what others could answer no longer than this. */
+  /** The timeout of one attempt. It limits how long a hung node delays the request. */
   private static final Duration ATTEMPT_MAX = Duration.ofSeconds(3);
 
   private final Router router;
@@ -143,13 +143,13 @@ public final class GroupOffsets {
     }
   }
 
-  /** CommittedOffsets of a consumer group, linearizable; those that cannot be told say why. */
+  /** A linearizable read of a group's committed offsets. An unreadable one has an error instead. */
   CompletableFuture<Map<PartitionId, OffsetSnapshot>> read(
       String group, long bornGeneration, Collection<PartitionId> ids, CallScope scope) {
     return read(group, bornGeneration, ids, true, scope);
   }
 
-  /** The same, as the leaders have applied them, without asking a majority. */
+  /** Like {@link #read}, but returns the leaders' applied state without a majority check. */
   CompletableFuture<Map<PartitionId, OffsetSnapshot>> glance(
       String group, long bornGeneration, Collection<PartitionId> ids, CallScope scope) {
     return read(group, bornGeneration, ids, false, scope);
@@ -204,10 +204,10 @@ public final class GroupOffsets {
   }
 
   /**
-   * Asks for each partition until the answer is definite or the time is over.
+   * Retries each partition until its result is final or the deadline has passed.
    *
-   * @param here asks a partition that is led here
-   * @param there asks another node for some
+   * @param here the request for a partition that this node leads
+   * @param there the request to another node for several partitions
    */
   private <T> CompletableFuture<Map<PartitionId, T>> ask(
       Collection<PartitionId> ids,

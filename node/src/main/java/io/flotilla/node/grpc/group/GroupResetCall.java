@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Resets the offsets of a consumer group that has no members. A group that does not exist is
- * created. First a new generation begins, so that nothing that an old member still commits can undo
- * it; every reset is in the log of the node that did it and in the committed offset itself.
+ * created. A new generation starts first, so that a late commit of an old member cannot undo the
+ * reset. Every reset is logged by the node that runs it, and recorded in the committed offset.
  * Thread-safe.
  */
 final class GroupResetCall {

@@ -21,9 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes what a consumer group has committed in one topic, which none of its members reads. The
- * coordinator refuses first; whoever begins to read afterwards has a higher generation, in which
- * nothing is deleted. Thread-safe.
+ * Deletes a consumer group's committed offsets in one topic. The coordinator first rejects the
+ * request if a member reads the topic. A member that starts reading later has a higher generation,
+ * whose offsets are not deleted. Thread-safe.
  */
 final class GroupTopicDelete {
 

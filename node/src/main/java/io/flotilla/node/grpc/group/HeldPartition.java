@@ -49,17 +49,17 @@ final class HeldPartition {
     return topic;
   }
 
-  /** The generation in which it became the member's. */
+  /** The generation in which the partition was assigned to the member. */
   long generation() {
     return assigned.getGeneration();
   }
 
-  /** It appeared after its group began to read the topic. */
+  /** Whether the partition was added after the group began to read the topic. */
   boolean discovered() {
     return assigned.getDiscovered();
   }
 
-  /** It was to be let go already when it came here: its member resumed. */
+  /** Whether the partition was already being revoked when the member resumed on this node. */
   boolean wasRevoked() {
     return assigned.getRevoking();
   }
@@ -72,7 +72,7 @@ final class HeldPartition {
         .build();
   }
 
-  /** Its committed offset is the member's now. */
+  /** Whether the claim has succeeded, so that the member may commit offsets. */
   boolean claimed() {
     return claimed;
   }
@@ -82,13 +82,13 @@ final class HeldPartition {
     delivered = startOffset;
   }
 
-  /** Delivers from here on. */
+  /** Starts delivering events from this source. */
   void source(EventSource from) {
     closeSource();
     source = from;
   }
 
-  /** Where it goes on. */
+  /** The offset at which delivery continues. */
   long position() {
     return delivered;
   }
@@ -97,7 +97,7 @@ final class HeldPartition {
     return revoking;
   }
 
-  /** Nothing more is delivered. The alarm takes the place of the last one; null: no limit. */
+  /** Stops delivery. The alarm replaces the previous one; null means no time limit. */
   void revoke(@Nullable Alarm alarm) {
     Alarm before = deadline;
     if (before != null) {
@@ -108,18 +108,18 @@ final class HeldPartition {
     closeSource();
   }
 
-  /** The member has let it go. */
+  /** Records that the member has asked to release the partition. */
   void wantRelease() {
     releaseWanted = true;
   }
 
-  /** Nothing stands against letting it go. */
+  /** Whether the partition is revoked, the member is done with it, and no commit is pending. */
   boolean releasable(boolean delivers) {
     boolean done = releaseWanted || (delivers && unacked.isEmpty());
     return revoking && done && !committing && toCommit == NOTHING;
   }
 
-  /** The next events; empty when there are none, or it is not being delivered. */
+  /** The next events; null if there are none, or if delivery has stopped. */
   @Nullable EventChunk next(int bytesMax, long eventsMax) {
     EventSource from = source;
     EventChunk chunk = from == null ? null : from.next(bytesMax, eventsMax);
@@ -139,9 +139,9 @@ final class HeldPartition {
   }
 
   /**
-   * An event and all before it were processed; answers how many of those had been delivered.
+   * Acknowledges an event and all earlier ones. Returns how many delivered events that covers.
    *
-   * @param delivers events are delivered, so nothing else can have been processed
+   * @param delivers whether the node pushes events; only delivered offsets are valid then
    */
   int ack(long offset, boolean delivers) {
     if (offset < 0 || (delivers && offset >= delivered)) {
@@ -156,7 +156,7 @@ final class HeldPartition {
     return acked;
   }
 
-  /** There is something to commit, and no commit in flight. */
+  /** Whether there is an offset to commit, and no commit is in flight. */
   boolean commitDue() {
     return !committing && toCommit != NOTHING;
   }
@@ -166,7 +166,7 @@ final class HeldPartition {
     return lastCommitNanos;
   }
 
-  /** The offset to commit now. */
+  /** Marks a commit as in flight, and returns the offset to commit. */
   long beginCommit(long nanos) {
     committing = true;
     lastCommitNanos = nanos;
@@ -183,7 +183,7 @@ final class HeldPartition {
     return !committing && toCommit == NOTHING;
   }
 
-  /** Lets go; answers how many delivered events nobody will acknowledge here any more. */
+  /** Closes the partition. Returns the number of delivered events that remain unacknowledged. */
   int close() {
     closeSource();
     Alarm alarm = deadline;

@@ -9,15 +9,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member's assigned partitions on this node, served round-robin, and its count of unacknowledged
- * events. Confined to the member's serial executor.
+ * A member's assigned partitions on this node, served round-robin, and the member's count of
+ * unacknowledged events. Confined to the member's serial executor.
  */
 final class HeldPartitions {
 
-  /** Events and where they are from. */
+  /** Events and the partition that they come from. */
   record Taken(HeldPartition from, EventChunk chunk) {}
 
-  /** Read ahead for a member, over all its partitions, and the least for one of them. */
+  /** The read-ahead buffer for all of a member's partitions, and the minimum for one partition. */
   private static final int BUFFER_BYTES = 1 << 20;
 
   private static final int BUFFER_BYTES_MIN = 16 << 10;
@@ -35,7 +35,7 @@ final class HeldPartitions {
     return held.get(id);
   }
 
-  /** It is still held as it was. */
+  /** Whether this same instance is still held. */
   boolean has(HeldPartition one) {
     HeldPartition now = held.get(one.id());
     return now != null && now.equals(one);
@@ -61,19 +61,19 @@ final class HeldPartitions {
     turns = List.copyOf(held.values());
   }
 
-  /** So many delivered events were acknowledged. */
+  /** Records that this many delivered events were acknowledged. */
   void acked(int events) {
     unacked -= events;
   }
 
-  /** Delivered and not yet acknowledged. */
+  /** The number of events that were delivered and not yet acknowledged. */
   long unacked() {
     return unacked;
   }
 
-  /** The next events of the next partition that has some; null when none has. */
+  /** The next events of the next partition that has any; null if none has. */
   @Nullable Taken next(int bytesMax, long eventsMax) {
-    for (int i = turns.size(); i > 0 && !turns.isEmpty(); i--) { // One may be lost by looking.
+    for (int i = turns.size(); i > 0 && !turns.isEmpty(); i--) { // Polling may remove a partition.
       turn = (turn + 1) % turns.size();
       HeldPartition one = turns.get(turn);
       EventChunk chunk = one.next(bytesMax, eventsMax);
@@ -95,7 +95,7 @@ final class HeldPartitions {
     turns = List.of();
   }
 
-  /** What is read ahead of a partition whose member has so many. */
+  /** The read-ahead size per partition, for a member with this many partitions. */
   static int readAheadBytes(int partitions) {
     return Math.max(BUFFER_BYTES_MIN, BUFFER_BYTES / Math.max(1, partitions));
   }

@@ -28,7 +28,7 @@ final class JoinChecks {
 
   private JoinChecks() {}
 
-  /** The name of a consumer group. */
+  /** Validates the name of a consumer group. */
   static void group(String name) {
     if (!GROUP.matcher(name).matches()) {
       throw FlotillaException.invalid("group \"" + name + "\" must match [a-zA-Z0-9._-]{1,200}");
@@ -96,7 +96,7 @@ final class JoinChecks {
     }
   }
 
-  /** The member that a checked join makes. */
+  /** Builds the member from a validated join request. */
   static JoinMember member(JoinGroup join, String host) {
     boolean fresh = join.getSessionToken().isEmpty();
     int timeout = join.getInstanceId().isEmpty() ? SESSION_MS_DEFAULT : STATIC_SESSION_MS_DEFAULT;

@@ -30,7 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * CommittedOffsets of the partitions that are led here, for this node and for others. Thread-safe.
+ * Serves local and remote requests for the committed offsets of the partitions that this node
+ * leads. Thread-safe.
  */
 public final class LocalOffsets {
 
@@ -41,7 +42,7 @@ public final class LocalOffsets {
   private final Time time;
 
   /**
-   * @param executor may read the store
+   * @param executor runs reads of the store
    */
   public LocalOffsets(Router router, Executor executor, Time time) {
     this.router = router;
@@ -85,7 +86,7 @@ public final class LocalOffsets {
     };
   }
 
-  /** What another node asks for. */
+  /** Handles an update request from another node. */
   public CompletableFuture<UpdateOffsetsResponse> update(UpdateOffsetsRequest request) {
     List<CompletableFuture<OffsetResult>> results = new ArrayList<>();
     for (var wire : request.getUpdatesList()) {
@@ -144,7 +145,7 @@ public final class LocalOffsets {
         : OffsetResult.newBuilder().setOutcome(outcome.toByteString()).build();
   }
 
-  /** What another node asks for. */
+  /** Handles a read request from another node. */
   public CompletableFuture<ReadOffsetsResponse> read(ReadOffsetsRequest request) {
     List<CompletableFuture<OffsetSnapshot>> snapshots = new ArrayList<>();
     for (long id : request.getPartitionIdsList()) {
@@ -194,7 +195,9 @@ public final class LocalOffsets {
     return snapshot.build();
   }
 
-  /** The lag is not worth a refusal: it is told by offsets alone when the event cannot be read. */
+  /**
+   * If the event cannot be read, the call does not fail. The lag is then reported in offsets only.
+   */
   private static void waiting(Partition partition, long offset, OffsetSnapshot.Builder snapshot) {
     try {
       Waiting waiting = partition.committedOffsets().waitingFrom(offset);
@@ -202,7 +205,7 @@ public final class LocalOffsets {
           .setWaitingOffset(Math.min(waiting.offset(), snapshot.getEndOffset()))
           .setOldestUnprocessedUnixMs(waiting.appendMs());
     } catch (FlotillaException e) {
-      LOG.warn("age of offset {} of partition {} unknown", offset, partition.id(), e);
+      LOG.warn("could not read the age of offset {} of partition {}", offset, partition.id(), e);
     }
   }
 }

@@ -10,17 +10,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Claims the committed offsets of partitions that were newly assigned to a member. Confined to the
- * member's serial executor.
+ * Claims the partitions that were newly assigned to a member. A claim fences the commits of earlier
+ * owners. Confined to the member's serial executor.
  */
 final class MemberClaims {
 
   private static final Logger LOG = LoggerFactory.getLogger(MemberClaims.class);
 
   /**
-   * What became of a claim.
+   * The result of a claim.
    *
-   * @param told what the member is told; null when it must be claimed again
+   * @param told the assignment to send to the member; null if the partition must be claimed again
    */
   record Claimed(HeldPartition partition, @Nullable AssignedPartition told) {}
 
@@ -48,7 +48,7 @@ final class MemberClaims {
       LOG.info(
           "could not claim a partition; retrying partition={}: {}",
           one.id(),
-          result == null ? "nobody was asked in time" : result.failure());
+          result == null ? "timed out before the request was sent" : result.failure());
       return new Claimed(one, null);
     }
     long start = outcome.getCommittedOffset().getOffset();

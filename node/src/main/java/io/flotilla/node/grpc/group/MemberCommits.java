@@ -14,19 +14,19 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Commits of a member's partitions: one a partition is in flight, and not too soon after the last;
- * what is acknowledged meanwhile goes together in the next one. Confined to the member's serial
- * executor.
+ * Commits the offsets of a member's partitions. Each partition has at most one commit in flight,
+ * and a minimum interval between commits. Acknowledgements that arrive meanwhile are combined in
+ * the next commit. Confined to the member's serial executor.
  */
 final class MemberCommits {
 
-  /** A commit costs an entry of the partition's Raft group: no more than one in this time. */
+  /** A commit costs an entry in the partition's Raft group, so at most one is sent in this time. */
   private static final Duration PACE = Duration.ofMillis(100);
 
   /**
-   * What became of a commit.
+   * The result of a commit.
    *
-   * @param fenced the partition is no longer the member's
+   * @param fenced the member no longer owns the partition
    */
   record Committed(HeldPartition partition, CommitResult result, boolean fenced) {}
 
@@ -45,8 +45,9 @@ final class MemberCommits {
   }
 
   /**
-   * Commits what the partitions have to commit: at once what has not been committed for a while, or
-   * is being revoked, or when the member finishes; the rest a little later.
+   * Commits the partitions' pending offsets. A commit is sent immediately if the partition had none
+   * recently, if it is being revoked, or if the member is finishing. The others are delayed
+   * briefly.
    */
   void commit(Collection<HeldPartition> due) {
     long nanos = System.nanoTime();
@@ -80,7 +81,7 @@ final class MemberCommits {
     commit(due);
   }
 
-  /** From now on nothing waits. */
+  /** Commits now, and delays no later commit. */
   void hurry(Collection<HeldPartition> all) {
     hurries = true;
     commit(all);

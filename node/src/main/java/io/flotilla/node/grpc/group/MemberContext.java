@@ -10,27 +10,29 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * What the partitions of a member need of the node that serves the member. Used, and calls back, on
- * the member's serial executor.
+ * The operations that a member's partitions need from the node that serves the member. Calls and
+ * callbacks run on the member's serial executor.
  */
 interface MemberContext {
 
-  /** Throws when the topic is not known here yet, or no more. */
+  /** Throws if this node does not know the topic yet, or if it was deleted. */
   TopicInfo topic(String name, long topicId);
 
-  /** Has the leaders of partitions claim or commit offsets; tells what came of each. */
+  /** Sends claims or commits to the partition leaders, and passes each result to the listener. */
   void update(
       List<GroupOffsets.OffsetUpdate> updates,
       Consumer<Map<PartitionId, GroupOffsets.Result>> listener);
 
   /**
-   * Reads a partition from its position on.
+   * Reads a partition from its current position.
    *
-   * @param onEnd hears why it cannot go on
+   * @param onEnd receives the error that ends the read
    */
   EventSource read(HeldPartition partition, int aheadBytes, Consumer<FlotillaException> onEnd);
 
-  /** Tells the coordinator that the member has let a partition go, by model.PartitionId. */
+  /**
+   * Notifies the coordinator that the member released a partition. The id is a model.PartitionId.
+   */
   void release(long partitionId, long generation);
 
   Alarm after(long ms, Runnable task);

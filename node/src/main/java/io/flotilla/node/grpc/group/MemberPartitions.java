@@ -35,7 +35,7 @@ final class MemberPartitions {
   private static final Logger LOG = LoggerFactory.getLogger(MemberPartitions.class);
   private static final GrowingPause PAUSE = new GrowingPause(100, 500);
 
-  /** What the member is told, on the serial executor. */
+  /** Receives the notifications for the member, on the serial executor. */
   interface Listener {
     void assigned(long generation, List<AssignedPartition> partitions);
 
@@ -54,7 +54,7 @@ final class MemberPartitions {
   private final MemberClaims claims;
   private final MemberCommits commits;
   private final HeldPartitions held = new HeldPartitions();
-  private final Map<PartitionId, Long> dead = new HashMap<>(); // lost here, by generation
+  private final Map<PartitionId, Long> dead = new HashMap<>(); // lost here, with their generation
   private SessionAssignment latest = SessionAssignment.getDefaultInstance();
   private int retries; // since the latest assignment
   private boolean told;
@@ -81,12 +81,12 @@ final class MemberPartitions {
     return !join.getAssignmentsOnly();
   }
 
-  /** The generation with which the group began. */
+  /** Sets the generation in which the group was created. */
   void born(long generation) {
     commands.born(generation);
   }
 
-  /** Everything that the member has now. */
+  /** Applies the member's complete current assignment. */
   void assigned(SessionAssignment assignment) {
     latest = assignment;
     retries = 0;
@@ -142,7 +142,7 @@ final class MemberPartitions {
       held.add(one);
       fresh.add(one);
     } catch (FlotillaException e) {
-      // Not heard of yet, or no more: then the coordinator will say so.
+      // The topic is not known here yet, or was deleted. The coordinator will report a deletion.
       LOG.info("could not take over a partition; retrying partition={}: {}", id, e.getMessage());
       late = true;
     }
@@ -243,7 +243,7 @@ final class MemberPartitions {
     which.forEach(this::letGo);
   }
 
-  /** Also begins its time anew, if the member has set a limit. */
+  /** Revokes a partition, and restarts its revoke timeout if the member has set one. */
   private void revoke(HeldPartition one) {
     int withinMs = join.getRevokeTimeoutMs();
     one.revoke(withinMs == 0 ? null : context.after(withinMs, () -> expired(one)));
@@ -256,7 +256,7 @@ final class MemberPartitions {
     }
   }
 
-  /** Lets a revoked partition go, if nothing stands against it; one never claimed at once. */
+  /** Releases a revoked partition if it is ready for that. An unclaimed one is always ready. */
   private void letGo(HeldPartition one) {
     if (held.has(one) && (one.releasable(delivers()) || !one.claimed())) {
       held.drop(one);
@@ -264,7 +264,7 @@ final class MemberPartitions {
     }
   }
 
-  /** The member lets go of what was revoked. */
+  /** Handles the member's request to release revoked partitions. */
   void release(List<TopicPartition> which) {
     for (TopicPartition name : which) {
       HeldPartition one = held.find(name.getTopic(), name.getPartition());
@@ -282,7 +282,7 @@ final class MemberPartitions {
     }
   }
 
-  /** Events were processed. */
+  /** Handles the member's acknowledgements of processed events. */
   void ack(List<EventPosition> processed) {
     List<CommitResult> refused = new ArrayList<>();
     List<HeldPartition> due = new ArrayList<>();
@@ -295,7 +295,7 @@ final class MemberPartitions {
         held.acked(one.ack(event.getOffset(), delivers()));
         due.add(one);
         if (one.revoking()) {
-          revoke(one); // It works on.
+          revoke(one); // The member makes progress, so restart its timeout.
         }
       } catch (FlotillaException why) {
         refused.add(
@@ -313,7 +313,7 @@ final class MemberPartitions {
     pump.run();
   }
 
-  /** Commits came back, well or not. */
+  /** Handles the results of commits, successful or not. */
   private void committed(List<MemberCommits.Committed> commits) {
     if (closed) {
       return;
@@ -331,12 +331,12 @@ final class MemberPartitions {
     commits.forEach(commit -> letGo(commit.partition()));
   }
 
-  /** Delivered and not yet acknowledged. */
+  /** The number of events that were delivered and not yet acknowledged. */
   long unacked() {
     return held.unacked();
   }
 
-  /** The next events of the next partition that has some; null when none has. */
+  /** The next events of the next partition that has any; null if none has. */
   HeldPartitions.@Nullable Taken next(int bytesMax, long eventsMax) {
     return held.next(bytesMax, eventsMax);
   }
@@ -345,20 +345,20 @@ final class MemberPartitions {
     return held.mayHaveMore();
   }
 
-  /** Nothing more is delivered; otherwise all goes on. */
+  /** Stops delivering events. Everything else continues. */
   void deliverNoMore() {
     quiet = true;
     held.all().forEach(HeldPartition::closeSource);
   }
 
-  /** Delivers nothing more, and follows no assignment; what is acknowledged is still committed. */
+  /** Stops delivery and ignores further assignments. Acknowledged events are still committed. */
   void stop() {
     deliverNoMore();
     stopped = true;
     commits.hurry(List.copyOf(held.all()));
   }
 
-  /** Nothing is being committed. */
+  /** Whether no commit is in progress. */
   boolean idle() {
     return held.all().stream().allMatch(HeldPartition::idle);
   }

@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The stream from the node that serves a member to the member's coordinator. If the stream breaks
- * or the coordinator's leader changes, it connects again with the same session token, and sends
- * what is pending: released partitions, or that the member leaves. Confined to the member's serial
- * executor.
+ * or the coordinator's leader changes, it reconnects with the same session token. It then sends the
+ * pending messages: released partitions, or the member's leave request. Confined to the member's
+ * serial executor.
  */
 final class MemberSession {
 
@@ -43,15 +43,15 @@ final class MemberSession {
   /** How long a request to leave is retried. If it fails, the member's session times out. */
   private static final long LEAVE_MS_MAX = 30_000;
 
-  /** What a member's node hears, on the serial executor. */
+  /** Receives the session's notifications on the member's node, on the serial executor. */
   interface Listener {
-    /** The first time, and after each change of the coordinator's leader. */
+    /** Called on the first join, and after each change of the coordinator's leader. */
     void joined(SessionJoined as);
 
-    /** Everything that the member has now. */
+    /** Called with the member's complete current assignment. */
     void assigned(SessionAssignment assignment);
 
-    /** The membership is over. */
+    /** Called when the membership has ended. */
     void over(FlotillaException why);
   }
 
@@ -63,14 +63,14 @@ final class MemberSession {
   private final Listener listener;
   private final Map<Long, Long> unreleased = new TreeMap<>(); // partition → its generation
   private @Nullable StreamObserver<OpenSessionRequest> stream;
-  private @Nullable Runnable whenLeft; // not null: the member leaves
+  private @Nullable Runnable whenLeft; // not null while the member is leaving
   private boolean fresh;
   private boolean closed;
   private int failures;
   private int streams;
 
   /**
-   * @param fresh a new membership; false: it is resumed
+   * @param fresh true for a new membership, false for a resumed one
    */
   MemberSession(
       String group,
@@ -143,14 +143,14 @@ final class MemberSession {
       if (whenLeft == null) {
         listener.over(why);
       } else {
-        whenLeft.run(); // The group knows the member no more.
+        whenLeft.run(); // The member is no longer in the group.
       }
       return;
     }
     CallThreads.after(PAUSE.afterMs(++failures), serial, this::open);
   }
 
-  /** A partition was let go, by model.PartitionId. */
+  /** Reports that the member has released a partition. The id is a model.PartitionId. */
   void release(long partitionId, long generation) {
     unreleased.put(partitionId, generation);
     StreamObserver<OpenSessionRequest> open = stream;
@@ -171,10 +171,10 @@ final class MemberSession {
   }
 
   /**
-   * The member leaves the group for good: that is passed on to whoever leads the coordinator, until
-   * the group has let it go.
+   * Leaves the group permanently. The request is resent to the coordinator's current leader until
+   * the group has removed the member.
    *
-   * @param done runs then; when it was tried for long the listener hears that it is over
+   * @param done runs after the removal; on a timeout, the listener's {@code over} is called instead
    */
   void leave(Runnable done) {
     if (closed || whenLeft != null) {
@@ -189,7 +189,7 @@ final class MemberSession {
                 end();
                 listener.over(
                     FlotillaException.notLeader(
-                        "nobody who coordinates the group was found to leave it", null));
+                        "no coordinator confirmed the request to leave the group in time", null));
               }
             });
     whenLeft =
@@ -203,7 +203,7 @@ final class MemberSession {
     }
   }
 
-  /** The member is served here no more. One that leaves does so all the same. */
+  /** Stops serving the member on this node. A leave that is in progress continues. */
   void close() {
     if (!closed && whenLeft == null) {
       end();
@@ -220,7 +220,7 @@ final class MemberSession {
 
   private void take(OpenSessionResponse news) {
     if (whenLeft != null) {
-      failures = 0; // And nobody is there to be told.
+      failures = 0; // The member is leaving, so the listener is not notified.
     } else if (news.hasJoined()) {
       fresh = false;
       failures = 0;
@@ -238,7 +238,7 @@ final class MemberSession {
     }
   }
 
-  /** One stream; news of one that was replaced are passed over. */
+  /** One stream. Messages from a stream that was replaced are ignored. */
   private final class Link implements StreamObserver<OpenSessionResponse> {
 
     private final int number;

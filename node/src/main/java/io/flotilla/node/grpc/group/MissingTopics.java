@@ -24,15 +24,15 @@ final class MissingTopics {
   private MissingTopics() {}
 
   /**
-   * Empty when all are there; fails when the metadata's leader does not say what there is.
+   * Empty if all topics exist. Fails if this node cannot catch up with the metadata leader.
    *
-   * @param caller is told no names but those of topics that he may know
+   * @param caller sees only the names of topics that it is permitted to see
    */
   static CompletableFuture<Missing> of(List<String> wanted, Router router, Caller caller) {
     Missing missing = among(known(router, caller), wanted);
     return missing.getTopicsCount() == 0
         ? CompletableFuture.completedFuture(missing)
-        // It may have been created a moment ago.
+        // The topic may have been created a moment ago.
         : router.catchUp().thenApply(done -> among(known(router, caller), wanted));
   }
 

@@ -16,9 +16,9 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * The context of a member that this node serves.
+ * The {@link MemberContext} of a consumer group member that is connected to this node.
  *
- * @param pump run on the serial executor when there may be more to deliver
+ * @param pump a callback that runs on the serial executor when there may be more events to deliver
  */
 record NodeMemberContext(
     GroupContext node, MemberSession session, CallScope scope, Executor serial, Runnable pump)

@@ -30,9 +30,9 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits and fetches offsets by unary calls. A member's commit needs the partition's leader only,
- * which knows its generation; one without membership first has the coordinator say that the group
- * has no members. Thread-safe.
+ * Commits and fetches offsets by unary calls. A member's commit needs only the partition's leader,
+ * which knows the generation. For a commit by a non-member, the coordinator first confirms that the
+ * group has no members. Thread-safe.
  */
 public final class OffsetCalls {
 
@@ -48,7 +48,7 @@ public final class OffsetCalls {
     this.groups = groups;
   }
 
-  /** Waits until topics are looked up, so it must run on a call's thread. */
+  /** Blocks while topics are looked up, so it must run on a call thread. */
   CompletableFuture<CommitOffsetsResponse> commit(CommitOffsetsRequest request, CallScope scope) {
     check(request);
     List<Wanted> all = request.getOffsetsList().stream().map(this::wanted).toList();
@@ -62,7 +62,7 @@ public final class OffsetCalls {
         .thenCompose(open -> commit(request.getGroup(), open.wanted, open.generations, scope));
   }
 
-  /** What may be committed once the coordinator has said whether the group has members. */
+  /** The offsets to commit, after the coordinator has reported whether the group has members. */
   private record Opened(List<Wanted> wanted, ConsumerGroupOutcome generations) {
     static Opened without(List<Wanted> all, FlotillaException refusal) {
       return new Opened(
@@ -74,8 +74,8 @@ public final class OffsetCalls {
   /**
    * One offset of a request.
    *
-   * @param id null when it is refused
-   * @param refusal null when it is not refused
+   * @param id null if the offset is rejected
+   * @param refusal null unless the offset is rejected
    */
   private record Wanted(
       OffsetCommit commit,
@@ -187,7 +187,7 @@ public final class OffsetCalls {
         .thenApply(known -> told(topic, ids, known));
   }
 
-  /** A group that is not there has committed nothing. */
+  /** A consumer group that does not exist has no committed offsets. */
   static Map<PartitionId, OffsetSnapshot> noneOfNoGroup(Throwable fault) {
     FlotillaException why = StatusMapper.refusal(fault);
     if (why.reason() == ErrorReason.ERROR_REASON_GROUP_NOT_FOUND) {

@@ -29,20 +29,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes obsolete committed offsets from the partitions that are led here: those of deleted
- * consumer groups, and of topics that have expired in their group. Compares again and again, so
- * deleting a group needs nothing else. What a coordinator does not answer for stays. On the way
- * partitions learn which groups do not read them now. Its thread waits for nothing but the disk.
+ * Removes obsolete committed offsets from the partitions that this node leads. These are the
+ * offsets of deleted consumer groups, and of topics that have expired in their group. It checks
+ * periodically, so deleting a group needs no other cleanup. Offsets are kept if their coordinator
+ * does not respond. Each check also marks the offsets of active groups that no longer subscribe to
+ * the topic; the lag metrics ignore these. Its thread blocks only on the disk.
  */
 public final class OffsetCleaner implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(OffsetCleaner.class);
   private static final Duration ASKING_MAX = Duration.ofSeconds(20);
 
-  /** A group that is asked for in one call. */
+  /** The maximum number of consumer groups to look up in one call. */
   private static final int NAMES_MAX = 1_000;
 
-  /** A committed offset this young may be of a group that is being made. */
+  /** A committed offset younger than this may belong to a group that is still being created. */
   private static final Duration YOUNG = Duration.ofMinutes(1);
 
   private record Found(Partition partition, OffsetState committed) {}
@@ -55,7 +56,7 @@ public final class OffsetCleaner implements AutoCloseable {
       new TaskThread("flotilla-offsets", "could not clean up committed offsets; retrying");
 
   /**
-   * @param time what they are forgotten by
+   * @param time the clock by which offsets expire
    */
   public OffsetCleaner(
       PartitionSet partitions, GroupCalls groups, Duration retention, GroupTime time) {
@@ -72,7 +73,7 @@ public final class OffsetCleaner implements AutoCloseable {
 
   private void look() {
     if (!time.isAgreed()) {
-      return; // This node's clock alone may be wrong by weeks.
+      return; // This node's own clock may be wrong by weeks.
     }
     Map<String, List<Found>> byGroup = new TreeMap<>();
     for (Partition partition : partitions.partitions()) {

@@ -26,14 +26,14 @@ final class OffsetCommands {
   private long born;
 
   /**
-   * @param from where to begin without a committed offset
+   * @param from the start position if there is no committed offset
    */
   OffsetCommands(String group, Position from) {
     this.group = group;
     this.from = from;
   }
 
-  /** The generation with which the group began. */
+  /** Sets the generation in which the group was created. */
   void born(long generation) {
     born = generation;
   }
@@ -61,7 +61,7 @@ final class OffsetCommands {
         .setBornGeneration(born);
   }
 
-  /** What a member is told of a commit. */
+  /** Builds the commit result that is sent to the member. */
   static CommitResult answer(
       TopicPartition name, GroupOffsets.@Nullable Result result, @Nullable Throwable fault) {
     CommitResult.Builder answer =

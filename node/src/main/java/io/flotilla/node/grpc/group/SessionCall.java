@@ -16,9 +16,9 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member's session as it reaches the coordinator: between a stream of the member's node and
- * {@link CoordinatorSet}. Keeps the newest assignment only, however slow the node is. Everything
- * runs on its serial executor.
+ * The coordinator's side of a member's session: connects a stream from the member's node to {@link
+ * CoordinatorSet}. Buffers only the newest assignment, however slow that node is. Runs entirely on
+ * its serial executor.
  */
 final class SessionCall implements StreamObserver<OpenSessionRequest>, MemberLink {
 

@@ -13,7 +13,7 @@ final class AppendTrace {
 
   static void end(TraceSpan span, @Nullable Appended appended, @Nullable Throwable thrown) {
     if (!span.recorded()) {
-      return; // A reason is looked up for nobody.
+      return; // Do not look up the error reason for a span that is not recorded.
     }
     if (thrown != null) {
       span.fail(ErrorCatalogue.nameOf(StatusMapper.refusal(thrown).reason()));

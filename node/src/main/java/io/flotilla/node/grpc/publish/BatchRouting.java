@@ -32,10 +32,10 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings each batch of a publish stream to its leader: appended here, or sent on through one {@link
- * PublishProxy} a node. A batch for which a partition here has no room, or whose topic is being
- * created, is held, and with it all that come after. Every batch gets exactly one answer. Confined
- * to the stream's serial executor.
+ * Routes each batch of a publish stream to its leader: appends it locally, or forwards it through
+ * one {@link PublishProxy} per node. A batch waits if its local partition applies backpressure, or
+ * if its topic is being created. All later batches then wait, too. Every batch gets exactly one
+ * response. Confined to the stream's serial executor.
  */
 final class BatchRouting implements PublishProxy.Owner {
 
@@ -52,7 +52,7 @@ final class BatchRouting implements PublishProxy.Owner {
   private boolean ended;
 
   /**
-   * @param progress run after something was answered or held batches may go on
+   * @param progress run after a batch got its response, or when held batches can continue
    */
   BatchRouting(
       Router router,
@@ -73,7 +73,10 @@ final class BatchRouting implements PublishProxy.Owner {
     this.progress = progress;
   }
 
-  /** A batch waits for room; give no others until progress was run and this is false. */
+  /**
+   * Whether a batch waits for capacity. Pass no more batches until progress has run and this is
+   * false.
+   */
   boolean holding() {
     return holding;
   }
@@ -129,7 +132,7 @@ final class BatchRouting implements PublishProxy.Owner {
     }
   }
 
-  /** The stream is over: no answers are wanted any more. */
+  /** Called when the stream has ended and needs no more responses. */
   void end() {
     if (!ended) {
       ended = true;
@@ -168,7 +171,10 @@ final class BatchRouting implements PublishProxy.Owner {
     }
   }
 
-  /** As its sender says, since an encoded batch is not opened here; or as its events say. */
+  /**
+   * The trace context from the events, or from the sender if the batch is encoded. An encoded batch
+   * is not decoded here.
+   */
   private static @Nullable TraceContext trace(PublishBatch batch) {
     return batch.hasEvents()
         ? EventTraces.sampled(batch.getEvents().getEventsList())

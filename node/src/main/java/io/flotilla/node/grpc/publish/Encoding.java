@@ -11,13 +11,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Makes plain events storable: stamps those without a timestamp, encodes them within bounds. Pure.
+ * Prepares plain events for storage: adds missing timestamps, and encodes the events within the
+ * limits. Pure.
  */
 final class Encoding {
 
   private Encoding() {}
 
-  /** Gives events without a timestamp the time at which they arrived here. */
+  /** Gives events without a timestamp the time at which they arrived at this node. */
   static List<Event> stamp(List<Event> events, long nowMs) {
     List<Event> stamped = new ArrayList<>(events.size());
     for (Event event : events) {
@@ -27,7 +28,7 @@ final class Encoding {
     return stamped;
   }
 
-  /** Refuses with EVENT_TOO_LARGE what does not fit into one batch. */
+  /** Encodes the events. Fails with EVENT_TOO_LARGE if they do not fit into one batch. */
   static EventBatch encode(List<Event> stamped, BatchLimits limits) {
     EventBatch batch = BatchCodec.encode(stamped, Compression.COMPRESSION_NONE);
     if (batch.getPayload().size() > limits.batchBytesMax()) {

@@ -11,19 +11,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The batches of a publish stream that have no answer yet: one lane a partition, so that its
- * answers leave in the order in which its batches came, whoever finishes first. Also counts them
- * against the window. Confined to the stream's serial executor.
+ * The in-flight batches of a publish stream, in one queue (lane) per partition. A partition's
+ * responses are sent in the order of its batches, even if a later batch finishes first. Also counts
+ * the batches against the window. Confined to the stream's serial executor.
  */
 final class OrderedAnswers {
 
   private record Lane(String topic, int partition) {}
 
-  /** A batch that waits for its answer. */
+  /** A batch that waits for its response. */
   static final class Pending {
     final PublishBatch batch;
 
-    /** What is told of it, if anybody records it. */
+    /** The batch's trace span, if it is sampled. */
     TraceSpan span = TraceSpan.NONE;
 
     private final Lane lane;
@@ -36,7 +36,7 @@ final class OrderedAnswers {
       this.counted = counted;
     }
 
-    /** It is within the window that was granted. */
+    /** Whether the batch is within the granted window. */
     boolean counted() {
       return counted;
     }
@@ -56,7 +56,7 @@ final class OrderedAnswers {
     this.sink = sink;
   }
 
-  /** Takes a batch in; counted against the window unless that is used up. */
+  /** Accepts a batch. It counts against the window unless the window is full. */
   Pending take(PublishBatch batch) {
     long size = batch.getSerializedSize();
     boolean fits = batches < batchesMax && (batches == 0 || bytes + size <= bytesMax);
@@ -70,7 +70,7 @@ final class OrderedAnswers {
     return taken;
   }
 
-  /** Answers a batch; what its lane can now send leaves in order. */
+  /** Sets a batch's response, and sends the responses of its lane that are ready, in order. */
   void answer(Pending answered, PublishStreamResponse answer) {
     answered.answer = answer;
     Deque<Pending> lane = lanes.get(answered.lane);
@@ -85,12 +85,12 @@ final class OrderedAnswers {
     lanes.remove(answered.lane);
   }
 
-  /** Batches without an answer, those beyond the window included. */
+  /** The number of batches without a response, including those beyond the window. */
   int size() {
     return pending;
   }
 
-  /** Bytes of the batches within the window that have no answer. */
+  /** Bytes of the batches within the window that have no response. */
   long bytes() {
     return bytes;
   }

@@ -24,9 +24,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Appends the events of one partition wherever its leader is: here, or by sending a Publish for
- * this partition alone to the leader's node. Definite refusals are tried again until the call's
- * time is up; an unknown outcome only when producer and sequence make that safe. Immutable.
+ * Appends the events of one partition on its leader: locally, or by sending a Publish for only this
+ * partition to the leader's node. Retriable errors that wrote nothing are retried until the call's
+ * deadline. An unknown outcome is retried only when producer id and sequence make that safe.
+ * Immutable.
  */
 final class PartitionAppend {
 
@@ -39,8 +40,8 @@ final class PartitionAppend {
   private final Traces traces;
 
   /**
-   * @param events as they are sent on to another node
-   * @param batch the same, encoded, as they are appended here
+   * @param events the events, for forwarding to another node
+   * @param batch the same events, encoded, for appending on this node
    */
   PartitionAppend(
       Router router,
@@ -60,7 +61,7 @@ final class PartitionAppend {
   }
 
   /**
-   * @param publish the call, as it is told of
+   * @param publish the call's trace span
    */
   CompletableFuture<Appended> run(TraceSpan publish, Executor executor) {
     boolean numbered = batch.getFirstSequence() >= 0;

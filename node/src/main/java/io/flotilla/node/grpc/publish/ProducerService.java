@@ -23,8 +23,8 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
 /**
- * gRPC service for producers: Publish, PublishStream, OpenProducer. Runs on flotilla-call; thread-
- * safe.
+ * gRPC service for producers: Publish, PublishStream, OpenProducer. Runs on flotilla-call;
+ * thread-safe.
  */
 public final class ProducerService extends ProducerServiceGrpc.ProducerServiceImplBase {
 

@@ -26,13 +26,16 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * One unary Publish: checks everything, spreads the events over partitions, appends each share
- * where its leader is, and answers with positions in the order of the request. Nothing is appended
- * unless all shares could be encoded. Used by one call.
+ * One unary Publish call: validates the request, distributes the events over partitions, and
+ * appends each part on its leader. Returns the positions in the order of the request. Nothing is
+ * appended unless all parts could be encoded. One instance per call.
  */
 final class PublishCall {
 
-  /** Fibonacci hashing: requests of as many events as there are partitions go to all of them. */
+  /**
+   * Fibonacci hashing: even requests with exactly as many events as there are partitions are spread
+   * over all partitions.
+   */
   private static final long SPREAD = 0x9E3779B97F4A7C15L;
 
   private final Router router;
@@ -84,8 +87,8 @@ final class PublishCall {
   }
 
   /**
-   * The events with a timestamp, and, unless they have their own, with the call's trace context;
-   * not when they would no longer fit: nothing is refused for that.
+   * Adds a timestamp and the call's trace context to events that lack them. The trace context is
+   * left out if the events would no longer fit, so it never causes a rejection.
    */
   private List<Event> traced(PublishRequest request) {
     List<Event> events = Encoding.stamp(request.getEventsList(), System.currentTimeMillis());
@@ -106,7 +109,7 @@ final class PublishCall {
         own != null ? own : EventTraces.sampled(events), topic.name(), events.size());
   }
 
-  /** The partition of each event. The same when a numbered request is repeated. */
+  /** The partition of each event. A retry of a request with a sequence gets the same partitions. */
   private int[] place(PublishRequest request, TopicInfo topic, List<Event> events) {
     int[] placed = new int[events.size()];
     int count =

@@ -33,7 +33,7 @@ final class PublishChecks {
     topicId(request.getTopicId());
   }
 
-  /** Encoded events are {@link #content}'s to check. */
+  /** Validates a batch. Encoded events are checked by {@link #content} instead. */
   static void check(PublishBatch batch) {
     if (batch.getContentCase() == PublishBatch.ContentCase.CONTENT_NOT_SET) {
       throw FlotillaException.invalid("a batch needs events or an encoded batch");
@@ -45,7 +45,7 @@ final class PublishChecks {
   }
 
   /**
-   * The events themselves, for which an encoded batch is opened: done once, by the leader. Every
+   * Validates the events, and decodes an encoded batch to do so. Runs once, on the leader. Every
    * event of a compacted topic needs a key.
    */
   static void content(TopicInfo topic, PublishBatch batch, BatchLimits limits) {

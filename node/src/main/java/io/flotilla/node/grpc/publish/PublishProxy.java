@@ -25,20 +25,20 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A publish stream's own stream to the node that leads some of its partitions, as the same
- * producer. Keeps to the window of that node; what waits here is bounded by the window that the
- * client has. When it breaks, batches that had been sent have an unknown outcome, the others were
- * not written. Confined to the stream's serial executor, which it is handed.
+ * Forwards batches of a publish stream to another node, which leads their partitions. It uses a
+ * second stream, as the same producer, and respects that node's window. The client's window bounds
+ * the batches queued here. If the stream breaks, sent batches have an unknown outcome, and the
+ * others were not written. Confined to the serial executor of the client's stream.
  */
 final class PublishProxy {
 
-  /** What the stream that owns it hears, on its serial executor. */
+  /** Callbacks to the stream that owns the proxy, on its serial executor. */
   interface Owner {
     void answered(OrderedAnswers.Pending pending, PublishStreamResponse answer);
 
     void refused(OrderedAnswers.Pending pending, FlotillaException refusal);
 
-    /** Nothing must be sent through it any more. */
+    /** Called when the proxy must no longer be used for sending. */
     void gone(PublishProxy proxy);
   }
 
@@ -85,13 +85,13 @@ final class PublishProxy {
     pump();
   }
 
-  /** The owner has no more batches. */
+  /** Called when the owner has no more batches. */
   void finish() {
     leaving = true;
     pump();
   }
 
-  /** The owner is gone. */
+  /** Called when the owner's stream has ended. */
   void cancel() {
     if (!over) {
       over = true;
@@ -184,7 +184,7 @@ final class PublishProxy {
     owner.gone(this);
   }
 
-  /** Runs on the channel's threads; hands off. */
+  /** Runs on the channel's threads; hands off to the serial executor. */
   private final class Answers
       implements ClientResponseObserver<PublishStreamRequest, PublishStreamResponse> {
 

@@ -35,15 +35,15 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One PublishStream: reads batches as the window and the client's own reading allow, hands them to
- * {@link BatchRouting}, and writes the answers.
+ * One PublishStream call: reads batches, passes them to {@link BatchRouting}, and writes the
+ * responses. Reading is limited by the window and by how fast the client reads responses.
  *
  * <p>Everything runs on the stream's serial executor; callbacks of gRPC, Raft and other nodes only
- * hand off to it. Batches are asked for a few at a time. While a partition has no room, while
- * answers wait for the transport, or when a client floods beyond its window, no more are asked for,
- * and HTTP/2 holds the client back. So it keeps at most two windows of batches and their answers. A
- * window that shrank is enforced by reading on only below it: what a client sent before it was told
- * is not refused.
+ * submit tasks to it. Batches are requested a few at a time. Reading pauses while a partition
+ * applies backpressure, while responses wait for the transport, or when a client exceeds its
+ * window. HTTP/2 flow control then blocks the client. So the stream holds at most two windows of
+ * batches and their responses. After the window shrinks, reading continues only below the new
+ * limit. Batches that the client sent before it learned of the smaller window are not rejected.
  */
 final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
 
@@ -217,7 +217,9 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
         });
   }
 
-  /** Does what can be done now: write answers, route batches, ask for more, end. */
+  /**
+   * Does all work that is possible now: writes responses, routes batches, requests more, or ends.
+   */
   private void proceed() {
     writer.drain();
     ProducerSession session = producer;
@@ -239,7 +241,7 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
     }
   }
 
-  /** Or else the client would think that this node hangs, and send its batches to another one. */
+  /** Reports throttling. Otherwise the client would assume a hung node and switch to another. */
   private void tellThrottled() {
     long now = System.nanoTime();
     if (now - toldThrottledNanos >= TELL_THROTTLED_EVERY.toNanos()) {
@@ -325,7 +327,7 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
     routing.end();
   }
 
-  /** A refusal of one batch, on the wire. */
+  /** Builds the response that rejects one batch. */
   static PublishStreamResponse reject(PublishBatch batch, FlotillaException refusal) {
     return PublishStreamResponse.newBuilder()
         .setReject(

@@ -7,14 +7,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Divides the bytes that this node keeps for publish streams among those that are open: each gets
- * the full window while there is enough, half of it when there is not, and so on. So a change is
- * rare, and all are told of it. Thread-safe; the callbacks run on the thread of whoever joins or
- * leaves, and must only hand off.
+ * Divides this node's memory for publish streams among the open streams. All streams have the same
+ * window: the limit on their batches and bytes in flight. The window is halved until all streams
+ * fit in memory, down to 64 KiB. So it rarely changes. All streams are notified of a change.
+ * Thread-safe. Callbacks run on the thread that opens or closes a stream, and must not block.
  */
 final class PublishWindows {
 
-  /** Below this a window would cost more in waiting than it saves. */
+  /** The minimum window. A smaller one would cost more in waiting than it saves. */
   private static final long BYTES_MIN = 64 << 10;
 
   private final GrpcConfig config;
@@ -26,12 +26,12 @@ final class PublishWindows {
     this.current = window(1);
   }
 
-  /** What a stream may have in flight now. */
+  /** The current window: how much a stream may have in flight. */
   Window current() {
     return current;
   }
 
-  /** A stream opens; from now on it is told when the window changes. */
+  /** Registers a new stream. From now on it is notified when the window changes. */
   void join(Runnable changed) {
     List<Runnable> told;
     synchronized (this) {
@@ -41,7 +41,7 @@ final class PublishWindows {
     told.stream().filter(other -> !other.equals(changed)).forEach(Runnable::run);
   }
 
-  /** Leaving twice does nothing. */
+  /** Unregisters a stream. A second call does nothing. */
   void leave(Runnable changed) {
     List<Runnable> told;
     synchronized (this) {
@@ -51,7 +51,7 @@ final class PublishWindows {
     told.forEach(Runnable::run);
   }
 
-  /** Whom to tell, if it changes anything. */
+  /** Recomputes the window. Returns the streams to notify if it has changed. */
   private List<Runnable> divide() {
     Window next = window(Math.max(1, streams.size()));
     if (next.equals(current)) {

@@ -18,8 +18,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the bytes that one call publishes or reads, and knows how long the call has to wait for
- * them. Follows changes of the quota. Thread-safe.
+ * Counts the bytes that one call publishes or reads, and computes how long the quota delays the
+ * call. Follows changes of the quota. Thread-safe.
  */
 final class ByteRate {
 
@@ -40,7 +40,7 @@ final class ByteRate {
     this.usage = usage;
     this.seen = access.get();
     this.rate = limit.of(caller.name(), caller.rights());
-    this.ticket = rate == 0 ? 0 : bucket.take(0, rate); // A new call does not get around a debt.
+    this.ticket = rate == 0 ? 0 : bucket.take(0, rate); // A new call waits for existing debt, too.
   }
 
   /** Starts the call, and counts its requests or its responses. */
@@ -82,7 +82,9 @@ final class ByteRate {
     return Contexts.interceptCall(context, counted, headers, next);
   }
 
-  /** Calls that began side by side are asked again when their bytes pass. */
+  /**
+   * Checks the quota again when the bytes pass, since calls that start together are all admitted.
+   */
   void refuseInDebt() {
     FlotillaException refusal = debt();
     if (refusal != null) {
@@ -106,14 +108,15 @@ final class ByteRate {
     }
     int bytes = ((MessageLite) message).getSerializedSize();
     long last = bucket.take(bytes, rate);
-    // What passes while a stream waits, such as a message against silence, must not cost its turn.
+    // A message that passes while the stream waits, such as a keepalive, must not send the stream
+    // to the back of the queue.
     ticket = waits ? ticket + bytes : last;
     if (delayMs() > 0) {
       usage.exceeded(limit);
     }
   }
 
-  @SuppressWarnings("ReferenceEquality") // An image that is shared has not changed.
+  @SuppressWarnings("ReferenceEquality") // The same instance means that nothing has changed.
   synchronized long delayMs() { // guards seen, rate and ticket
     AccessImage now = access.get();
     if (now != seen) {

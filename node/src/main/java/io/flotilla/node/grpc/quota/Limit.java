@@ -9,14 +9,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** The parts of a quota. */
+/** The limits that make up a quota. */
 enum Limit {
   PUBLISH_RATE("publish-rate", "bytes published a second"),
   READ_RATE("read-rate", "bytes read a second"),
   REQUEST_RATE("request-rate", "requests a second"),
   STREAMS("streams", "open streams");
 
-  /** Its name in errors, in metrics and on the command line. */
+  /** The limit's name in errors, in metrics and on the command line. */
   final String word;
 
   private final String unit;
@@ -26,7 +26,9 @@ enum Limit {
     this.unit = unit;
   }
 
-  /** The user's own limit, else the highest of its roles, else that of everybody; 0: none. */
+  /**
+   * The user's own limit, else the highest limit of its roles, else the default. 0 means no limit.
+   */
   long of(String user, List<AccessState> rights) {
     long roles = 0;
     long everybody = 0;

@@ -26,9 +26,10 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
 /**
- * Enforces users' quotas, at the node that they call. A new call that is too much is refused with
- * QUOTA before its request is read. A stream that is open never fails here: its {@code Throttle}
- * delays it. Must be behind the fault barrier. Runs on flotilla-call; thread-safe.
+ * Enforces per-user quotas. Each node counts only the calls that it receives. A new call that
+ * exceeds a quota is rejected with QUOTA before its request is read. An open stream never fails
+ * here: its {@code Throttle} delays it. Must run inside {@code FaultBarrier}, which converts its
+ * exceptions. Runs on flotilla-call; thread-safe.
  */
 public final class Quotas implements ServerInterceptor {
 
@@ -45,7 +46,7 @@ public final class Quotas implements ServerInterceptor {
           row(ConsumerServiceGrpc.getSubscribeMethod(), Limit.READ_RATE),
           row(GroupConsumerServiceGrpc.getConsumeMethod(), Limit.READ_RATE));
 
-  /** Nobody knows when another stream will end. */
+  /** A fixed retry delay, since it is unknown when another stream will end. */
   private static final long STREAM_RETRY_MS = 1_000;
 
   private static final Duration FORGET_EVERY = Duration.ofSeconds(10);
@@ -54,7 +55,7 @@ public final class Quotas implements ServerInterceptor {
   private final Time time;
   private final Map<Limit, LongAdder> exceeded = new EnumMap<>(Limit.class);
 
-  /** Users that have open calls or debts, or had them a moment ago. */
+  /** Users that have open calls or a negative token balance, or had them recently. */
   private final Map<String, Usage> users = new ConcurrentHashMap<>();
 
   private volatile long forgottenNanos;
@@ -78,7 +79,7 @@ public final class Quotas implements ServerInterceptor {
     Caller caller = CallScope.current().caller();
     List<AccessState> rights = caller.rights();
     boolean unary = call.getMethodDescriptor().getType() == MethodType.UNARY;
-    // A stream is followed in any case: its user may get a quota later.
+    // Streams are always tracked, since the user may get a quota later.
     if (rights.isEmpty() || (unary && rights.stream().noneMatch(AccessState::hasQuota))) {
       return next.startCall(call, headers);
     }
@@ -86,7 +87,7 @@ public final class Quotas implements ServerInterceptor {
     String method = call.getMethodDescriptor().getFullMethodName();
     Usage usage = enter(user);
     long requests = Limit.REQUEST_RATE.of(user, rights);
-    if (requests > 0 && !method.equals(CONSUME)) { // A member that is late loses its partitions.
+    if (requests > 0 && !method.equals(CONSUME)) { // A delayed member would lose its partitions.
       refuseIfDelayed(Limit.REQUEST_RATE, usage, rights, usage.requests.takeOneOrDelayMs(requests));
     }
     if (!unary) {
@@ -140,7 +141,7 @@ public final class Quotas implements ServerInterceptor {
         });
   }
 
-  /** gRPC cancels the context of a call however the call ends. */
+  /** gRPC cancels a call's context no matter how the call ends. */
   private static void decrementAtEnd(AtomicInteger open) {
     Context.current().addListener(ended -> open.decrementAndGet(), Runnable::run);
   }

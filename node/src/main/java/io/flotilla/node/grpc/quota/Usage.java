@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.LongAdder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What one user uses of this node, over all its connections. Thread-safe. */
+/** One user's usage of this node, over all its connections. Thread-safe. */
 final class Usage {
 
   private static final Logger LOG = LoggerFactory.getLogger(Usage.class);
@@ -20,7 +20,7 @@ final class Usage {
   final TokenBucket requests;
   final AtomicInteger streams = new AtomicInteger();
 
-  /** Open calls, streams among them. */
+  /** The number of open calls, including streams. */
   final AtomicInteger calls = new AtomicInteger();
 
   final String user;
@@ -35,7 +35,7 @@ final class Usage {
     this.requests = new TokenBucket(time);
   }
 
-  /** Counts it. The log says it once, until the user has been idle. */
+  /** Counts an exceeded quota. Logs it only once, until the user has been idle. */
   void exceeded(Limit limit) {
     Objects.requireNonNull(exceeded.get(limit)).increment();
     if (logged.add(limit)) {
@@ -43,7 +43,7 @@ final class Usage {
     }
   }
 
-  /** Nothing is lost if it is forgotten. */
+  /** Whether this object can be discarded without losing state. */
   boolean idle() {
     return calls.get() == 0 && published.full() && read.full() && requests.full();
   }

@@ -1,6 +1,6 @@
 /**
- * How much a user may use of this node: counts calls, streams and bytes, refuses calls and delays
- * streams. Start with {@code Quotas}.
+ * Per-user quotas on this node: counts calls, streams and bytes, rejects calls and delays streams.
+ * Start with {@code Quotas}.
  */
 @NullMarked
 package io.flotilla.node.grpc.quota;

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decodes stored batches of one partition into events, one batch at a time. A batch that cannot be
- * decoded is skipped, and the reader is told. Not thread-safe.
+ * decoded is skipped, and the reader is notified. Not thread-safe.
  */
 final class BatchReader {
 
@@ -28,12 +28,12 @@ final class BatchReader {
   private final Deque<StoredBatch> stored;
   private @Nullable StoredBatch open;
 
-  /** Of the open batch: all events, or those from {@link #first} on that were kept. */
+  /** The events of the open batch: all of them, or the retained ones from {@link #first} on. */
   private List<Event> events = List.of();
 
   private int first;
 
-  /** Events in the open batch. */
+  /** The number of events in the open batch. */
   private int count;
 
   /** The next event in the open batch. */
@@ -42,8 +42,8 @@ final class BatchReader {
   private long position;
 
   /**
-   * @param batches in order; the first may begin before the position
-   * @param position the first offset that is wanted
+   * @param batches in order; the first may start before the position
+   * @param position the first offset to read
    * @param end stop before this offset; Long.MAX_VALUE = never
    */
   BatchReader(
@@ -55,7 +55,7 @@ final class BatchReader {
     this.limits = limits;
   }
 
-  /** The next events, about so many bytes; empty when there are none left. */
+  /** The next events, up to about bytesMax; empty if there are none left. */
   EventChunk next(int bytesMax, long eventsMax) {
     List<ReceivedEvent> taken = new ArrayList<>();
     List<Skipped> skipped = new ArrayList<>();
@@ -76,15 +76,15 @@ final class BatchReader {
     return position < end && (open != null || !stored.isEmpty());
   }
 
-  /** The offset after the last event that was handed out or skipped. */
+  /** The offset after the last event that was returned or skipped. */
   long position() {
     return position;
   }
 
   /**
-   * Frees the decoded batch but for its next events. It is decoded again after them.
+   * Frees the decoded batch except for its next events. After those, it is decoded again.
    *
-   * @param bytesMax of events to keep, about
+   * @param bytesMax approximate bytes of events to keep
    */
   void shrink(int bytesMax) {
     if (open == null || events.size() < count) {
@@ -101,7 +101,7 @@ final class BatchReader {
     events = kept;
   }
 
-  /** Decoded events are parts of one array, which each of them keeps in memory. */
+  /** Copies an event. Decoded events share one array, and each of them keeps it in memory. */
   private static Event copy(Event event) {
     try {
       return Event.parseFrom(event.toByteArray());
@@ -145,7 +145,7 @@ final class BatchReader {
     return event;
   }
 
-  /** To the next event of the open batch, over those that were compacted away, or behind it. */
+  /** Moves to the open batch's next event, or past the batch. Skips compacted offsets. */
   private void moveTo(StoredBatch batch) {
     if (index < count) {
       position = BatchOffsets.of(batch, index);

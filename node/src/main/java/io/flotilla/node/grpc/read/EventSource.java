@@ -3,7 +3,7 @@ package io.flotilla.node.grpc.read;
 /** A source of events that is read on demand. Confined to its reader's serial executor. */
 public interface EventSource {
 
-  /** The next events of one partition, about so many bytes; empty when none can be read now. */
+  /** The next events of one partition, up to about bytesMax; empty if none can be read now. */
   EventChunk next(int bytesMax, long eventsMax);
 
   boolean mayHaveMore();

@@ -25,9 +25,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One unary Fetch: reads from the replica here or asks a node that has one. At the end of the log
- * it waits for a signal, no longer than asked and than the deadline allows, and no thread waits
- * with it.
+ * One unary Fetch call: reads from the local replica, or from a node that has one. At the end of
+ * the log it waits for new events (long poll), without blocking a thread. The requested wait time
+ * and the deadline limit the wait.
  */
 final class FetchCall {
 
@@ -59,7 +59,7 @@ final class FetchCall {
         .run(() -> attempt(request, topic, id))
         .thenApply(
             read -> {
-              // The caller may have lost its right during the wait.
+              // The caller may have lost its permission during the wait.
               scope
                   .caller()
                   .demand(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic.name());

@@ -21,10 +21,10 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fetches whose partitions another node holds, through a FetchStream of our own to it, under
- * the same fetch ids. Grants that node a fixed credit, renewed by what was handed on: what is kept
- * here is bounded by it. Confined to the stream's serial executor, to which the call's callbacks
- * hand off.
+ * Forwards the fetches whose partitions are on another node, through a separate FetchStream and
+ * under the same fetch ids. Grants that node a fixed credit, which is renewed as responses are
+ * passed on. The credit bounds the data buffered here. Confined to the stream's serial executor, to
+ * which gRPC's callbacks submit their work.
  */
 final class FetchRelay implements FetchSource {
 
@@ -119,7 +119,7 @@ final class FetchRelay implements FetchSource {
     }
   }
 
-  /** Bytes of batches, as credit counts them. */
+  /** Bytes of the batches in a response, as counted against the credit. */
   static long bytes(FetchStreamResponse response) {
     long bytes = 0;
     for (StoredBatch batch : response.getBatchesList()) {
@@ -143,7 +143,7 @@ final class FetchRelay implements FetchSource {
     }
   }
 
-  /** Runs on the channel's threads; hands off. */
+  /** Runs on the channel's threads; hands off to the serial executor. */
   private final class Responses
       implements ClientResponseObserver<FetchStreamRequest, FetchStreamResponse> {
 

@@ -5,23 +5,24 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a FetchStream gets responses from: a replica here for one fetch id, or another node for
- * several. Confined to the stream's serial executor.
+ * A source of responses for a FetchStream: either a local replica, which serves one fetch, or
+ * another node, which serves several. Confined to the stream's serial executor.
  */
 interface FetchSource {
 
   /**
-   * The next response of at most about so many bytes of batches; null = none now, a signal comes.
+   * The next response, with up to about bytesMax of batches. Null if there is none now; a signal
+   * follows when there is.
    */
   @Nullable FetchStreamResponse next(int bytesMax);
 
-  /** Something may be there. */
+  /** Whether a response may be available. */
   boolean mayHaveMore();
 
-  /** The fetches it serves. */
+  /** The ids of the fetches that this source serves. */
   Set<Integer> fetchIds();
 
-  /** Stops one of them. */
+  /** Stops one fetch. */
   void remove(int fetchId);
 
   void close();

@@ -25,12 +25,12 @@ import io.grpc.stub.StreamObserver;
 import java.util.concurrent.Executor;
 
 /**
- * One FetchStream: takes requests, and moves responses of {@link Fetches} to the transport while
- * that is ready and credit stands.
+ * One FetchStream call: reads requests, and writes the responses of {@link Fetches} while the
+ * transport is ready and credit is left.
  *
- * <p>Everything runs on the stream's serial executor; transport, replicas and other nodes only
- * signal. Requests are taken one at a time, and none while answers wait for the transport. Nothing
- * is read without credit or while the transport is not ready, so nothing piles up here.
+ * <p>Everything runs on the stream's serial executor; the transport, replicas and other nodes only
+ * wake it. Requests are read one at a time, and not while responses wait for the transport. No data
+ * is read without credit or while the transport is not ready, so nothing accumulates here.
  */
 final class FetchStreamCall implements StreamObserver<FetchStreamRequest> {
 
@@ -39,12 +39,12 @@ final class FetchStreamCall implements StreamObserver<FetchStreamRequest> {
   /** Bytes that a client may have requested and not yet received. */
   private static final long CREDIT_MAX = 256L << 20;
 
-  /** Partitions on one stream. */
+  /** The maximum number of partitions on one stream. */
   private static final int FETCHES_MAX = 1000;
 
   private static final int RESPONSES_A_TURN = 16;
 
-  /** The next response is read while so much of the last one is still to be sent. */
+  /** The next response is read while up to this many bytes of the last one are still unsent. */
   private static final int READ_AHEAD_BYTES = 256 << 10;
 
   private final Router router;

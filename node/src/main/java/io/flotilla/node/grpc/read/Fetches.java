@@ -20,22 +20,22 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fetches of a reader: each reads one partition from the replica here, or through a FetchStream
- * to another node. They take turns. A fetch that fails ends alone. Confined to the reader's serial
- * executor.
+ * The fetches of a reader. Each reads one partition from the local replica, or through a
+ * FetchStream to another node. The fetches are served round-robin. A failed fetch does not end the
+ * others. Confined to the reader's serial executor.
  */
 final class Fetches {
 
-  /** Bytes of stored batches that are read at once, for clients which decode them. */
+  /** Bytes of stored batches in one read, for clients that decode them. */
   static final int READ_BYTES = 1 << 20;
 
   /**
-   * Bytes that are read for one response. With one more event or batch of 1 MiB, and what is around
-   * the small ones, it stays below the 4 MiB that gRPC's libraries take unless they are told.
+   * The maximum bytes read for one response. One more event or batch of 1 MiB and the overhead of
+   * small ones may be added. The total stays below 4 MiB, the default limit of gRPC libraries.
    */
   static final int READ_BYTES_MAX = 5 << 19;
 
-  /** A fetch; without a source while its offset is not known. */
+  /** A fetch. It has no source until its offset is known. */
   private static final class Fetch {
     private final int fetchId;
     private final TopicInfo topic;
@@ -61,10 +61,10 @@ final class Fetches {
   private int turn;
 
   /**
-   * @param direct replicas on other nodes are not read
-   * @param bufferBytes bytes of batches that are kept here for each other node
+   * @param direct if true, replicas on other nodes are not read
+   * @param bufferBytes bytes of batches that are buffered here for each other node
    * @param pump run on the serial executor when there may be more
-   * @param failed hears which fetch ended, and why
+   * @param failed called with the fetch that ended and the reason
    */
   Fetches(
       Router router,
@@ -107,7 +107,7 @@ final class Fetches {
                     }));
   }
 
-  /** Ends a fetch; one that does not exist is gone already. */
+  /** Ends a fetch. Does nothing if it does not exist. */
   void remove(int fetchId) {
     Fetch fetch = fetches.remove(fetchId);
     if (fetch != null && fetch.source != null) {
@@ -118,7 +118,7 @@ final class Fetches {
     }
   }
 
-  /** The next response of the next source that has one; null when none has, then pump will run. */
+  /** The next response of the next source that has one. Null if none has; pump then runs later. */
   @Nullable FetchStreamResponse next(int bytesMax) {
     for (int i = sources.size(); i > 0 && !sources.isEmpty(); i--) {
       turn = (turn + 1) % sources.size();
@@ -201,7 +201,7 @@ final class Fetches {
     }
   }
 
-  /** If the topic is gone that is the reason, whatever was noticed first. */
+  /** Fails a fetch. If the topic was deleted, reports that instead of the error seen first. */
   private void fail(Fetch fetch, FlotillaException why) {
     if (fetches.remove(fetch.fetchId, fetch)) {
       FlotillaException reason = why;

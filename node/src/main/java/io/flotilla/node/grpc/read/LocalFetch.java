@@ -10,8 +10,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One fetch from the replica on this node: stored batches as they are, nothing kept in between.
- * Confined.
+ * One fetch from the replica on this node: returns stored batches unchanged, and buffers nothing.
+ * Not thread-safe.
  */
 final class LocalFetch implements FetchSource {
 

@@ -25,9 +25,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 
 /**
- * Asks the leaders of partitions where a position is: linearizable, since a leader first confirms
- * with a majority that it still leads. Partitions led elsewhere are asked for with one call a node;
- * what could not be answered is asked again while time is left. Thread-safe.
+ * Resolves positions to offsets on the partition leaders. This is linearizable, since a leader
+ * first confirms its leadership with a majority. Remote partitions are queried with one call per
+ * node. Failed lookups are retried until the deadline. Thread-safe.
  */
 final class Offsets {
 
@@ -39,7 +39,10 @@ final class Offsets {
     this.executor = executor;
   }
 
-  /** The position in each partition; absent offsets only for times beyond the last event. */
+  /**
+   * The offset of the position in each partition. It is absent only for a time after the last
+   * event.
+   */
   CompletableFuture<Map<Integer, ListedOffset>> list(
       TopicInfo topic, Collection<Integer> partitions, Position position, CallScope scope) {
     Map<Integer, ListedOffset> found = new ConcurrentHashMap<>();

@@ -43,7 +43,7 @@ public final class ReadChecks {
     }
   }
 
-  /** The partitions asked for: all when none is named, none twice. */
+  /** The requested partitions, without duplicates; all partitions if none is named. */
   public static List<Integer> partitions(List<Integer> named, TopicInfo topic) {
     int count = topic.partitionCount();
     if (named.isEmpty()) {
@@ -59,8 +59,9 @@ public final class ReadChecks {
   }
 
   /**
-   * How many partitions the topic had when whoever resumes read all of it; those that were added
-   * since are read from their first event. As many as now when that cannot be told.
+   * The topic's partition count when the resuming client subscribed to all of it. Partitions added
+   * since then are read from their first event. Returns the current count if the old one is
+   * unknown.
    */
   static int countThen(SubscribeRequest request, TopicInfo topic) {
     int resumed = request.getResumeCount();

@@ -17,9 +17,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Turns positions into offsets, once, when a reader begins. What a replica here can say for sure it
- * says; the end, times, and offsets that the replica has not reached yet are asked of the leader. A
- * time beyond the last event is the end. Thread-safe.
+ * Resolves positions to offsets, once, when a reader starts. The local replica resolves "earliest"
+ * and offsets that it has reached. The leader resolves "latest", timestamps and all other offsets.
+ * A timestamp after the last event resolves to the end. Thread-safe.
  */
 public final class StartPositions {
 
@@ -83,7 +83,7 @@ public final class StartPositions {
         .thenApply(found -> found.getOrDefault(id.partition(), 0L));
   }
 
-  /** The same, and each is between log start and end as the leaders know them. */
+  /** Like {@link #resolve}, but each offset is between the leader's log start and log end. */
   public CompletableFuture<Map<Integer, Long>> exact(
       TopicInfo topic, List<Integer> partitions, Position position, CallScope scope) {
     return ask(topic, position, partitions, scope.asking(ASKING_MAX));
@@ -94,7 +94,7 @@ public final class StartPositions {
     if (position.getFrom() != StartFrom.START_FROM_TIME) {
       return offsets.list(topic, partitions, position, asking).thenApply(StartPositions::numbers);
     }
-    // First the end, then the time: whatever is appended in between is at or beyond this end.
+    // Get the end first, then look up the time. Events appended in between are at or after it.
     return offsets
         .list(topic, partitions, LATEST, asking)
         .thenApply(StartPositions::numbers)

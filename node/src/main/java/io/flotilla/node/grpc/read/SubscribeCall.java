@@ -26,17 +26,16 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One subscription: finds out where to begin, then moves events from a {@link TopicReader} to the
- * transport for as long as that is ready, and sleeps otherwise.
+ * One subscription: resolves the start position, then writes events from a {@link TopicReader} to
+ * the transport. It is idle while the transport is not ready.
  *
- * <p>Everything runs on its serial executor; transport, replicas and other nodes only signal.
- * Nothing is read while the transport is not ready, so a subscriber that does not read costs what
- * the reader keeps: one read of batches, and as much for each other node that it reads from. It has
- * no thread of its own.
+ * <p>Everything runs on its serial executor; the transport, replicas and other nodes only wake it.
+ * Nothing is read while the transport is not ready. So a stalled subscriber holds only the batches
+ * of one read, plus one more read for each remote node. The call has no thread of its own.
  */
 final class SubscribeCall {
 
-  /** Chunks sent before other calls get the thread. */
+  /** How many chunks are sent before the thread is yielded to other calls. */
   private static final int CHUNKS_A_TURN = 16;
 
   private final SubscribeRequest request;
@@ -53,7 +52,7 @@ final class SubscribeCall {
   private final Traces traces;
   private final OpenStreams.Leaving leaving = this::goAway;
   private Runnable unregister = () -> {};
-  private int partitionCount; // of the topic, as far as it is read
+  private int partitionCount; // how many of the topic's partitions this call covers
   private long sent;
   private boolean started;
   private boolean over;
@@ -84,7 +83,7 @@ final class SubscribeCall {
             router, topic, scope.direct(), limits, chunkBytes, serial, this::pump, this::fail);
   }
 
-  /** Whoever resumes may know partitions that this node has not heard of yet. */
+  /** Looks up the topic. A resuming client may name partitions that are still unknown here. */
   private static TopicInfo topic(SubscribeRequest request, Router router) {
     TopicInfo topic = router.topic(request.getTopic(), request.getTopicId());
     int count = topic.partitionCount();
@@ -127,7 +126,7 @@ final class SubscribeCall {
     return wanted;
   }
 
-  /** Who resumes too late is not refused: the source passes over what is no longer kept. */
+  /** A resume offset below the log start is not rejected. The source skips the deleted events. */
   private CompletableFuture<PartitionOffset> resumed(StartPositions positions, PartitionOffset at) {
     return positions
         .resolve(topic, Map.of(at.getPartition(), StartPositions.at(at.getOffset())), scope)
@@ -164,7 +163,7 @@ final class SubscribeCall {
     return response().build();
   }
 
-  /** Whoever reads the whole topic reads partitions that are added, from their first event. */
+  /** A subscription to the entire topic also reads new partitions, from their first event. */
   private void readAdded() {
     TopicInfo now = router.image().topic(topic.topicId());
     boolean whole = request.getPartitionsCount() == 0 && !request.getUntilEnd();
@@ -202,7 +201,7 @@ final class SubscribeCall {
     rest();
   }
 
-  /** Nothing more can be done in this turn: says so if caught up, and arranges the next turn. */
+  /** Ends this turn. Notifies the client if it has caught up, or schedules the next turn. */
   private void rest() {
     if (writer.ended()) {
       return;

@@ -27,14 +27,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads events of some partitions of a topic: the batches of {@link Fetches}, decoded here. Keeps
- * one read of batches at a time. A fetch that ends because a replica was closed or a node is gone
- * begins again where it stood, for some seconds; a topic that is gone ends the reader. Confined to
- * its serial executor.
+ * Reads events from some partitions of a topic, by decoding the batches of {@link Fetches}. Buffers
+ * only the batches of one read. If a replica is closed or a node is lost, the fetch is retried from
+ * its last position for some seconds. If the topic is deleted, the reader ends. Confined to its
+ * serial executor.
  */
 public final class TopicReader implements EventSource {
 
-  /** Bytes of stored batches that are read at once; responses are about as large. */
+  /** Bytes of stored batches in one read. Responses are about the same size. */
   public static final int READ_BYTES = 128 << 10;
 
   private static final int FAILURES_MAX = 50;
@@ -60,10 +60,10 @@ public final class TopicReader implements EventSource {
   /**
    * Reads nothing before {@link #open}.
    *
-   * @param direct replicas on other nodes are not read
-   * @param readBytes bytes of batches that are read at once
+   * @param direct if true, replicas on other nodes are not read
+   * @param readBytes bytes of batches in one read
    * @param pump run on the serial executor when there may be more
-   * @param fail called when the reader cannot go on
+   * @param fail called when the reader cannot continue
    */
   public TopicReader(
       Router router,
@@ -83,10 +83,10 @@ public final class TopicReader implements EventSource {
   }
 
   /**
-   * Begins to read, or reads more partitions.
+   * Starts reading, or adds partitions.
    *
    * @param begins the partitions and their first offsets
-   * @param whereToEnd the offset before which each ends; empty = never
+   * @param whereToEnd the exclusive end offset of each partition; empty = no end
    */
   public void open(Map<Integer, Long> begins, Map<Integer, Long> whereToEnd) {
     ends = whereToEnd;
@@ -100,15 +100,15 @@ public final class TopicReader implements EventSource {
   }
 
   /**
-   * The next events of one partition, about so many bytes; empty when none can be read now, and
-   * then pump will be run.
+   * The next events of one partition, up to about bytesMax. Empty if none can be read now; pump
+   * then runs later.
    */
   @Override
   public EventChunk next(int bytesMax, long eventsMax) {
     while (skipped.isEmpty()) {
       EventChunk chunk = batches == null ? NOTHING : batches.next(bytesMax, eventsMax);
       if (batches != null && readBytes < READ_BYTES) {
-        batches.shrink(readBytes); // One of many readers of a member, which share a buffer.
+        batches.shrink(readBytes); // A member's many readers share one buffer.
       }
       if (!chunk.isEmpty()) {
         return chunk;
@@ -130,12 +130,12 @@ public final class TopicReader implements EventSource {
     return holdsEvents() || !skipped.isEmpty() || fetches.mayHaveMore();
   }
 
-  /** All that could be read has been handed out. */
+  /** Whether all available events have been returned. */
   boolean caughtUp() {
     return behind.isEmpty() && !holdsEvents();
   }
 
-  /** Every partition has reached its end. */
+  /** Whether every partition has reached its end. */
   boolean done() {
     return positions.isEmpty() && !holdsEvents() && skipped.isEmpty();
   }
@@ -170,7 +170,7 @@ public final class TopicReader implements EventSource {
     if (read.isEmpty()) {
       failures.remove(partition);
     } else {
-      failures.clear(); // While some partitions deliver, the others are waited for.
+      failures.clear(); // While some partitions deliver, keep retrying the others.
     }
     if (!advance(partition, next)) {
       fetches.remove(partition);
@@ -196,12 +196,12 @@ public final class TopicReader implements EventSource {
   }
 
   /**
-   * A fetch has ended: it begins again, later if a replica has to be found, unless that is vain.
+   * Restarts a failed fetch, after a delay if a replica must be found, unless retries cannot help.
    */
   private void failed(int partition, FlotillaException why) {
     long position = positions.getOrDefault(partition, 0L);
     long kept = why.reason() == ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE ? logStart(why) : 0;
-    if (kept > position) { // Retention was faster than this reader.
+    if (kept > position) { // Retention deleted events before this reader reached them.
       skipped.add(
           Skipped.newBuilder()
               .setPartition(partition)

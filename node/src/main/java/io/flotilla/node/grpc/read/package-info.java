@@ -1,6 +1,6 @@
 /**
- * ConsumerService: subscriptions, fetches, credit streams and offsets. Layer 5; runs on
- * flotilla-call, reads from the store.
+ * ConsumerService: subscriptions, fetches, fetch streams with credit-based flow control, and offset
+ * lookups. Layer 5; runs on flotilla-call, reads from the store.
  */
 @NullMarked
 package io.flotilla.node.grpc.read;

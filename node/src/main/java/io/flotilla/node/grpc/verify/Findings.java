@@ -6,19 +6,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The findings of a comparison of a partition's replicas. A checksum that fails speaks for itself;
- * between replicas whose checksums hold, only most of all replicas are right, those that could not
- * be asked included.
+ * The result of comparing a partition's replicas. A replica with a failed checksum is corrupt. If
+ * replicas with valid checksums differ, a version counts as correct only if a majority of all
+ * replicas, including unreachable ones, has it.
  *
  * @param right nodes from which a replica may be rebuilt, the best one first
- * @param repairable replicas that are wrong, and to be rebuilt from those
- * @param hopeless replicas that are wrong, or may be, where nobody can say what is right
+ * @param repairable damaged replicas that are to be rebuilt from those nodes
+ * @param hopeless replicas that are or may be damaged, and for which no correct copy is known
  */
 record Findings(
     List<Integer> right, List<ReplicaVerification> repairable, List<ReplicaVerification> hopeless) {
 
   /**
-   * @param self this node, whose replica is the best one: where it leads it has applied the most
+   * @param self this node; its replica is the preferred source, since a leader has applied the most
    */
   static Findings of(List<ReplicaVerification> replicas, int self) {
     List<Integer> right = new ArrayList<>();

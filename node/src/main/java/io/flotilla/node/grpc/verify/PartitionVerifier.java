@@ -19,9 +19,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the replicas of a partition piece by piece, while it is written and trimmed. Where a
- * piece differs it is taken smaller, down to the batch that does; there the majority is right. One
- * use; confined to its thread, which it blocks.
+ * Compares the replicas of a partition range by range, while appends and trims continue. A range
+ * that differs is narrowed down to the batch that differs. The majority of replicas decides which
+ * version of that batch is correct. Single use; confined to its thread, which it blocks.
  */
 final class PartitionVerifier {
 
@@ -29,10 +29,10 @@ final class PartitionVerifier {
   private static final int NARROWING = 8;
   private static final int SETTLING_LOOKS = 100;
 
-  /** How often a piece is read again because replicas are at different steps of compaction. */
+  /** The limit on rereads of a range while replicas are at different stages of compaction. */
   private static final int COMPACTION_LOOKS = 1_000;
 
-  /** Hears how far it is; ends it by an exception. */
+  /** Receives progress reports; may throw an exception to cancel the verification. */
   @FunctionalInterface
   interface Progress {
     void reached(long from, long reached, long end);
@@ -50,7 +50,7 @@ final class PartitionVerifier {
   private int compactionLooks;
 
   /**
-   * @param settling how long replicas may take to apply what the first of them has applied
+   * @param settling how long replicas may take to catch up with the most advanced one
    */
   PartitionVerifier(
       PartitionId partition,
@@ -65,7 +65,7 @@ final class PartitionVerifier {
     nodes.stream().sorted().forEach(node -> replicas.add(new VerifiedReplica(node)));
   }
 
-  /** The verdicts, by node. */
+  /** Runs the comparison, and returns the verdict for each node. */
   List<ReplicaVerification> run() {
     long wanted = settle();
     long end = comparing().stream().mapToLong(VerifiedReplica::highWatermark).min().orElse(wanted);
@@ -97,7 +97,7 @@ final class PartitionVerifier {
     return comparing().stream().mapToLong(VerifiedReplica::logStart).max().orElse(0);
   }
 
-  /** Waits, not for long, until all have applied what the first of them has; where that ends. */
+  /** Waits briefly until all replicas reach the highest high watermark, and returns that offset. */
   private long settle() {
     askNumbers();
     long wanted = comparing().stream().mapToLong(VerifiedReplica::highWatermark).max().orElse(0);
@@ -124,7 +124,9 @@ final class PartitionVerifier {
         .build();
   }
 
-  /** The answers; who does not answer is out, unless the piece was only trimmed meanwhile. */
+  /**
+   * Collects the responses. A replica that fails is excluded, unless the range was just trimmed.
+   */
   private Map<VerifiedReplica, DigestReplicaResponse> ask(
       List<VerifiedReplica> asked, DigestReplicaRequest request) {
     Map<Integer, Told> told =
@@ -151,7 +153,7 @@ final class PartitionVerifier {
     }
   }
 
-  /** Compares what follows, and moves on; or marks who is out; or takes less the next time. */
+  /** Compares the next range. Then advances, excludes replicas, or narrows the next range. */
   private void comparePiece(long end) {
     List<VerifiedReplica> all = comparing();
     VerifiedReplica first = all.get(0);
@@ -186,14 +188,16 @@ final class PartitionVerifier {
     }
   }
 
-  /** Some have removed superseded events that others have not yet: they will be equal soon. */
+  /**
+   * Whether some replicas have compacted the range further than others. They will soon be equal.
+   */
   private static boolean isBeingCompacted(Collection<DigestReplicaResponse> pieces) {
     return pieces.stream().anyMatch(DigestReplicaResponse::getCompactedMeanwhile)
         || pieces.stream().mapToLong(DigestReplicaResponse::getRemovedEvents).distinct().count()
             > 1;
   }
 
-  /** That lasts too long to wait for, and says nothing against anybody. */
+  /** Stops waiting for compaction. Marks the slower replicas as behind, not as damaged. */
   private void leaveBehind(Map<VerifiedReplica, DigestReplicaResponse> answers) {
     long most =
         answers.values().stream()
@@ -218,13 +222,15 @@ final class PartitionVerifier {
     at = answers.values().iterator().next().getReachedOffset();
   }
 
-  /** Retention went past the piece on some of them: goes on where all have something. */
+  /**
+   * Skips a range that retention deleted on some replicas. Continues where all of them have data.
+   */
   private void skipTrimmed() {
     askNumbers();
     at = Math.max(at, logStart());
   }
 
-  /** One batch, and not all have the same. */
+  /** Decides which replicas are wrong when a single batch differs. */
   private void judge(Map<VerifiedReplica, DigestReplicaResponse> answers) {
     Map<Content, Map<VerifiedReplica, DigestReplicaResponse>> groups = new LinkedHashMap<>();
     answers.forEach(
@@ -255,7 +261,10 @@ final class PartitionVerifier {
     }
   }
 
-  /** What was trimmed long ago counts, too: equal ends must have equal chains. */
+  /**
+   * Compares the hash chains, which also cover trimmed events. Replicas with the same end offset
+   * must have the same chain.
+   */
   private void compareHistories(long from) {
     askNumbers();
     for (int look = 1; look < SETTLING_LOOKS && endsDiffer(); look++) {

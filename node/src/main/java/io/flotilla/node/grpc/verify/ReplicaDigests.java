@@ -25,10 +25,10 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 
-/** Digests of replicas, here or on another node. Thread-safe. */
+/** Gets the digests (hashes of the stored data) of local and remote replicas. Thread-safe. */
 public final class ReplicaDigests {
 
-  /** The most that one digest reads: it holds a thread of its node meanwhile. */
+  /** The most bytes that one digest reads, since it occupies a thread on its node. */
   static final int BYTES_MAX = 16 << 20;
 
   private static final Duration ASKING_MAX = Duration.ofSeconds(20);
@@ -37,17 +37,17 @@ public final class ReplicaDigests {
   private final Executor executor;
 
   /**
-   * @param executor where this node's own disk is read
+   * @param executor runs reads of the local disk
    */
   public ReplicaDigests(Router router, Executor executor) {
     this.router = router;
     this.executor = executor;
   }
 
-  /** Asks nodes, all at once, and waits for what they tell, in the end by its deadline. */
+  /** Queries the nodes in parallel, and waits for their responses until the deadline. */
   Map<Integer, Told> ask(Collection<Integer> nodes, DigestReplicaRequest request, CallScope scope) {
     Map<Integer, CompletableFuture<DigestReplicaResponse>> asked = new HashMap<>();
-    // Others first: this node's own may be read on this thread.
+    // Remote nodes first, since the local replica may be read on this thread.
     nodes.stream()
         .sorted(Comparator.comparing(node -> node == router.nodeId()))
         .forEach(node -> asked.put(node, ask(node, request, scope)));
@@ -67,7 +67,7 @@ public final class ReplicaDigests {
     }
   }
 
-  /** As {@code join}, but whoever waits can be interrupted. */
+  /** Like {@code join}, but interruptible. */
   private static <T> T answered(CompletableFuture<T> answer) {
     try {
       return answer.get();
@@ -79,13 +79,13 @@ public final class ReplicaDigests {
     }
   }
 
-  /** Has another node rebuild its replica; waits until it has heard. */
+  /** Requests another node to rebuild its replica. Waits until it has received the request. */
   void tell(int node, RebuildReplicaRequest request, CallScope scope) {
     var stub = PeerServiceGrpc.newFutureStub(router.channel(node));
     var unused = answered(PeerCalls.future(scope.toPeer(stub).rebuildReplica(request)));
   }
 
-  /** Asks a node. Fails with a {@link FlotillaException} when it does not answer. */
+  /** Queries a node. Fails with a {@link FlotillaException} if the node does not respond. */
   private CompletableFuture<DigestReplicaResponse> ask(
       int node, DigestReplicaRequest request, CallScope scope) {
     if (node == router.nodeId()) {
@@ -102,7 +102,7 @@ public final class ReplicaDigests {
     }
   }
 
-  /** This node's answer. Blocks on the disk. */
+  /** Computes the digest of the local replica. Blocks on the disk. */
   public DigestReplicaResponse here(DigestReplicaRequest request) {
     if (request.getBytesMax() < 0 || request.getBytesMax() > BYTES_MAX) {
       throw FlotillaException.invalid("bytes_max must be 0 to " + BYTES_MAX);
@@ -137,7 +137,7 @@ public final class ReplicaDigests {
         .build();
   }
 
-  /** Checks what a peer sent for a partition's number. */
+  /** Validates a partition id that a peer sent. */
   public static PartitionId id(long number) {
     if ((int) (number >>> 32) < 1 || (int) number < 0) {
       throw FlotillaException.invalid("partition_id is not that of a partition");

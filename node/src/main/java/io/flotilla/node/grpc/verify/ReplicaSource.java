@@ -7,13 +7,13 @@ import java.util.Collection;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The source of a verification's data: the nodes, asked in parallel. */
+/** Supplies the replica data for a verification, by querying the nodes in parallel. */
 @FunctionalInterface
 interface ReplicaSource {
 
-  /** What each node told, of those asked. Blocks; bounded by a timeout. */
+  /** The result from each queried node. Blocks, up to a timeout. */
   Map<Integer, Told> ask(Collection<Integer> nodes, DigestReplicaRequest request);
 
-  /** An answer, or why there is none: one of the two. */
+  /** Either a response, or the reason why there is none. */
   record Told(@Nullable DigestReplicaResponse answer, @Nullable FlotillaException refusal) {}
 }

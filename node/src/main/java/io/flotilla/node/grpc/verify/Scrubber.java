@@ -32,21 +32,22 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads and compares all replicas of the partitions that this node leads, one partition at a time
- * and at a limited rate. So silent corruption is found while other replicas still have the data. A
- * replica that is wrong is told to have itself rebuilt; who is right is decided by checksums, and
- * where those hold by the majority, so a corrupt leader cannot spread its damage. What a reader has
- * met is looked at at once, whoever leads, and at full speed. Two threads {@code flotilla-scrub}:
- * one goes round, one looks at what readers met.
+ * and at a limited rate. So silent corruption is found while other replicas still have the data.
+ * The node of a damaged replica is asked to rebuild it. A replica with a failed checksum is
+ * damaged. If replicas with valid checksums differ, the majority is correct. So a corrupt leader
+ * cannot spread its damage. Damage that a reader hits is checked immediately and at full speed,
+ * whichever node leads. Uses two threads {@code flotilla-scrub}: one for the periodic scan, one for
+ * damage that readers hit.
  */
 public final class Scrubber implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
   private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
 
-  /** After a start or a new leader: not at once, for there is enough to do then. */
+  /** The longest delay after a start or a leader change. The node is busy enough at those times. */
   private static final Duration FIRST_AFTER_MAX = Duration.ofMinutes(10);
 
-  /** Until what was found wrong is looked at again. */
+  /** The longest delay before a partition with a problem is checked again. */
   private static final Duration AGAIN_AFTER_MAX = Duration.ofMinutes(1);
 
   private static final Duration SETTLING_MAX = Duration.ofSeconds(10);
@@ -59,10 +60,13 @@ public final class Scrubber implements AutoCloseable {
   private final ReplicaDigests digests;
   private final ByteRateLimiter pace;
 
-  /** When a partition is due, by nanos. Confined to the thread that goes round. */
+  /** When each partition is due, in nanoseconds. Confined to the thread of the periodic scrub. */
   private final Map<PartitionId, Long> due = new HashMap<>();
 
-  /** The same of what readers met, until it is found sound. Confined to the other thread. */
+  /**
+   * When to check partitions in which readers found damage, until they verify as intact. Confined
+   * to the other thread.
+   */
   private final Map<PartitionId, Long> suspects = new HashMap<>();
 
   private final TaskThread round = thread();
@@ -76,7 +80,7 @@ public final class Scrubber implements AutoCloseable {
     this.router = router;
     this.partitions = partitions;
     this.time = time;
-    Executor here = Runnable::run; // The thread waits for its own disk as for the others'.
+    Executor here = Runnable::run; // The scrub thread reads the local disk itself.
     this.digests = new ReplicaDigests(router, here);
     this.pace = new ByteRateLimiter(config.scrubBytesPerSecond(), closed);
   }
@@ -85,12 +89,12 @@ public final class Scrubber implements AutoCloseable {
     return new TaskThread("flotilla-scrub", "could not scrub replicas; retrying");
   }
 
-  /** What each replica of the partitions led here has read for this, in bytes. */
+  /** The bytes scrubbed in the partitions that this node leads, counted for one replica. */
   public long scrubbedBytes() {
     return scrubbedBytes.sum();
   }
 
-  /** How often a replica was found damaged; one that is found again counts again. */
+  /** How often a replica was found damaged. Repeated findings count again. */
   public long damagedReplicas() {
     return damagedReplicas.sum();
   }
@@ -140,12 +144,14 @@ public final class Scrubber implements AutoCloseable {
     return now - due.computeIfAbsent(partition.id(), id -> now + pause(FIRST_AFTER_MAX)) >= 0;
   }
 
-  /** The interval, but at most so long. */
+  /** The scrub interval, capped at the given duration. */
   private long pause(Duration atMost) {
     return Math.min(config.scrubInterval().toNanos(), atMost.toNanos());
   }
 
-  /** Whether all was read and nothing wrong was found. Whatever happens, the others come next. */
+  /**
+   * Returns whether everything was read and found intact. An error does not stop later partitions.
+   */
   private boolean scrub(PartitionId partition, ReplicaSource source) {
     try {
       TopicInfo topic = router.image().topic(partition.topicId());
@@ -182,7 +188,7 @@ public final class Scrubber implements AutoCloseable {
     return digests.ask(nodes, request, CallScope.current());
   }
 
-  /** The same, no faster than is allowed. */
+  /** Queries the nodes, and then waits as long as the rate limit requires. */
   private Map<Integer, Told> askInPeace(Collection<Integer> nodes, DigestReplicaRequest request) {
     Map<Integer, Told> told = ask(nodes, request);
     long bytes = 0;
@@ -201,8 +207,8 @@ public final class Scrubber implements AutoCloseable {
   private void giveNotice(PartitionId partition, ReplicaVerification replica) {
     damagedReplicas.increment();
     LOG.error(
-        "replica may be damaged, and no other replica can say what the events were; see flotilla"
-            + " verify partition={} node={} offset={} what={}",
+        "replica may be damaged, and no other replica can confirm the correct events; see"
+            + " flotilla verify partition={} node={} offset={} what={}",
         partition,
         replica.getNodeId(),
         replica.getBadOffset(),
@@ -213,7 +219,7 @@ public final class Scrubber implements AutoCloseable {
     int node = wrong.getNodeId();
     damagedReplicas.increment();
     LOG.error(
-        "replica is damaged partition={} node={} offset={} what={} right={}",
+        "replica is damaged partition={} node={} offset={} what={} intactNodes={}",
         partition,
         node,
         wrong.getBadOffset(),

@@ -5,7 +5,7 @@ import io.flotilla.proto.internal.v1.DigestReplicaResponse;
 import io.flotilla.proto.v1.ReplicaVerdict;
 import io.flotilla.proto.v1.ReplicaVerification;
 
-/** What a verification knows of one replica so far. Confined to the verification's thread. */
+/** The state of one replica during a verification. Confined to the verification's thread. */
 final class VerifiedReplica {
 
   private final ReplicaVerification.Builder found;
@@ -19,7 +19,7 @@ final class VerifiedReplica {
     return found.getNodeId();
   }
 
-  /** No verdict has taken it out of the comparison. */
+  /** Whether the replica is still part of the comparison. */
   boolean comparing() {
     return comparing;
   }
@@ -43,7 +43,7 @@ final class VerifiedReplica {
         .setChain(told.getChain());
   }
 
-  /** A piece of it was compared and is as the others'. */
+  /** Records a range that matches the other replicas. */
   void add(DigestReplicaResponse piece) {
     found
         .setBatches(found.getBatches() + piece.getBatches())
@@ -51,13 +51,13 @@ final class VerifiedReplica {
         .setBytes(found.getBytes() + piece.getBytes());
   }
 
-  /** It takes no further part. */
+  /** Sets a negative verdict, and excludes the replica from the comparison. */
   void bad(ReplicaVerdict verdict, long offset, String detail) {
     comparing = false;
     found.setVerdict(verdict).setBadOffset(offset).setDetail(detail);
   }
 
-  /** The last word on one that nothing was found against. */
+  /** Sets the final verdict of a replica in which no problem was found. */
   void good(ReplicaVerdict verdict, String detail) {
     found.setVerdict(verdict).setDetail(detail);
   }

@@ -29,14 +29,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One VerifyPartition: the comparison on a thread of its own, what it tells on the stream's serial
- * executor. A caller that reads slowly hears less of the progress; one that is gone ends it.
+ * One VerifyPartition call. The comparison runs on its own thread, and its reports are sent on the
+ * stream's serial executor. A slow caller gets fewer progress reports. The comparison ends if the
+ * caller disconnects.
  */
 public final class VerifyCall {
 
   private static final Logger LOG = LoggerFactory.getLogger(VerifyCall.class);
 
-  /** Verifications at once; each reads as fast as the disks give. */
+  /** The limit on concurrent verifications. Each reads as fast as the disks allow. */
   private static final int RUNNING_MAX = 2;
 
   private static final long IDLE_SECONDS = 10;
@@ -78,7 +79,7 @@ public final class VerifyCall {
     this.writer = new StreamWriter<>(observer);
   }
 
-  /** The threads for all verifications of a node; they end by themselves. */
+  /** The threads for all verifications of a node. They need no shutdown. */
   public static Executor threads() {
     return new ThreadPoolExecutor(
         0,
@@ -90,9 +91,9 @@ public final class VerifyCall {
   }
 
   /**
-   * Begins; refuses with THROTTLED when too many run.
+   * Starts the verification. Fails with THROTTLED if too many are running.
    *
-   * @param threads has one thread for each verification that may run, and refuses more
+   * @param threads has one thread for each allowed verification, and rejects further tasks
    */
   public void begin(Executor threads, OpenStreams streams) {
     OpenStreams.Leaving leaving = goAway -> serial.execute(() -> fail(OpenStreams.end(goAway)));

@@ -1,7 +1,7 @@
 /**
- * Replicas of a partition compared with each other: when somebody asks (VerifyPartition), and again
- * and again in the background, where what is found is repaired. Layer 5; blocks on threads of its
- * own.
+ * Compares the replicas of a partition: on request (VerifyPartition), and periodically in the
+ * background. The background check also repairs the damage that it finds. Layer 5; blocks on its
+ * own threads.
  */
 @NullMarked
 package io.flotilla.node.grpc.verify;

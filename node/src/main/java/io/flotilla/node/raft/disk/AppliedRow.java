@@ -8,18 +8,18 @@ import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppliedState;
 
-/** The rows of table RAFT: how far each group has been applied. Stateless. */
+/** The rows of table RAFT: the applied index of each group. Stateless. */
 public final class AppliedRow {
 
   private AppliedRow() {}
 
-  /** The last entry whose effects the view holds; {@link Applied#NONE} when there is none. */
+  /** The last entry applied to the view; {@link Applied#NONE} if there is none. */
   public static Applied of(View view, long group) {
     AppliedState state = state(view, group);
     return state.getTerm() == 0 ? Applied.NONE : new Applied(state.getTerm(), state.getIndex());
   }
 
-  /** The Raft log here is older than the rows, all of it, and is to be deleted. */
+  /** Whether the local Raft log is entirely older than the rows, and must be deleted. */
   public static boolean discardsLog(View view, long group) {
     return state(view, group).getDiscardLog();
   }
@@ -43,7 +43,7 @@ public final class AppliedRow {
     batch.put(Table.RAFT, Keys.of(group), state.toByteArray());
   }
 
-  /** Has the store forget how far the group was applied. */
+  /** Deletes the group's applied index. */
   static void drop(long group, WriteBatch batch) {
     batch.delete(Table.RAFT, Keys.of(group));
   }

@@ -14,10 +14,10 @@ import java.util.TreeMap;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Records the last durable index of each Raft log: without a sync every 50 ms in which that
- * changed, which a process that is killed leaves behind, and synced each second, for a power cut,
- * and at a clean stop. With each flush would double the syncs. One thread for all groups;
- * thread-safe.
+ * Records the last durable index of each Raft log. Changes are written every 50 ms without a sync,
+ * which survives a killed process. They are synced every second, to survive a power cut, and at a
+ * clean shutdown. Syncing them with every log flush would double the number of syncs. One thread
+ * for all groups; thread-safe.
  */
 public final class DurableIndexWriter implements AutoCloseable {
 
@@ -36,8 +36,8 @@ public final class DurableIndexWriter implements AutoCloseable {
   private long syncedAt = System.nanoTime();
 
   /**
-   * @param dir the folder of Raft
-   * @param groups those that are open; may change at any time
+   * @param dir the Raft folder
+   * @param groups the open groups; may change at any time
    */
   public DurableIndexWriter(Path dir, RaftServer server, RaftGroupUuids ids, Set<Long> groups) {
     this.file = dir.resolve(DurableIndexes.FILE);
@@ -62,12 +62,12 @@ public final class DurableIndexWriter implements AutoCloseable {
     thread.repeat(EVERY, EVERY, () -> keep(false));
   }
 
-  /** The file beside it that is not synced. */
+  /** The path of the unsynced copy of the file. */
   static Path unsyncedFile(Path file) {
     return file.resolveSibling(file.getFileName() + ".unsynced");
   }
 
-  // Guards the order of reading, writing and forgetting.
+  // Synchronized to keep reads, writes and removals in order.
   private synchronized void keep(boolean sync) {
     TreeMap<Long, DurableIndex> next = new TreeMap<>(written.byGroup());
     progress.get().forEach((group, index) -> next.merge(group, index, DurableIndexWriter::newer));
@@ -78,14 +78,16 @@ public final class DurableIndexWriter implements AutoCloseable {
     return before.isRemoved() ? before : now;
   }
 
-  /** Durably, before the group's log is deleted: that it will be missing is no damage. */
+  /**
+   * Durably records a removal before the log is deleted, so the missing log is not seen as damage.
+   */
   synchronized void removed(long group) {
     TreeMap<Long, DurableIndex> next = new TreeMap<>(written.byGroup());
     next.put(group, DurableIndex.REMOVED);
     write(new DurableIndexes(next), true);
   }
 
-  /** Nothing durable tells of these groups any more, and their numbers do not come back. */
+  /** Drops the records of removed groups that nothing on disk refers to. Numbers are not reused. */
   synchronized void forget(Collection<Long> groups) {
     TreeMap<Long, DurableIndex> next = new TreeMap<>(written.byGroup());
     next.keySet().removeAll(groups);
@@ -108,7 +110,7 @@ public final class DurableIndexWriter implements AutoCloseable {
     }
   }
 
-  /** Writes down the last word. The logs must still be open. */
+  /** Writes the final indexes. The logs must still be open. */
   @Override
   public void close() {
     thread.execute(() -> keep(true));

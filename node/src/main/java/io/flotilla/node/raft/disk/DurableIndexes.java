@@ -14,27 +14,27 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last durable index of each Raft log on this node, in a file of its own, so that a log that
- * was shortened or lost is recognised. A line a group: number, index, term; then a CRC-32C.
- * Immutable.
+ * The last durable index of each Raft log on this node. They are kept in a separate file, so that a
+ * truncated or lost log is detected. The file has one line per group (number, index, term), then a
+ * CRC-32C. Immutable.
  */
 record DurableIndexes(SortedMap<Long, DurableIndex> byGroup) {
 
-  /** Its name, beside the folder of the groups. */
+  /** The file's name. It is stored next to the folder of the groups. */
   static final String FILE = "durable-index";
 
   static final DurableIndexes NONE = new DurableIndexes(new TreeMap<>());
 
   /**
-   * A group's.
+   * The last durable index of one group.
    *
    * @param index the last entry that was on disk; -1 = none, -2 = the group was removed
-   * @param term the term that it had seen
+   * @param term the latest term that the replica had seen
    */
   record DurableIndex(long index, long term) {
     static final DurableIndex NOTHING = new DurableIndex(-1, 0);
 
-    /** The group was removed on purpose: that its log is gone is no damage. */
+    /** Marks a group that was removed on purpose, so its missing log is not damage. */
     static final DurableIndex REMOVED = new DurableIndex(-2, 0);
 
     private DurableIndex max(DurableIndex other) {
@@ -53,7 +53,7 @@ record DurableIndexes(SortedMap<Long, DurableIndex> byGroup) {
     }
   }
 
-  /** Groups that were removed on purpose, of which something may be left. */
+  /** Groups that were removed on purpose, but may still have data on disk. */
   List<Long> removed() {
     return byGroup.entrySet().stream()
         .filter(each -> each.getValue().isRemoved())
@@ -65,7 +65,7 @@ record DurableIndexes(SortedMap<Long, DurableIndex> byGroup) {
     return byGroup.getOrDefault(group, DurableIndex.NOTHING);
   }
 
-  /** Reads the file; null when it is missing or not as it was written. */
+  /** Reads the file; null if it is missing or corrupt. */
   static @Nullable DurableIndexes read(Path file) throws IOException {
     if (!Files.exists(file)) {
       return null;
@@ -87,7 +87,7 @@ record DurableIndexes(SortedMap<Long, DurableIndex> byGroup) {
     return new DurableIndexes(byGroup);
   }
 
-  /** The higher one of each group's. */
+  /** Merges two sets, keeping the higher index of each group. */
   DurableIndexes and(@Nullable DurableIndexes other) {
     if (other == null) {
       return this;
@@ -103,8 +103,8 @@ record DurableIndexes(SortedMap<Long, DurableIndex> byGroup) {
   }
 
   /**
-   * Overwrites the file: it outlives this process, but not a power cut, which may garble it. It is
-   * not emptied first, because ext4 and XFS write such a file to disk as soon as it is closed.
+   * Overwrites the file without a sync. It survives a process crash, but a power cut may corrupt
+   * it. It is not truncated first, because ext4 and XFS would then flush it when it is closed.
    */
   void writeUnsynced(Path file) throws IOException {
     byte[] bytes = bytes();

@@ -35,7 +35,7 @@ public final class RaftGroupFolders {
   private final Path indexFile;
 
   /**
-   * @param dir the folder of Raft
+   * @param dir the Raft folder
    */
   public RaftGroupFolders(Path dir) {
     this.dir = dir;
@@ -44,14 +44,14 @@ public final class RaftGroupFolders {
   }
 
   /**
-   * The groups that are damaged; torn ends are repaired on the way. For a node that belongs to a
-   * cluster: then there must be something.
+   * Returns the damaged groups, and repairs torn last writes. Call only on a node that belongs to a
+   * cluster, because missing data counts as damage.
    *
    * @param peerId the node's name in the groups
    */
   public List<DamagedReplica> damaged(Store store, String peerId) throws IOException {
     SingleCopyRecovery.finish(groups, store, peerId);
-    // A log that a rebuild was about to discard ends before what the store has.
+    // A log that a rebuild was about to discard ends before the store's applied index.
     RaftLogFiles.finishDiscards(store, groups);
     finishRemovals(store);
     SortedMap<Long, Long> applied = applied(store);
@@ -63,7 +63,7 @@ public final class RaftGroupFolders {
       String what = indexFile + " is missing or damaged, so nothing says how far the logs were";
       return all.stream().map(group -> new DamagedReplica(group, what)).toList();
     }
-    // Garbled by a power cut at worst: then the synced ones are all there is.
+    // A power cut may have corrupted the unsynced file. Then only the synced indexes are used.
     durable = durable.and(DurableIndexes.read(DurableIndexWriter.unsyncedFile(indexFile)));
     all.addAll(durable.byGroup().keySet());
     List<DamagedReplica> damaged = new ArrayList<>();
@@ -77,7 +77,7 @@ public final class RaftGroupFolders {
     return damaged;
   }
 
-  /** A removal that a crash interrupted, or that the store forgot with it, is done again. */
+  /** Repeats removals that a crash interrupted, or whose store writes were lost in a crash. */
   private void finishRemovals(Store store) throws IOException {
     DurableIndexes synced = DurableIndexes.read(indexFile);
     List<Long> removed = synced == null ? List.of() : synced.removed();
@@ -87,7 +87,7 @@ public final class RaftGroupFolders {
     try (WriteBatch batch = store.newBatch()) {
       for (long group : removed) {
         delete(folder(group));
-        RaftGroupRows.drop(group, batch); // All: the group may live on elsewhere, and come back.
+        RaftGroupRows.drop(group, batch); // All rows: the group may return to this node.
       }
       store.commit(batch);
     }
@@ -98,7 +98,7 @@ public final class RaftGroupFolders {
     forget(removed);
   }
 
-  /** All groups that there are here. */
+  /** All groups that have a folder on this node. */
   public List<Long> onDisk() throws IOException {
     if (!Files.isDirectory(groups)) {
       return List.of();
@@ -126,7 +126,7 @@ public final class RaftGroupFolders {
     return applied;
   }
 
-  /** Moves a group's folder into another one, in the place of an older one of the group. */
+  /** Moves a group's folder into the given folder, replacing any earlier copy there. */
   public void setAside(long group, Path into) throws IOException {
     Path folder = folder(group);
     if (!Files.exists(folder)) {
@@ -140,7 +140,7 @@ public final class RaftGroupFolders {
     DurableFiles.syncFolder(groups);
   }
 
-  /** Forgets how far these groups were. The last step: until then they count as damaged. */
+  /** Deletes these groups' durable indexes. Call last: until then the groups count as damaged. */
   public void forget(List<Long> gone) throws IOException {
     DurableIndexes known = DurableIndexes.read(indexFile);
     TreeMap<Long, DurableIndexes.DurableIndex> left =
@@ -159,7 +159,7 @@ public final class RaftGroupFolders {
     return folder(groups, group);
   }
 
-  /** The group's folder, or where it would be if it was never recovered. */
+  /** The group's folder. If none exists, the path for a group that was never recovered. */
   static Path folder(Path groups, long group) throws IOException {
     Path first = groups.resolve(folderName(group));
     if (Files.exists(first) || !Files.isDirectory(groups)) {
@@ -170,7 +170,7 @@ public final class RaftGroupFolders {
     }
   }
 
-  /** Whether a folder is the group's. */
+  /** Whether a folder belongs to the group. */
   public static boolean isOf(Path folder, long group) {
     return RaftGroupIds.ofFolder(folder.getFileName().toString()).equals(OptionalLong.of(group));
   }
@@ -180,7 +180,7 @@ public final class RaftGroupFolders {
     return RaftGroupIds.toRatis(group).getUuid().toString();
   }
 
-  /** Deletes a folder with all that is in it; not there: nothing happens. */
+  /** Deletes a folder recursively. Does nothing if it does not exist. */
   public static void delete(Path root) throws IOException {
     if (!Files.exists(root)) {
       return;

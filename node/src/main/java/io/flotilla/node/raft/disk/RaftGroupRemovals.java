@@ -6,10 +6,11 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Tracks groups that were removed on purpose, until nothing on disk refers to them. How far a group
- * was applied stands in the store, which goes back to its last flush when the node is killed; found
- * without a log, such a group would count as damaged, and on all nodes at once, for a topic is
- * deleted on all of them. So that it is removed is durable first, and forgotten last. Thread-safe.
+ * Tracks groups that were removed on purpose, until nothing on disk refers to them. A group's
+ * applied index is in the store, which reverts to its last flush when the node is killed. A group
+ * with an applied index but no log would count as damaged. That could affect all nodes at the same
+ * time, because a topic is deleted on all of them. So a removal marker is synced to disk before the
+ * removal starts, and deleted after it ends. Thread-safe.
  */
 public final class RaftGroupRemovals {
 
@@ -23,33 +24,33 @@ public final class RaftGroupRemovals {
     this.durableIndexes = durableIndexes;
   }
 
-  /** Before the group's log goes. */
+  /** Call before the group's log is deleted. */
   public void begin(long group) {
     begun.add(group);
     durableIndexes.removed(group);
   }
 
-  /** The log is gone, and nobody applies anything of the group any more. */
+  /** Call after the log is deleted and the group has stopped applying entries. */
   public void end(long group) {
     try (WriteBatch batch = store.newBatch()) {
-      RaftGroupRows.drop(group, batch); // All: the group may live on elsewhere, and come back.
+      RaftGroupRows.drop(group, batch); // All rows: the group may return to this node.
       store.commit(batch);
     }
     dropped.add(group);
     begun.remove(group);
   }
 
-  /** It did not come to its end: the next start would delete what the group has by then. */
+  /** Whether a removal started but did not finish. The next start would delete the group's data. */
   public boolean isInterrupted(long group) {
     return begun.contains(group);
   }
 
-  /** Of which the next flush makes durable that they are gone from the store. */
+  /** Removed groups whose deletion from the store becomes durable with the next flush. */
   public Set<Long> pending() {
     return Set.copyOf(dropped);
   }
 
-  /** The store was flushed since these were pending. */
+  /** Call after a flush, with the groups that were pending before it. */
   public void durable(Set<Long> groups) {
     if (!groups.isEmpty()) {
       durableIndexes.forget(groups);

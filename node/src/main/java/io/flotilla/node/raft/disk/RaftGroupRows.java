@@ -8,13 +8,14 @@ import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.WriteBatch;
 
-/** What a Raft group has in the store. Stateless. */
+/** The rows of a Raft group in the store. Stateless. */
 public final class RaftGroupRows {
 
   private RaftGroupRows() {}
 
   /**
-   * Deletes all of it: whoever joins a group begins with nothing, for it may be given all entries.
+   * Deletes all rows of the group. A joining replica must start empty, because it may be sent the
+   * entire log.
    */
   public static void drop(long group, WriteBatch batch) {
     AppliedRow.drop(group, batch);

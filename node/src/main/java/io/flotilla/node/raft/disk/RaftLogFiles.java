@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 /** The files of a group's Raft log on disk. Stateless. */
 public final class RaftLogFiles {
 
-  /** What Ratis calls a full file, by its first and last entry, and the one that it writes. */
+  /** Ratis' file names: a closed segment has its first and last index, the open one its first. */
   private static final Pattern CLOSED = Pattern.compile("log_\\d+-(\\d+)");
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftLogFiles.class);
@@ -38,21 +38,23 @@ public final class RaftLogFiles {
     return name.startsWith(OPEN) || CLOSED.matcher(name).matches();
   }
 
-  /** Does what a switch left to do when the process ended; before any log is looked at. */
+  /**
+   * Completes log deletions that a stop interrupted during a rebuild. Call before inspecting logs.
+   */
   public static void finishDiscards(Store store, Path groups) {
     try (View.Cursor rows = store.scan(Table.RAFT, Keys.FIRST, Keys.last())) {
       while (rows.next()) {
         long group = Keys.number(rows.key(), 0);
         if (AppliedRow.discardsLog(store, group)) {
           Applied at = AppliedRow.of(store, group);
-          LOG.info("a rebuild is completed after a restart group={} at={}", group, at);
+          LOG.info("finishing a rebuild after a restart group={} at={}", group, at);
           discard(store, groups, group, at);
         }
       }
     }
   }
 
-  /** Deletes a log that is older than the rows, then the note that it is to be deleted. */
+  /** Deletes a log that is older than the rows, then clears the flag that requests its deletion. */
   public static void discard(Store store, Path groups, long group, Applied at) {
     try {
       delete(groups, group);
@@ -67,8 +69,7 @@ public final class RaftLogFiles {
   }
 
   /**
-   * Deletes the log of a group that is closed; durable when it returns. What the group voted for is
-   * kept.
+   * Durably deletes the log of a closed group. The replica's vote is kept.
    *
    * @param groups the folder of all groups
    */
@@ -88,8 +89,9 @@ public final class RaftLogFiles {
   }
 
   /**
-   * The last entry that may be purged so that the newest files keep at least so many bytes;
-   * INVALID_LOG_INDEX when all of them are needed for that. Files may come and go meanwhile.
+   * The last index that may be purged while the newest files keep at least {@code keepBytes}.
+   * Returns INVALID_LOG_INDEX if all files are needed. Files may be created or deleted
+   * concurrently.
    */
   public static long lastBehind(Path folder, long keepBytes) throws IOException {
     NavigableMap<Long, Path> closed = new TreeMap<>();

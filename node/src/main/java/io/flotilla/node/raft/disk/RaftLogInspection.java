@@ -16,15 +16,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks one group's folder before Ratis opens it. Ratis would accept a shortened or missing log,
- * and vote with it. It would also refuse to start after a torn last write, which a crash leaves in
- * a healthy log. Confined.
+ * Checks one group's folder before Ratis opens it. Ratis would accept a truncated or missing log,
+ * and vote with it. It would also refuse to start after a torn last write, which a crash can leave
+ * in a healthy log. Confined to one thread.
  */
 final class RaftLogInspection {
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftLogInspection.class);
 
-  /** Ratis' file of the term and the vote, in a group's folder. */
+  /** The file in a group's folder in which Ratis stores the term and the vote. */
   static final String META = "raft-meta";
 
   private final long group;
@@ -32,13 +32,13 @@ final class RaftLogInspection {
   private final DurableIndex durable;
   private final long applied;
 
-  /** Up to this entry the log was on disk for certain. */
+  /** The log is known to have been durable up to this index. */
   private final long needed;
 
   /**
-   * @param folder the group's
-   * @param durable how far it had come for certain
-   * @param applied the index up to which the store has it, durably; negative = not at all
+   * @param folder the group's folder
+   * @param durable the log's last recorded durable index
+   * @param applied the store's durable applied index; negative = none
    */
   RaftLogInspection(long group, Path folder, DurableIndex durable, long applied) {
     this.group = group;
@@ -48,7 +48,9 @@ final class RaftLogInspection {
     this.needed = Math.max(durable.index(), applied);
   }
 
-  /** What is wrong with it; null when nothing is, or no more: a torn end has been cut off. */
+  /**
+   * Describes the damage; null if there is none. A torn last write is truncated and not reported.
+   */
   @Nullable String fault() throws IOException {
     List<SegmentFile> segments = SegmentFile.in(current);
     boolean begun = !durable.isNothing() || applied >= 0 || !segments.isEmpty();
@@ -69,7 +71,7 @@ final class RaftLogInspection {
     return log(segments, term);
   }
 
-  /** The term, with a vote beside it; negative when the file cannot be read. */
+  /** Reads the term from the file of term and vote; negative if the file cannot be read. */
   static long term(Path meta) throws IOException {
     Properties properties = new Properties();
     try (Reader in = Files.newBufferedReader(meta, StandardCharsets.UTF_8)) {
@@ -106,7 +108,7 @@ final class RaftLogInspection {
       lastTerm = Math.max(lastTerm, content.lastTerm());
       before = segment;
     }
-    // An empty log behind a state that was installed is fine.
+    // An empty log is valid after a rebuild.
     if ((segments.isEmpty() ? applied : last) < needed) {
       return "its log ends at entry " + last + " of " + needed;
     }
@@ -138,7 +140,7 @@ final class RaftLogInspection {
     return content.fault() == null ? "" : ", " + content.fault();
   }
 
-  /** What was being written when the node stopped had been confirmed to nobody. */
+  /** Truncates a torn last write. This is safe, because the write was never acknowledged. */
   private void cut(SegmentFile segment, SegmentFile.Content content) throws IOException {
     LOG.warn(
         "truncating a torn last write group={} file={} after entry={}: {}",

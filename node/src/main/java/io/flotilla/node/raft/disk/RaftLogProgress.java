@@ -11,7 +11,10 @@ import org.apache.ratis.server.RaftServer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** How far the logs of the open groups are on disk. Confined to whoever writes that down. */
+/**
+ * Reads how far the logs of the open groups are flushed. Confined to the thread of {@link
+ * DurableIndexWriter}.
+ */
 final class RaftLogProgress {
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftLogProgress.class);
@@ -22,7 +25,7 @@ final class RaftLogProgress {
   private final Map<Long, Long> terms = new HashMap<>();
 
   /**
-   * @param groups those that are open; may change at any time
+   * @param groups the open groups; may change at any time
    */
   RaftLogProgress(RaftServer server, RaftGroupUuids ids, Set<Long> groups) {
     this.server = server;
@@ -37,7 +40,7 @@ final class RaftLogProgress {
       try {
         RaftServer.Division division = server.getDivision(ids.of(group));
         long term = division.getInfo().getCurrentTerm();
-        // A term counts once it has stood for a while: Ratis shows it before it is on disk.
+        // Record a term only once it is stable, because Ratis reports it before it is on disk.
         Long before = terms.put(group, term);
         progress.put(
             group,

@@ -20,12 +20,13 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file of a Raft log as Ratis 3.3.0 writes it, read without Ratis: a header, then entries, each
- * with its length before it (a varint) and a CRC-32C of both behind it, then zeros. Only the file
- * that is being written has no end in its name. One file is in memory at a time. Immutable.
+ * A Raft log segment in the format of Ratis 3.3.0, read without Ratis. It has a header, then
+ * entries, then zeros. Each entry is preceded by its length (a varint) and followed by a CRC-32C of
+ * both. Only the open segment has no end index in its name. One file is in memory at a time.
+ * Immutable.
  *
  * @param first the index of its first entry
- * @param end the index of its last entry; negative = it was being written
+ * @param end the index of its last entry; negative = the segment was still open
  */
 record SegmentFile(Path path, long first, long end) {
 
@@ -34,21 +35,21 @@ record SegmentFile(Path path, long first, long end) {
   private static final int CRC_BYTES = 4;
   private static final int VARINT_BYTES_MAX = 5;
 
-  /** More than any entry that is ever written, and less than what must not be asked of memory. */
+  /** Larger than any real entry, but small enough to allocate safely. */
   private static final int ENTRY_BYTES_MAX = 256 << 20;
 
   /**
-   * What is in a file.
+   * The result of reading a file.
    *
-   * @param last the index of the last good entry; first - 1 = none
+   * @param last the index of the last valid entry; first - 1 = none
    * @param lastTerm its term
-   * @param goodBytes where the good entries end
-   * @param fault what is wrong there; null = nothing
-   * @param goesOn behind the fault there is another good entry, so this is no torn end
+   * @param goodBytes the position where the valid entries end
+   * @param fault the error at that position; null = none
+   * @param goesOn a valid entry follows the error, so this is not a torn last write
    */
   record Content(long last, long lastTerm, int goodBytes, @Nullable String fault, boolean goesOn) {}
 
-  /** The file of that name; null when it is no part of a log. */
+  /** The segment at this path; null if the name is not that of a log segment. */
   static @Nullable SegmentFile of(Path path) {
     Matcher name = NAME.matcher(path.getFileName().toString());
     if (!name.matches()) {
@@ -59,7 +60,7 @@ record SegmentFile(Path path, long first, long end) {
         : new SegmentFile(path, Long.parseLong(name.group(2)), Long.parseLong(name.group(3)));
   }
 
-  /** The files of a log, in order; none when there is no such folder. */
+  /** A log's segments, in order; empty if the folder does not exist. */
   static List<SegmentFile> in(Path folder) throws IOException {
     if (!Files.isDirectory(folder)) {
       return List.of();
@@ -73,14 +74,14 @@ record SegmentFile(Path path, long first, long end) {
     }
   }
 
-  /** A new file of the log, which is to be written on. */
+  /** Creates a new open segment. */
   static SegmentFile create(Path folder, long first) throws IOException {
     Path path = folder.resolve("log_inprogress_" + first);
     Files.write(path, HEADER);
     return new SegmentFile(path, first, -1);
   }
 
-  /** Writes an entry behind the good ones, durably; what lay behind them is gone. */
+  /** Durably writes an entry after the valid ones, and discards any bytes that followed them. */
   void append(LogEntryProto entry, int goodBytes) throws IOException {
     ByteArrayOutputStream framed = new ByteArrayOutputStream();
     entry.writeDelimitedTo(framed);
@@ -159,7 +160,7 @@ record SegmentFile(Path path, long first, long end) {
     return true;
   }
 
-  /** Where an entry lies: length from start, data from data, and what is behind its checksum. */
+  /** An entry's position: its length is at start, its bytes at data, the next entry at next. */
   private record Frame(int start, int data, int length, int next) {
 
     static Frame at(byte[] bytes, int start) {
@@ -193,7 +194,7 @@ record SegmentFile(Path path, long first, long end) {
       return written == (int) crc.getValue() ? null : "an entry's checksum is wrong";
     }
 
-    /** Term and index, which are written first. Its checksum holds. */
+    /** Parses an entry's term and index, its first fields. Its checksum has been verified. */
     long[] termIndex(byte[] bytes) {
       long[] values = new long[2];
       try {

@@ -18,17 +18,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the copy of a closed group on this disk the only member of the group, for when most of the
- * others are lost for good. Raft has no rule for that, so somebody has to ask for it.
+ * Makes the local replica of a closed group the only member of that group. This is for when a
+ * majority is permanently lost. Raft has no rule for that case, so it must be requested explicitly.
  *
  * <ol>
- *   <li>the group's folder gets another name, under which Ratis does not look
- *   <li>an entry is appended to the log that says: the only member is this node. The newest members
- *       in the log count, so this node elects itself, and all entries before that one are committed
- *   <li>the folder gets the group's new UUID, so that lost members that return reach nobody here
+ *   <li>The group's folder is renamed, so that Ratis does not find it.
+ *   <li>A configuration entry with this node as the only member is appended to the log. Raft uses
+ *       the latest configuration in the log. So this node elects itself, and all earlier entries
+ *       are committed.
+ *   <li>The folder gets the group's new UUID, so that lost members that return cannot reach the
+ *       group.
  * </ol>
  *
- * Each step is durable before the next; {@link #finish} does the rest at the next start. Stateless.
+ * Each step is durable before the next starts. After a crash, {@link #finish} completes the
+ * remaining steps at startup. Stateless.
  */
 public final class SingleCopyRecovery {
 
@@ -37,7 +40,7 @@ public final class SingleCopyRecovery {
 
   private SingleCopyRecovery() {}
 
-  /** Does all steps; the group is closed, and the store holds durably what it has applied. */
+  /** Runs all steps. The group must be closed, and its applied entries durable in the store. */
   public static void begin(Path groups, RaftGroupId id, Store store, String peerId) {
     try {
       Path folder = RaftGroupFolders.folder(groups, RaftGroupIds.fromRatis(id));
@@ -49,7 +52,7 @@ public final class SingleCopyRecovery {
     }
   }
 
-  /** Does what was left to do when the process ended; before any log is looked at. */
+  /** Completes recoveries that a stop interrupted. Call before any log is inspected. */
   public static void finish(Path groups, Store store, String peerId) throws IOException {
     if (!Files.isDirectory(groups)) {
       return;
@@ -59,7 +62,7 @@ public final class SingleCopyRecovery {
       unfinished = folders.filter(folder -> folder.toString().endsWith(UNFINISHED)).toList();
     }
     for (Path folder : unfinished) {
-      LOG.info("a recovery is completed after a restart folder={}", folder.getFileName());
+      LOG.info("finishing a recovery after a restart folder={}", folder.getFileName());
       complete(groups, folder, store, peerId);
     }
   }

@@ -1,6 +1,6 @@
 /**
- * What a Raft group has on the disk of this node: its log, which is checked before Ratis opens it,
- * the last durable index of the log, and the index up to which the store has applied it. Layer 2.
+ * The on-disk state of a Raft group on this node: its log, the log's last durable index, and the
+ * store's applied index. The log is checked before Ratis opens it. Layer 2.
  */
 @NullMarked
 package io.flotilla.node.raft.disk;

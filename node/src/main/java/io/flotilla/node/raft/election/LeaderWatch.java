@@ -32,36 +32,37 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts elections at once, without waiting for the election timeout, where no leader can answer.
+ * Starts an election immediately, without waiting for the election timeout, when there is no leader
+ * that could respond.
  *
  * <ul>
- *   <li>A leader's process is gone: a connection to the Raft port broke, and the leader's port
- *       refuses a new one. Then one follower asks to be elected; {@link PreVote} says which.
- *   <li>A group is new: the first of its members, who is to lead it, asks as soon as a majority has
- *       opened it.
- *   <li>A group has one member: it asks whenever it opens the group.
- *   <li>A node connects, is lost, or has moved: so that votes can be asked for, this node at once
- *       tries to connect to all that it could not reach; see {@link PeerConnections}.
+ *   <li>The leader's process has died: a connection to the Raft port broke, and the leader's port
+ *       refuses a new one. One follower, chosen by {@link PreVote}, starts an election.
+ *   <li>A group is new. Its first member, the preferred leader, starts an election as soon as a
+ *       majority has opened the group.
+ *   <li>A group has one member. That member starts an election whenever it opens the group.
+ *   <li>A node connects, disconnects or changes its address. This node immediately reconnects to
+ *       all unreachable peers, so that it can request votes; see {@link PeerConnections}.
  * </ul>
  *
- * Everything else (a leader that hangs, a host or a network that is lost, an election that fails)
- * is left to the timeout. An election is always safe; one too many costs a moment. Works on a
- * thread of its own.
+ * The election timeout handles all other cases: a hung leader, a lost host or network, a failed
+ * election. An election is always safe; an unnecessary one causes only a short pause. Runs on its
+ * own thread.
  */
 public final class LeaderWatch implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaderWatch.class);
 
-  /** A loopback or a data centre refuses within a few milliseconds. */
+  /** On loopback or within a data centre, a connection is refused within a few milliseconds. */
   private static final int PROBE_MS_MAX = 300;
 
   private static final int LOOKS = 10;
   private static final Duration LOOK_EVERY = Duration.ofMillis(30);
 
-  /** Pause before the members of a group are asked again. */
+  /** The pause before a group's members are polled again. */
   private static final Duration ASK_AGAIN = Duration.ofMillis(150);
 
-  /** All nodes hear of a new group within some milliseconds, and take as many to open it. */
+  /** All nodes learn of a new group within milliseconds, and need about as long to open it. */
   private static final Duration OPEN_MAX = Duration.ofMillis(50);
 
   private final TaskThread thread =
@@ -74,7 +75,7 @@ public final class LeaderWatch implements AutoCloseable {
   private final AtomicBoolean looking = new AtomicBoolean();
   private volatile @Nullable RaftServer server;
 
-  /** Groups whose followers were asked a moment ago. Confined to the thread. */
+  /** Groups with a recent pre-vote. Confined to the watcher's thread. */
   private final Set<RaftGroupId> asked = new HashSet<>();
 
   public LeaderWatch(AddressBook addresses) {
@@ -82,20 +83,20 @@ public final class LeaderWatch implements AutoCloseable {
     PeerNameResolver.open(addresses);
   }
 
-  /** Begins; the server has started, with the groups of earlier runs. */
+  /** Starts watching. The server must have started, with the groups found on disk. */
   public void start(RaftServer started) {
     server = started;
     addresses.listen(this::reconnect);
     for (RaftGroupId group : started.getGroupIds()) {
       elect(group, true);
     }
-    reconnect(); // Somebody may have connected before there was a server to be told.
+    reconnect(); // A peer may have connected before the server was set.
   }
 
   /**
-   * A group was added to this node.
+   * Called when a group is added to this node.
    *
-   * @param members the first is to lead; none when this node waits to be let in
+   * @param members the members, preferred leader first; empty if this node is joining
    */
   public void added(RaftGroupId group, List<String> members) {
     RaftServer here = server;
@@ -124,7 +125,7 @@ public final class LeaderWatch implements AutoCloseable {
     }
   }
 
-  /** Asks to be elected in a group that nobody leads. */
+  /** Starts an election in a group that has no leader. */
   private void elect(RaftGroupId group, boolean onlyAlone) {
     RaftServer here = server;
     if (here == null) {
@@ -140,7 +141,7 @@ public final class LeaderWatch implements AutoCloseable {
               && division.getRaftConf().getPeer(division.getId()) != null;
       TermIndex last = division.getRaftLog().getLastEntryTermIndex();
       long term = last == null ? 0 : last.getTerm();
-      // Ratis refuses whoever asks with an older term than it has seen.
+      // Ratis rejects an election request whose term is older than its current term.
       if (waits && (alone || !onlyAlone) && term == info.getCurrentTerm()) {
         TermIndex end = last == null ? TermIndex.valueOf(0, 0) : last;
         here.startLeaderElection(handOver(division, division.getId(), end));
@@ -150,7 +151,7 @@ public final class LeaderWatch implements AutoCloseable {
     }
   }
 
-  /** To be told of connections to the Raft port that begin and end. */
+  /** A filter that is notified when connections to the Raft port open and close. */
   public ServerTransportFilter filter() {
     return new ServerTransportFilter() {
       @Override
@@ -167,7 +168,7 @@ public final class LeaderWatch implements AutoCloseable {
     };
   }
 
-  /** Whoever connects is there; and when a leader is gone, the others are needed. */
+  /** Retries peer connections now: a peer has just connected, or an election needs the peers. */
   private void reconnect() {
     RaftServer here = server;
     if (here != null) {
@@ -181,7 +182,7 @@ public final class LeaderWatch implements AutoCloseable {
     }
   }
 
-  /** Several times: the port of a process that is being killed may close after its connections. */
+  /** Schedules several checks: a killed process may close its port after its connections. */
   private void lookLater(int looks) {
     if (looks == 0) {
       looking.set(false);
@@ -198,7 +199,7 @@ public final class LeaderWatch implements AutoCloseable {
         });
   }
 
-  /** Looks at the leaders of all groups that this node follows in. */
+  /** Checks the leaders of all groups in which this node is a follower. */
   private void look() {
     RaftServer here = server;
     if (here == null) {
@@ -224,7 +225,8 @@ public final class LeaderWatch implements AutoCloseable {
   private static @Nullable RaftPeer followed(RaftServer.Division division) {
     DivisionInfo info = division.getInfo();
     RaftPeerId leader = info.getLeaderId();
-    // One that is being replaced would close itself instead, although its vote may still be needed.
+    // A replica that is being replaced would close itself on an election request, although its vote
+    // may still be needed.
     boolean member =
         division.getRaftConf().getCurrentPeers().stream()
             .anyMatch(peer -> peer.getId().equals(division.getId()));
@@ -249,7 +251,7 @@ public final class LeaderWatch implements AutoCloseable {
     }
   }
 
-  /** Asks to be elected where that can succeed, unless somebody else has been. */
+  /** Starts an election if this node can win it and no new leader has been elected. */
   private void stand(RaftGroupId group, RaftPeerId gone) {
     RaftServer here = server;
     if (here == null) {
@@ -269,7 +271,7 @@ public final class LeaderWatch implements AutoCloseable {
     }
   }
 
-  /** Stands, or leaves it to the others; the leader may be back by now, or another one elected. */
+  /** Starts an election if this node ranks first, unless the leader has changed meanwhile. */
   private static void decide(
       RaftServer here, RaftServer.Division division, RaftPeerId gone, boolean first) {
     long group = RaftGroupIds.fromRatis(division.getGroup().getGroupId());
@@ -282,7 +284,7 @@ public final class LeaderWatch implements AutoCloseable {
                     .getServerReply()
                     .getSuccess();
         LOG.info(
-            "leader is gone group={} leader={} term={} standing={}",
+            "leader is down group={} leader={} term={} startedElection={}",
             group,
             gone,
             division.getInfo().getCurrentTerm(),
@@ -293,7 +295,7 @@ public final class LeaderWatch implements AutoCloseable {
     }
   }
 
-  /** Where the log ends, as long as nobody else was elected; null when somebody was. */
+  /** The last log entry, if this replica still follows the failed leader; otherwise null. */
   private static @Nullable TermIndex lastFollowing(RaftServer.Division division, RaftPeerId gone) {
     RaftPeer leader = followed(division);
     return leader != null && leader.getId().equals(gone)
@@ -301,7 +303,7 @@ public final class LeaderWatch implements AutoCloseable {
         : null;
   }
 
-  /** What the leader itself sends when it hands leadership over. */
+  /** Builds the election request that a leader sends during a leadership transfer. */
   private static StartLeaderElectionRequestProto handOver(
       RaftServer.Division division, RaftPeerId leader, TermIndex last) {
     return StartLeaderElectionRequestProto.newBuilder()

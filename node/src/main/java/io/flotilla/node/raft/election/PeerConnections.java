@@ -14,14 +14,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connections of this node to its peers. After a refusal gRPC tries again a second later, then
- * ever more seldom, in the end every two minutes (gRPC's "Connection Backoff Protocol"), and fails
- * every call until then. In Ratis 3.3.0 only a leader's appenders cut that short. Who had asked a
- * lost peer for its vote could ask it for nothing long after it was back: not for a vote, so that a
- * group stayed without a leader, and not what is committed, when the peer had become the leader.
+ * Resets the reconnect backoff of this node's connections to its peers. After a refused connection
+ * gRPC retries a second later, then backs off to two minutes (gRPC's "Connection Backoff
+ * Protocol"). Every call fails in the meantime. In Ratis 3.3.0 only a leader's appenders reset the
+ * backoff. Without this class, a node that called a peer while it was down cannot reach it until
+ * long after it restarts. Vote requests then fail, which can leave a group without a leader.
+ * Requests for the commit index fail too, if that peer has become the leader.
  *
- * <p>The client of a peer is hidden, so its method is called by reflection; if a later Ratis has
- * none, nothing is done but to say so. Stateless.
+ * <p>The client class for a peer is not public, so its method is called by reflection. If a later
+ * Ratis lacks the method, this class only logs a warning. Stateless.
  */
 public final class PeerConnections {
 
@@ -29,7 +30,7 @@ public final class PeerConnections {
 
   private PeerConnections() {}
 
-  /** Connects at once where the next attempt would come later. */
+  /** Reconnects immediately on connections that are waiting in backoff. */
   static void retryNow(RaftServer server) {
     if (!(server.getServerRpc() instanceof RaftServerRpcWithProxy<?, ?> rpc)) {
       return;
@@ -43,7 +44,9 @@ public final class PeerConnections {
     }
   }
 
-  /** Connects anew to all peers. Blocks for seconds, while the old connections end side by side. */
+  /**
+   * Replaces the connections to all peers. Blocks for seconds while the old ones close in parallel.
+   */
   public static void replace(RaftServer server) {
     if (server.getServerRpc() instanceof RaftServerRpcWithProxy<?, ?> rpc) {
       Executor ownThread = task -> new Thread(task, "flotilla-raft-reconnect").start();
@@ -58,7 +61,7 @@ public final class PeerConnections {
     }
   }
 
-  /** Everybody whom this node has a group in common with. */
+  /** All peers that share a group with this node. */
   private static Set<RaftPeer> peers(RaftServer server) {
     Set<RaftPeer> peers = new HashSet<>();
     for (RaftGroupId group : server.getGroupIds()) {
@@ -78,7 +81,10 @@ public final class PeerConnections {
       method.setAccessible(true);
       method.invoke(client);
     } catch (ReflectiveOperationException e) {
-      LOG.warn("reconnecting to a restarted peer may take two minutes", e);
+      LOG.warn(
+          "could not reset the connection backoff; reconnecting to a restarted peer may take two"
+              + " minutes",
+          e);
     }
   }
 }

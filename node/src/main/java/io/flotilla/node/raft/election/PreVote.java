@@ -25,31 +25,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the one follower that stands for election when a leader is gone. An election fails if the
- * candidate's log is shorter than a voter's (Ongaro, "Consensus", 3.6.1), or if two stand at once.
- * After that Ratis lets nobody stand before the election timeout. So each follower asks the others
- * for a pre-vote (the same, 9.6). That changes nothing, and the answer says where the other's log
- * ends. The follower with the longest log stands; a fixed order decides among equals. Thread-safe.
+ * Chooses the one follower that becomes a candidate when the leader has died. An election fails if
+ * the candidate's log is shorter than a voter's (Ongaro, "Consensus", 3.6.1), or if two candidates
+ * split the vote. Ratis then allows no new election before the election timeout. So each follower
+ * requests a pre-vote from the others (Ongaro, 9.6). A pre-vote changes no state, and the reply
+ * contains the end of the voter's log. The follower with the longest log becomes the candidate; a
+ * fixed order breaks ties. Thread-safe.
  */
 final class PreVote implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(PreVote.class);
 
-  /** An answer takes a few milliseconds, and hundreds on a busy node that has just started. */
+  /** A reply takes a few milliseconds, or hundreds on a busy node that has just started. */
   private static final long ANSWER_MS_MAX = 500;
 
   private static final int THREADS = 16;
   private static final int QUESTIONS_MAX = 1_000;
   private static final int IDLE_SECONDS = 10;
 
-  /** Where another follower comes, seen from this one. */
+  /** Whether another follower ranks before or behind this one as a candidate. */
   private enum Answer {
     BEFORE,
     BEHIND,
     NONE
   }
 
-  /** A question too many, or one after the end, is dropped: the election timeout follows. */
+  /** Requests are dropped if the queue is full or closed. The election timeout then applies. */
   private final ThreadPoolExecutor threads =
       new ThreadPoolExecutor(
           THREADS,
@@ -65,10 +66,10 @@ final class PreVote implements AutoCloseable {
   }
 
   /**
-   * Whether this node is to stand: a majority answers in time, and none of them comes before it.
-   * Completes on a thread that may block.
+   * Whether this node should become a candidate: a majority replies in time, and none of them ranks
+   * before it. Completes on a thread that may block.
    *
-   * @param last where the log ends here
+   * @param last the last entry of the local log
    */
   CompletableFuture<Boolean> isFirst(
       RaftServer here, RaftServer.Division division, RaftPeerId gone, TermIndex last) {
@@ -91,7 +92,7 @@ final class PreVote implements AutoCloseable {
             threads);
   }
 
-  /** The followers' order. It differs between groups, so that one node does not get them all. */
+  /** The followers' ranking. It differs between groups, so that one node does not lead them all. */
   private static List<RaftPeerId> order(RaftServer.Division division, RaftPeerId gone) {
     List<RaftPeerId> order =
         division.getRaftConf().getCurrentPeers().stream()
@@ -134,7 +135,7 @@ final class PreVote implements AutoCloseable {
     int longer =
         TermIndex.valueOf(reply.getLastEntry())
             .compareTo(TermIndex.valueOf(question.getCandidateLastEntry()));
-    // In a later term it has begun to stand itself, or has promised its vote.
+    // A peer with a later term is already a candidate, or has already voted.
     return reply.getTerm() > question.getCandidateTerm() || longer > 0 || (longer == 0 && winsTie)
         ? Answer.BEFORE
         : Answer.BEHIND;

@@ -1,6 +1,6 @@
 /**
- * Elections that do not wait for the timeout: a leader that is gone, a new group, peers that are
- * back. Layer 2.
+ * Elections that start before the timeout: when a leader has died, a group is new, or peers have
+ * returned. Layer 2.
  */
 @NullMarked
 package io.flotilla.node.raft.election;

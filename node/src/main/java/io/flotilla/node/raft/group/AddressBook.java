@@ -12,8 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where the nodes are: as each said itself last, and until then as the configuration says. Raft's
- * groups store names alone, so that nodes may move, all at once, too. Thread-safe.
+ * The addresses of the nodes. A node's address is the last one that it advertised, or the
+ * configured one if it has advertised none. Raft groups store only peer names, so nodes may change
+ * their addresses, even all at the same time. Thread-safe.
  */
 public final class AddressBook {
 
@@ -24,7 +25,7 @@ public final class AddressBook {
   private final List<ClusterNode> configured;
   private final Map<Integer, Entry> entries = new ConcurrentHashMap<>();
 
-  /** Nodes that were removed from the cluster, whatever the configuration says. */
+  /** Nodes that were removed from the cluster, even if the configuration still lists them. */
   private final Set<Integer> gone = ConcurrentHashMap.newKeySet();
 
   private volatile Runnable changed = () -> {};
@@ -33,7 +34,7 @@ public final class AddressBook {
     this.configured = configured;
   }
 
-  /** The ids of all nodes that are configured, or were heard of. */
+  /** The ids of all configured or discovered nodes. */
   public List<Integer> nodes() {
     return Stream.concat(configured.stream().map(ClusterNode::id), entries.keySet().stream())
         .distinct()
@@ -42,7 +43,7 @@ public final class AddressBook {
         .toList();
   }
 
-  /** A node that was removed from the cluster, unless its id has another one by now. */
+  /** Removes a node that left the cluster, unless its node id now has a different peer id. */
   public void forget(String peerId) {
     int node = NodeIdentity.nodeIdOf(peerId);
     Entry entry = entries.get(node);
@@ -52,17 +53,17 @@ public final class AddressBook {
     }
   }
 
-  /** Where the configuration has a node; null: nowhere. */
+  /** A node's configured address; null if it has none. */
   public @Nullable ClusterNode configured(int nodeId) {
     return configured.stream().filter(node -> node.id() == nodeId).findFirst().orElse(null);
   }
 
-  /** Called after each change, by whoever brings it: hand off. */
+  /** Adds a listener. It runs after each change, on the thread that made it, and must not block. */
   public void listen(Runnable listener) {
     changed = listener;
   }
 
-  /** A node said who and where it is. */
+  /** Records the peer id and address that a node advertised itself. */
   public void put(String peerId, ClusterNode address) {
     Entry now = new Entry(peerId, address);
     gone.remove(address.id());
@@ -73,7 +74,7 @@ public final class AddressBook {
     }
   }
 
-  /** Somebody else said so, perhaps long ago: counts until the node speaks for itself. */
+  /** Records a possibly stale address from another node. Used until the node advertises its own. */
   public void suggest(String peerId, ClusterNode address) {
     gone.remove(address.id());
     if (entries.putIfAbsent(address.id(), new Entry(peerId, address)) == null) {
@@ -81,13 +82,13 @@ public final class AddressBook {
     }
   }
 
-  /** Null: nobody knows the node. */
+  /** A node's address; null if the node is unknown. */
   public @Nullable ClusterNode of(int nodeId) {
     Entry entry = entries.get(nodeId);
     return entry == null ? configured(nodeId) : entry.address;
   }
 
-  /** Null: it has not been heard of, or its node goes by another name now. */
+  /** A peer's address; null if the peer is unknown or its node now has a different peer id. */
   public @Nullable ClusterNode of(String peerId) {
     return entries.values().stream()
         .filter(entry -> entry.peerId.equals(peerId))

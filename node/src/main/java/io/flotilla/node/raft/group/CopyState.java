@@ -3,12 +3,12 @@ package io.flotilla.node.raft.group;
 import java.util.List;
 
 /**
- * How complete a replica's copy of its group is, at one moment.
+ * A replica's last Raft log position and the group members that it knows, at one moment.
  *
- * @param led it knows who leads the group
- * @param members the group's, as its log has them
- * @param term of the last entry that it has, applied or not
- * @param index of the same; negative = it has none
+ * @param led whether the replica knows the group's leader
+ * @param members the group's members according to the replica's log
+ * @param term the term of its last entry, applied or not
+ * @param index the index of that entry; negative = the replica has no entry
  */
 public record CopyState(boolean led, List<String> members, long term, long index) {
 

@@ -1,8 +1,8 @@
 package io.flotilla.node.raft.group;
 
 /**
- * A group whose replica here must not vote any more: its disk does not hold what it had confirmed.
+ * A group whose local replica must no longer vote, because its disk has lost acknowledged data.
  *
- * @param what what was expected, and what was found
+ * @param what a description of the damage: the expected and the actual state
  */
 public record DamagedReplica(long group, String what) {}

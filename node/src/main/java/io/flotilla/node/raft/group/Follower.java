@@ -1,10 +1,10 @@
 package io.flotilla.node.raft.group;
 
 /**
- * A follower as its leader, on this node, sees it.
+ * The state of a follower, as seen by its leader on this node.
  *
  * @param peer its peer id
- * @param heardMs how long ago it answered last, in milliseconds
- * @param behindEntries entries that were applied here and that it has not confirmed
+ * @param heardMs time since its last response, in milliseconds
+ * @param behindEntries entries that were applied here and that it has not acknowledged
  */
 public record Follower(String peer, long heardMs, long behindEntries) {}

@@ -3,8 +3,8 @@ package io.flotilla.node.raft.group;
 /**
  * How many of its Raft groups a starting node has opened.
  *
- * @param open those whose log is read, so that they run
- * @param all those that it has
+ * @param open groups whose log has been read, and which are running
+ * @param all all groups of the node
  */
 public record OpenRaftGroups(int open, int all) {
 

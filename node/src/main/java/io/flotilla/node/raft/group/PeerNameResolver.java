@@ -22,16 +22,17 @@ import org.apache.ratis.thirdparty.io.grpc.StatusOr;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has Ratis's connections find a peer by its name: {@code flotilla:///3.a1b2c3d4} is wherever an
- * address book of this process has that peer, looked up again whenever a connection is lost. Ratis
- * stores the address of a member in the log of its group, and never changes it. Thread-safe.
+ * A gRPC name resolver that lets Ratis connect to a peer by name. It resolves {@code
+ * flotilla:///3.a1b2c3d4} through the {@link AddressBook} instances of this process. It resolves
+ * the name again whenever a connection is lost. This is needed because Ratis stores a member's
+ * address in the group's log, and never changes it. Thread-safe.
  */
 public final class PeerNameResolver extends NameResolverProvider {
 
   private static final String SCHEME = "flotilla";
   private static final int PRIORITY = 5;
 
-  /** One a node: several may run in one process. */
+  /** One per node. Several nodes may run in one process. */
   private static final Set<AddressBook> BOOKS = ConcurrentHashMap.newKeySet();
 
   static {
@@ -40,7 +41,7 @@ public final class PeerNameResolver extends NameResolverProvider {
 
   private PeerNameResolver() {}
 
-  /** From now on the book is asked, until it is closed. */
+  /** Registers an address book for lookups, until it is closed. */
   public static void open(AddressBook book) {
     BOOKS.add(book);
   }
@@ -49,7 +50,7 @@ public final class PeerNameResolver extends NameResolverProvider {
     BOOKS.remove(book);
   }
 
-  /** The peer as Ratis is told of it, with its name for an address. */
+  /** Builds the peer for Ratis, with its peer id in place of an address. */
   public static RaftPeer peer(String peerId) {
     return RaftPeer.newBuilder().setId(peerId).setAddress(SCHEME + ":///" + peerId).build();
   }
@@ -74,14 +75,16 @@ public final class PeerNameResolver extends NameResolverProvider {
     return new Resolver(target.getPath().substring(1), args);
   }
 
-  /** Of one connection; called in its synchronization context, looks names up beside it. */
+  /**
+   * The resolver of one connection. Called in its synchronization context; lookups run outside it.
+   */
   private static final class Resolver extends NameResolver {
     private final String peerId;
     private final Args args;
     private final Executor blocking;
     private @Nullable Listener2 listener;
 
-    /** Stays while the node closes, and its book before its connections. */
+    /** The last resolved address. A closing node closes its address book before its connections. */
     private volatile @Nullable ClusterNode known;
 
     Resolver(String peerId, Args args) {

@@ -5,18 +5,18 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** A proposal that was not answered with an outcome, and what is known about it. */
+/** A proposal ended without an outcome. The kind states what is known about it. */
 public final class ProposalException extends RuntimeException {
 
-  /** What is known. */
+  /** What is known about the proposal. */
   public enum Kind {
-    /** Not in the log: this replica does not lead, or no longer. */
+    /** Not appended: this replica is not the leader. */
     NOT_LEADER,
-    /** Not appended: it leads but may not serve yet, or no longer. */
+    /** Not appended: this replica is the leader, but is not ready yet or is stepping down. */
     NOT_READY,
-    /** Not appended: too much is pending. */
+    /** Not appended: too many proposals are pending. */
     THROTTLED,
-    /** It may have been appended, and may be applied yet. */
+    /** It may have been appended, and may still be applied. */
     UNKNOWN
   }
 
@@ -37,7 +37,7 @@ public final class ProposalException extends RuntimeException {
     return kind;
   }
 
-  /** What a client is told of a proposal that failed with this. */
+  /** Converts a proposal's failure to the error that the client receives. */
   public static FlotillaException refusal(@Nullable Throwable fault) {
     Throwable cause = fault == null ? null : FlotillaException.unwrap(fault);
     if (cause instanceof FlotillaException known) {

@@ -5,11 +5,13 @@ import java.util.UUID;
 import org.apache.ratis.protocol.RaftGroupId;
 
 /**
- * Raft group numbers and the UUIDs under which Ratis knows them. The number is in the UUID because
- * after a restart Ratis names a group by nothing else. Numbers below 1,000 are the cluster's own.
+ * Maps Raft group numbers to the UUIDs that Ratis uses. The UUID contains the number, because after
+ * a restart Ratis identifies a group only by its UUID. Numbers below 1,000 are reserved for the
+ * cluster's internal groups.
  *
- * <p>So is how often the group was recovered, that is, went on from a single copy when most of its
- * members were lost: under another UUID, members of before cannot vote or append any more.
+ * <p>The UUID also contains the group's recovery count. A recovery continues a group from a single
+ * replica after a majority was lost. The new UUID fences the former members: they can no longer
+ * vote or append.
  */
 public final class RaftGroupIds {
 
@@ -24,12 +26,12 @@ public final class RaftGroupIds {
 
   private static final long GROUP_MASK = (1L << GROUP_BITS) - 1;
 
-  /** The most that fit beside the group's number. */
+  /** The largest recovery count that fits in the UUID next to the group's number. */
   static final int RECOVERIES_MAX = Short.MAX_VALUE;
 
   private RaftGroupIds() {}
 
-  /** A group that was never recovered. */
+  /** The Ratis id of a group that was never recovered. */
   public static RaftGroupId toRatis(long group) {
     return toRatis(group, 0);
   }
@@ -41,12 +43,12 @@ public final class RaftGroupIds {
     return RaftGroupId.valueOf(new UUID(MARK, ((long) recoveries << GROUP_BITS) | group));
   }
 
-  /** How often the group had been recovered. */
+  /** The recovery count in a Ratis id. */
   public static int recoveries(RaftGroupId id) {
     return (int) (id.getUuid().getLeastSignificantBits() >> GROUP_BITS);
   }
 
-  /** The group whose folder has the name; empty when it is none of ours. */
+  /** The group number in a folder's name; empty if it is not a Flotilla group's folder. */
   public static OptionalLong ofFolder(String name) {
     try {
       UUID uuid = UUID.fromString(name);

@@ -1,18 +1,18 @@
 package io.flotilla.node.raft.group;
 
 /**
- * A group's replica on this node, at one moment.
+ * The status of a group's replica on this node, at one moment.
  *
  * @param role its Raft role
- * @param ready it leads and may serve
+ * @param ready it is the leader and may serve requests
  * @param term its term
  * @param appliedIndex the Raft index up to which it has applied
- * @param leaderPeer the leader's peer id as far as it knows; empty = none
+ * @param leaderPeer the peer id of the last known leader; empty = none
  */
 public record RaftGroupStatus(
     Role role, boolean ready, long term, long appliedIndex, String leaderPeer) {
 
-  /** Raft's roles, joining (open here, but no member yet), and closed. */
+  /** The Raft roles, plus joining (open on this node, but not yet a member) and closed. */
   public enum Role {
     LEADER,
     FOLLOWER,

@@ -6,22 +6,22 @@ public interface RaftListener {
   /** This node leads the group and may serve: it has applied an entry of its own term. */
   void leaderReady(long group, long term);
 
-  /** The group's leader is another one, or none, as far as this node knows. */
+  /** This node has learned that the group has a new leader, or no leader. */
   void leaderChanged(long group);
 
-  /** A fault after which this process must not go on: the log could not be written, say. */
+  /** An error after which this process must stop, such as a failed write to the log. */
   void fatal(String what, Throwable cause);
 
   /**
-   * The group's rows are about to be replaced by newer ones: who reads them lets go before this
-   * returns. May block, not for long.
+   * A rebuild is about to replace the group's rows. Readers must release them before this returns.
+   * May block briefly.
    */
   default void rebuilding(long group) {}
 
-  /** That is over, well or not: what is in the store is valid. */
+  /** The rebuild has ended, successfully or not. The rows in the store are valid. */
   default void rebuilt(long group) {}
 
-  /** The index that the group's log here must have reached for its replica to vote; -1: none. */
+  /** The index that the local log must reach before the replica may vote; -1 = no minimum. */
   default long votesFrom(long group) {
     return -1;
   }

@@ -3,11 +3,11 @@ package io.flotilla.node.raft.group;
 /** The state of a replica as a member of its Raft group, at one moment. */
 public enum RaftMemberState {
   /**
-   * It could not go on with the group by itself: it is closed, no member for good yet, being
-   * rebuilt, or without a leader and empty.
+   * The replica could not continue the group alone. It is closed, not yet a committed member, being
+   * rebuilt, or empty and without a leader.
    */
   OUTSIDE,
-  /** A member that leads, or knows who does. */
+  /** A member that is the leader, or knows the leader. */
   LED,
   /** A member that has data and knows no leader. */
   LEADERLESS

@@ -4,43 +4,43 @@ import io.flotilla.node.core.Applied;
 import io.flotilla.node.model.RaftGroupChunk;
 import io.flotilla.node.model.RaftGroupTotals;
 
-/** Where a group's rows come from when it is rebuilt: another replica. Implemented above. */
+/** Fetches a group's rows from another replica, for a rebuild. Implemented in a higher layer. */
 public interface RebuildSource {
 
   /**
-   * What is asked for.
+   * A request for rows.
    *
    * @param minIndex the rows must hold the effects of this entry
-   * @param token of a stream that broke, to go on with it; 0 = none
-   * @param afterChunk the last chunk of it that came
+   * @param token identifies an interrupted stream to resume; 0 = none
+   * @param afterChunk the last chunk that was received from that stream
    */
   record Pull(long group, long minIndex, long token, long afterChunk) {}
 
-  /** Takes what comes, in order, on the thread that pulls. What it throws ends the stream. */
+  /** Receives the stream in order, on the fetching thread. An exception from it ends the stream. */
   interface Sink {
     /**
-     * First of all.
+     * Called first.
      *
-     * @param token another one than asked for: it begins anew
-     * @param at the last entry whose effects are in the rows
+     * @param token the stream's token; if it differs from the requested one, the copy restarts
+     * @param at the last entry that the rows include
      */
     void started(long token, Applied at);
 
     void chunk(RaftGroupChunk chunk);
 
-    /** Last of all: what the sender counted since the token began. */
+    /** Called last, with the sender's totals for the whole stream, including resumed parts. */
     void ended(RaftGroupTotals totals);
   }
 
   /**
-   * Pulls a group from a peer; returns after its end was handed over. Blocks as long as there is
-   * progress; an interrupt ends it.
+   * Fetches a group's rows from a peer, and returns when the sink has received the end. Blocks as
+   * long as there is progress. An interrupt cancels it.
    *
-   * @throws RebuildSourceException when the peer refuses, or the stream broke
+   * @throws RebuildSourceException if the peer rejects the request, or the stream breaks
    */
   void pull(String peerId, Pull pull, Sink sink);
 
-  /** The peer cannot give the rows now, or its stream broke. */
+  /** The peer cannot serve the rows now, or its stream was interrupted. */
   final class RebuildSourceException extends RuntimeException {
     public RebuildSourceException(String message, Throwable cause) {
       super(message, cause);

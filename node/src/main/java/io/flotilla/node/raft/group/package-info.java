@@ -1,7 +1,7 @@
 /**
- * What the packages above may know of Raft groups: their numbers, where peers are, the state of a
- * replica, why a proposal failed, and the listener that hears of leaders. Seen by all other
- * packages of raft. Layer 2.
+ * The types of Raft groups that higher layers may use: group numbers, peer addresses, replica
+ * status, proposal errors, and the listener for leader changes. All other raft packages may use it
+ * too. Layer 2.
  */
 @NullMarked
 package io.flotilla.node.raft.group;

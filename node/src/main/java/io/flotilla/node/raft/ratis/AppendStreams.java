@@ -11,24 +11,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The pairs of streams, for entries and for heartbeats, on which a leader sends to one follower;
- * all of them are cancelled when the appender ends. Ratis 3.3.0 ends only the last pair, and that
- * only when it is interrupted between two entries and the follower still answers; when one of a
- * pair fails, as it does while the follower has no such group yet, the other is forgotten. Those
- * stay open for as long as the connection, and with them all that was the group, on both sides.
+ * Tracks the pairs of streams (entries and heartbeats) from a leader to one follower, and cancels
+ * all of them when the appender ends. Ratis 3.3.0 closes only the last pair, and only if it is
+ * interrupted between two entries and the follower still responds. When one stream of a pair fails,
+ * Ratis leaks the other. That happens while the follower does not have the group yet. Leaked
+ * streams stay open as long as the connection, and keep the group in memory on both sides.
  *
- * <p>While the appender runs nothing may be cancelled: Ratis would take that for a failure of the
- * present pair. Its fields are private, so they are reached by reflection; if a later Ratis has
- * none, nothing is done but to say so. Confined to the appender's thread.
+ * <p>Nothing may be cancelled while the appender runs, because Ratis would treat that as a failure
+ * of the current pair. The appender's fields are private, so they are read by reflection. If a
+ * later Ratis lacks them, this class only logs a warning. Confined to the appender's thread.
  */
 final class AppendStreams {
 
   private static final Logger LOG = LoggerFactory.getLogger(AppendStreams.class);
-  private static final String MISSED = "a removed group may stay in memory: Ratis has other fields";
+  private static final String MISSED =
+      "removed Raft groups may leak memory: cannot read a Ratis field";
 
   private final GrpcLogAppender appender;
   private final @Nullable Field present = field(GrpcLogAppender.class, "appendLogRequestObserver");
-  // Weakly: what has ended by itself, and each lost connection ends some, need not be kept.
+  // Weak references, so that streams that ended with a lost connection can be collected.
   private final List<WeakReference<Object>> opened = new ArrayList<>();
   private @Nullable Object last;
 
@@ -36,7 +37,7 @@ final class AppendStreams {
     this.appender = appender;
   }
 
-  /** Notes the present pair. */
+  /** Records the current pair of streams. */
   void look() {
     Object now = value(present, appender);
     if (now != null && !now.equals(last)) {
@@ -46,7 +47,7 @@ final class AppendStreams {
     last = now;
   }
 
-  /** Cancels every pair that there was; the appender has ended. */
+  /** Cancels all recorded pairs. Called when the appender has ended. */
   void end() {
     look();
     last = null;

@@ -13,7 +13,7 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
-/** Refuses a call at the first message that fails a check, and passes on nothing after it. */
+/** Rejects a call at the first message that fails a check, and forwards nothing after it. */
 final class CheckedListener<Q, A> extends SimpleForwardingServerCallListener<Q> {
   private final ServerCall<Q, A> call;
   private final Function<Object, @Nullable Status> refusal;
@@ -71,7 +71,7 @@ final class CheckedListener<Q, A> extends SimpleForwardingServerCallListener<Q> 
     }
   }
 
-  /** What every request between peers begins with; null when it is none. */
+  /** The header that all requests between peers share; null for any other message. */
   static @Nullable RaftRpcRequestProto request(Object message) {
     if (message instanceof AppendEntriesRequestProto append) {
       return append.getServerRequest();

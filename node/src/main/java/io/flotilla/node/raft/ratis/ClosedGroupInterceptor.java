@@ -13,9 +13,9 @@ import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps peers away from groups that are being closed or opened. In Ratis 3.3.0 an append that
- * reaches a group while it starts makes the start fail, after which nobody owns what was started. A
- * call is broken off; the peer calls again. Thread-safe; runs on the transport's threads.
+ * Rejects calls from peers to groups that are being closed or opened. In Ratis 3.3.0, an append
+ * that reaches a starting group makes the start fail, and the parts already started are leaked. The
+ * peer retries a rejected call. Thread-safe; runs on the transport's threads.
  */
 public final class ClosedGroupInterceptor implements ServerInterceptor {
 

@@ -27,12 +27,12 @@ import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ratis' gRPC transport, with a patched log appender that lets every follower catch up. Ratis finds
- * it by name.
+ * Ratis' gRPC transport, with a patched log appender that lets every follower catch up. Ratis loads
+ * it by its class name.
  */
 public final class FlotillaRpc implements RpcType {
 
-  /** Under load the next entry comes sooner and brings the news along. */
+  /** Delay before sending a new commit index. Under load, the next entry carries it sooner. */
   private static final long NEWS_MS = 25;
 
   private static final long FLUSH_PAUSE_NANOS = 1_000_000;
@@ -71,66 +71,66 @@ public final class FlotillaRpc implements RpcType {
   }
 
   /**
-   * Nine departures from Ratis 3.3.0.
+   * A log appender with nine changes from Ratis 3.3.0.
    *
-   * <p>An entry is sent with the term of the one before it, and of the first one of a purged log
-   * nobody knows that. Ratis 3.3.0 calls it available all the same; a follower that stopped just
-   * before it, as one does that was killed when the leader changed, has what it needs for it and
-   * says so, and the two go on asking and answering for ever. Called unavailable, the follower is
-   * rebuilt. It would be enough to keep that term, but durably, for a case as rare as this.
+   * <p>The first entry of a purged log is reported as unavailable, so a follower that needs it is
+   * rebuilt. An entry is sent with the term of the previous entry, which is unknown in this case.
+   * Ratis 3.3.0 still treats the entry as available. A follower whose log ends just before it then
+   * never catches up: the two exchange the same messages forever. That happens to a follower that
+   * was killed during a leader change. Storing that term durably would also work, but the case is
+   * rare.
    *
    * <p>A follower may report that it lacks entries that it had acknowledged, because its disk lost
-   * the end of its log. The leader then sends them again. Ratis goes on behind what was confirmed,
-   * and back only for the answer to the very request that began there: never while it has
-   * heartbeats alone to send.
+   * the end of its log. The leader then sends them again. Ratis continues after the acknowledged
+   * index. It goes back only on the reply to the request that started there, so never while it
+   * sends only heartbeats.
    *
-   * <p>An appender that ends takes its streams along; see {@link AppendStreams}.
+   * <p>When an appender ends, its streams are cancelled; see {@link AppendStreams}.
    *
-   * <p>A follower that has confirmed all that it was sent hears of what is committed {@value
-   * #NEWS_MS} ms later, if no entry has told it by then; of the metadata at once. Ratis means to
-   * tell it, and wakes the appender for that, but has it send nothing that is neither an entry nor
-   * a heartbeat that is due: who read from a follower of a quiet partition waited for half an
-   * election timeout.
+   * <p>A follower that has acknowledged all entries gets the commit index {@value #NEWS_MS} ms
+   * later, unless an entry has carried it by then. In the metadata group it gets it immediately.
+   * Ratis wakes the appender for this, but then sends only entries and heartbeats that are due. So
+   * a reader on a follower of a quiet partition waited for half an election timeout.
    *
-   * <p>A heartbeat that was asked for is sent behind the asking. Ratis forgets the wish with the
-   * next request that it sends, also one that it had begun before, and has who asked look out for
-   * an answer behind one that may have been sent already; the next heartbeat then has to do.
+   * <p>A requested heartbeat is sent after it was requested. Ratis clears the trigger with the next
+   * message that it sends, even one that it had started earlier. The caller also waits for a reply
+   * to a message later than one that may have been sent already. It then has to wait for the next
+   * regular heartbeat.
    *
-   * <p>While members change, an entry is sent only when the leader has it on disk. Otherwise a
-   * member that leaves can have the longest log after a crash. It then votes for nobody, and Ratis
-   * does not let it stand for election.
+   * <p>During a membership change, an entry is sent only when the leader has it on disk. Otherwise
+   * a leaving member can have the longest log after a crash. It then votes for no candidate, and
+   * Ratis does not let it become one.
    *
-   * <p>A follower that is being rebuilt is asked ten times a second whether it is done. Ratis asks
-   * without a pause, and the follower syncs a file each time.
+   * <p>A follower that is being rebuilt is polled ten times a second. Ratis polls without a pause,
+   * and the follower syncs a file each time.
    *
-   * <p>An appender whose stream broke waits until it has something to send. In Ratis it loops
-   * without a pause until the next heartbeat is due, in every group, just when leaders are to be
-   * elected.
+   * <p>An appender whose stream broke waits until it has something to send. In Ratis it spins until
+   * the next heartbeat is due, in every group, just when leaders have to be elected.
    *
-   * <p>Who wakes the appender while it does not wait has woken it; see {@link WakeupSignal}.
+   * <p>A wake-up is not lost when the appender is not waiting yet; see {@link WakeupSignal}.
    */
   private static final class Appender extends GrpcLogAppender {
     private final AppendStreams streams = new AppendStreams(this);
     private final WakeupSignal wakeup = new WakeupSignal(this, this::getWaitTimeMs);
     private final long newsAfterNanos;
 
-    /** From this request on one was asked for. */
+    /** A heartbeat was requested for this call id or a later one. */
     private final AtomicLong asked = new AtomicLong(-1);
 
-    /** The newest request; confined to the appender's thread, as is the next. */
+    /**
+     * The newest request's call id. This and the next field are confined to the appender's thread.
+     */
     private long newest = -1;
 
-    /** What of the log the follower was told to be committed. */
+    /** The last commit index that was sent to the follower. */
     private long told = RaftLog.INVALID_LOG_INDEX;
 
-    /**
-     * Since when it could be told of more, by System.nanoTime; meaningless unless there is news.
-     */
+    /** When a newer commit index became available, by System.nanoTime. Valid only while one is. */
     private long newsNanos;
 
     private boolean news;
 
-    /** When the follower may next be told to rebuild, by System.nanoTime. */
+    /** When the next rebuild notice may be sent to the follower, by System.nanoTime. */
     private long noticeNanos = System.nanoTime();
 
     Appender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
@@ -149,7 +149,7 @@ public final class FlotillaRpc implements RpcType {
       }
     }
 
-    /** Called behind each opening of streams, and again before they can be opened anew. */
+    /** Ratis calls this after it opens streams, and again before it can reopen them. */
     @Override
     protected TimeDuration getRemainingWaitTime() {
       streams.look();
@@ -171,7 +171,9 @@ public final class FlotillaRpc implements RpcType {
       ask(super.getCallId());
     }
 
-    /** Called by who then looks out for an answer to this request or a later one. */
+    /**
+     * Requests a heartbeat, because the caller then waits for a reply to this or a later call id.
+     */
     @Override
     public long getCallId() {
       long next = super.getCallId();
@@ -196,7 +198,7 @@ public final class FlotillaRpc implements RpcType {
     public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(
         long callId, boolean heartbeat) throws RaftLogIOException {
       long committed = getRaftLog().getLastCommittedIndex();
-      // While entries are unconfirmed a heartbeat says nothing of what is committed.
+      // While entries are unacknowledged, a heartbeat does not advance the follower's commit index.
       boolean confirmed = !hasPendingDataRequests();
       AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, heartbeat);
       if (request != null && changesMembers(request)) {
@@ -215,26 +217,29 @@ public final class FlotillaRpc implements RpcType {
     }
 
     private boolean changesMembers(AppendEntriesRequestProto request) {
-      // The entry that begins a change is in the log a moment before Ratis takes its members.
+      // A configuration entry is in the log shortly before Ratis switches to that configuration.
       return request.getEntriesCount() > 0
           && (!getServer().getRaftConf().getPreviousPeers().isEmpty()
               || request.getEntriesList().stream()
                   .anyMatch(entry -> entry.getConfigurationEntry().getOldPeersCount() > 0));
     }
 
-    /** The request with those entries that are on disk here; null when none is. */
+    /** Trims the request to the entries that are flushed locally; null if none is. */
     private @Nullable AppendEntriesRequestProto flushedPart(AppendEntriesRequestProto request) {
       long flushed = getRaftLog().getFlushIndex();
       List<LogEntryProto> entries =
           request.getEntriesList().stream().filter(entry -> entry.getIndex() <= flushed).toList();
       if (entries.isEmpty()) {
-        LockSupport.parkNanos(FLUSH_PAUSE_NANOS); // Ratis asks again at once.
+        LockSupport.parkNanos(FLUSH_PAUSE_NANOS); // Ratis retries immediately.
         return null;
       }
       return request.toBuilder().clearEntries().addAllEntries(entries).build();
     }
 
-    /** Until the follower is told; Long.MAX_VALUE = it knows, or an entry will tell it. */
+    /**
+     * Time until the commit index is due; Long.MAX_VALUE if the follower has it or an entry will
+     * carry it.
+     */
     private long newsLeftMs() {
       if (!hasNews()) {
         news = false;
@@ -248,7 +253,9 @@ public final class FlotillaRpc implements RpcType {
       return TimeUnit.NANOSECONDS.toMillis(newsNanos + newsAfterNanos - now);
     }
 
-    /** Never twice of the same: whom it does not help waits for something else than news. */
+    /**
+     * Whether a new commit index must be sent. The same index is never sent twice for this reason.
+     */
     private boolean hasNews() {
       long known = Math.max(told, getFollower().getCommitIndex());
       return getRaftLog().getLastCommittedIndex() > known && !hasPendingDataRequests();

@@ -13,11 +13,11 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.util.ProtoUtils;
 
 /**
- * Lets a follower confirm only what its Raft log has flushed. Ratis 3.3.0 answers an append of
- * entries that it is still writing, sent again after a broken connection, as if they were on disk;
- * the leader would count them for a majority. Such an answer leaves as INCONSISTENCY instead: "go
- * on after what I have", and the leader sends them once more. Thread-safe; runs on the thread that
- * answers.
+ * Lets a follower acknowledge only entries that its Raft log has flushed. After a broken
+ * connection, the leader may resend entries that the follower is still writing. Ratis 3.3.0
+ * acknowledges them as if they were on disk, and the leader would count them towards a majority.
+ * This class changes such a reply to INCONSISTENCY, so the leader sends the unflushed entries
+ * again. Thread-safe; runs on the thread that sends the reply.
  */
 final class FlushedReplyInterceptor implements ServerInterceptor {
 

@@ -5,7 +5,7 @@ import org.apache.ratis.server.DivisionInfo;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a leader knows of its followers, as Ratis tells it. Stateless. */
+/** Reads a leader's view of its followers from Ratis. Stateless. */
 public final class LeaderInfo {
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaderInfo.class);
@@ -13,8 +13,8 @@ public final class LeaderInfo {
   private LeaderInfo() {}
 
   /**
-   * Empty where the replica does not lead, or has just stopped: Ratis 3.3.0 asserts that the term
-   * is still the leader's own, which it is not while it steps down.
+   * Empty if the replica is not the leader or is stepping down. Ratis 3.3.0 asserts that the
+   * current term is the leader's own, which is false while it steps down.
    */
   public static LeaderInfoProto of(DivisionInfo info) {
     if (!info.isLeader()) {

@@ -8,10 +8,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stops the thread that evicts a Raft log's cache, before the log is closed. Ratis 3.3.0 joins that
- * thread under the log's write lock, for which the thread may be waiting: then neither ever ends
- * (SegmentedRaftLog.close against checkAndEvictCache). Stopped before, there is nothing to join.
- * The field is private, so it is reached by reflection; if a later Ratis has none, nothing is done.
+ * Stops a Raft log's cache eviction thread before the log is closed, to avoid a deadlock. Ratis
+ * 3.3.0 joins that thread while it holds the log's write lock, for which the thread may be waiting
+ * (SegmentedRaftLog.close against checkAndEvictCache). The field is private, so it is read by
+ * reflection. If a later Ratis lacks it, this class only logs a warning.
  */
 public final class LogCacheEviction {
 
@@ -29,7 +29,12 @@ public final class LogCacheEviction {
         eviction.close();
       }
     } catch (ReflectiveOperationException e) {
-      LOG.warn("closing a Raft log may take for ever: {} has no {}", log.getClass(), FIELD, e);
+      LOG.warn(
+          "could not stop the cache eviction thread, so closing a Raft log may deadlock: {} has no"
+              + " field {}",
+          log.getClass(),
+          FIELD,
+          e);
     }
   }
 }

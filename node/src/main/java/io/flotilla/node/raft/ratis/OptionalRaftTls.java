@@ -13,13 +13,13 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.thirdparty.io.netty.util.AsciiString;
 
 /**
- * Takes connections with and without TLS on the Raft port, for a node that observes. The client
- * port has the same class for its own copy of gRPC and Netty. gRPC has no public way to do that.
- * Runs on event loops.
+ * Accepts connections with and without TLS on the Raft port, for a node in security mode observe.
+ * gRPC has no public API for that. The client port has an equivalent class for its own copy of gRPC
+ * and Netty. Runs on event loops.
  */
 record OptionalRaftTls(SslContext tls) implements ProtocolNegotiator {
 
-  /** The first byte of TLS: RFC 8446, 5.1. */
+  /** The first byte of a TLS handshake: RFC 8446, 5.1. */
   private static final int HANDSHAKE = 0x16;
 
   @Override

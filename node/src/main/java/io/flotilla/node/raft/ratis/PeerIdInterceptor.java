@@ -15,13 +15,13 @@ import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a node answer under its own peer name only. Ratis 3.3.0 never compares the name that a
- * request is addressed to with the one that reads it, so a node with a new disk at an old address
- * would answer for the member that it replaces: take its entries, and count as alive in its place.
+ * Rejects requests that are addressed to another peer name. Ratis 3.3.0 never compares the name in
+ * a request with its own. So a node with a new disk at an old address would respond for the member
+ * that it replaces. It would accept that member's entries, and make it appear alive.
  *
- * <p>Also keeps a leader's question to a new member, whether it needs more than the log, until the
- * group is open: Ratis notes that the answer is in flight before it finds the log not open yet, and
- * would say so for ever. Thread-safe; runs on the thread that receives.
+ * <p>Also rejects a leader's InstallSnapshot request to a new member until the group is open. Ratis
+ * marks the request as in progress before it finds that the log is not open yet. Ratis would then
+ * report an installation in progress forever. Thread-safe; runs on the receiving thread.
  */
 final class PeerIdInterceptor implements ServerInterceptor {
 
@@ -30,7 +30,7 @@ final class PeerIdInterceptor implements ServerInterceptor {
   private final Predicate<RaftGroupId> isOpen;
 
   /**
-   * @param isOpen whether a group is open here, for certain
+   * @param isOpen true only if a group is certainly open on this node
    */
   PeerIdInterceptor(String peerId, Predicate<RaftGroupId> isOpen) {
     this.isOpen = isOpen;
@@ -43,7 +43,7 @@ final class PeerIdInterceptor implements ServerInterceptor {
     return new CheckedListener<>(next.startCall(call, headers), call, this::refusal);
   }
 
-  /** Why a message is not taken; null when it is. */
+  /** The reason for rejecting a message; null if it is accepted. */
   @Nullable Status refusal(Object message) {
     RaftRpcRequestProto request = CheckedListener.request(message);
     if (request == null) {

@@ -8,9 +8,9 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
 /**
- * Refuses all calls to the Raft port that are not between members. Ratis serves its client and
- * admin protocols there as well: whoever reached the port could delete groups, or write past the
- * checks of a node. Flotilla uses both inside the process only. Stateless.
+ * Rejects all calls to the Raft port that are not between members. Ratis also serves its client and
+ * admin protocols there. Any client that reached the port could delete groups, or bypass the node's
+ * checks on writes. Flotilla uses both protocols only inside the process. Stateless.
  */
 final class PeerServiceInterceptor implements ServerInterceptor {
 

@@ -16,10 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Encrypts what nodes send each other on the Raft port; both sides show their certificate. A node
- * that observes also takes plain text. It sends plain text as long as some node is open, and then
- * connects anew with TLS, on the thread {@code flotilla-raft-tls}. So a node that enforces never
- * has to take plain text. Thread-safe.
+ * Mutual TLS between nodes on the Raft port. A node in security mode observe also accepts
+ * plaintext. It sends plaintext while any node is in mode none. Once no node is, it reconnects with
+ * TLS, on the thread {@code flotilla-raft-tls}. So a node in mode enforce never has to accept
+ * plaintext. Thread-safe.
  */
 public final class RaftTls implements AutoCloseable {
 
@@ -29,15 +29,17 @@ public final class RaftTls implements AutoCloseable {
   private final @Nullable SslContext incoming;
   private final @Nullable SslContext outgoing;
 
-  /** Null unless this node observes. */
+  /** Null unless this node is in security mode observe. */
   private final @Nullable PeerModes peers;
 
-  /** Ratis keeps it, and reads from it how to connect whenever it makes the client of a peer. */
+  /**
+   * Ratis keeps this builder, and reads its connection settings each time it creates a peer client.
+   */
   private final GrpcServicesImpl.Builder builder = GrpcServicesImpl.newBuilder();
 
   private final TaskThread thread =
       new TaskThread("flotilla-raft-tls", "could not switch the encryption of Raft connections");
-  private boolean plain; // Confined to the thread, once it runs.
+  private boolean plain; // Confined to the TLS thread once that has started.
 
   public RaftTls(NodeSecurity security) {
     NodeTls tls = security.tls();
@@ -63,7 +65,7 @@ public final class RaftTls implements AutoCloseable {
   }
 
   /**
-   * Before the server starts.
+   * Call before the server starts.
    *
    * @param reconnect replaces the clients of all peers
    */
@@ -80,8 +82,8 @@ public final class RaftTls implements AutoCloseable {
       plain = someOpen;
       LOG.info(
           plain
-              ? "Raft is sent in plain text: some node has security.mode none"
-              : "Raft is encrypted from now on");
+              ? "Raft traffic is not encrypted: a node has security.mode none"
+              : "Raft traffic is now encrypted");
       builder.setServerSslContextForClient(plain ? null : outgoing);
       reconnect.run();
     }

@@ -21,11 +21,11 @@ import org.apache.ratis.metrics.Timekeeper;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * What Ratis counts and times, summed over all groups of the process, since a series for each of a
- * thousand groups would be more than anybody can store. Ratis finds this class as a service and
- * makes one for the process. Its own implementation samples every duration into a sorted map, which
- * cost a twentieth of a busy node's processor time; here it is two additions. Gauges of single
- * groups are left out: the node tells of its replicas itself. Thread-safe.
+ * Ratis' counters and timers, summed over all groups of the process. A time series for each of a
+ * thousand groups would be too much to store. Ratis loads this class as a service, once per
+ * process. Ratis' default implementation samples every duration into a sorted map, which cost 5% of
+ * a busy node's CPU time. Here, recording a duration only increments two counters. Per-group gauges
+ * are omitted, because the node reports on its replicas itself. Thread-safe.
  */
 public final class RatisMetrics extends MetricRegistries {
 
@@ -41,11 +41,11 @@ public final class RatisMetrics extends MetricRegistries {
   private final Map<MetricRegistryInfo, RatisMetricRegistry> registries = new ConcurrentHashMap<>();
 
   /**
-   * Something that is counted, and perhaps timed. Only rises.
+   * A counter, optionally with a timer. Only increases.
    *
-   * @param name part and metric, in small letters with underscores: log_worker.flush_time
-   * @param timed nanoseconds are added up, too
-   * @param watchers told how many nanoseconds it took, each time, on the thread that did it
+   * @param name component and metric, in lower case with underscores: log_worker.flush_time
+   * @param timed durations are also summed, in nanoseconds
+   * @param watchers receive each duration in nanoseconds, on the thread that did the work
    */
   public record Metric(
       String name, boolean timed, LongAdder count, LongAdder nanos, List<LongConsumer> watchers)
@@ -81,15 +81,15 @@ public final class RatisMetrics extends MetricRegistries {
     }
   }
 
-  /** Elections that replicas of this process stood in, won or not. */
+  /** Elections in which replicas of this process were candidates, won or not. */
   public static long elections() {
     Metric counted = METRICS.get(ELECTIONS);
     return counted == null ? 0 : counted.getCount();
   }
 
-  /** Tells of every metric that there is, and of each new one when it is first used. */
+  /** Calls the listener for every existing metric, and for each new one at its first use. */
   public static void listen(Consumer<Metric> listener) {
-    synchronized (METRICS) { // guards METRICS and LISTENERS together: each is told once
+    synchronized (METRICS) { // guards METRICS and LISTENERS, so no metric is reported twice
       LISTENERS.add(listener);
       METRICS.values().forEach(listener);
     }
@@ -100,7 +100,7 @@ public final class RatisMetrics extends MetricRegistries {
     LISTENERS.remove(listener);
   }
 
-  /** Tells a watcher, of whichever metrics, nothing more. */
+  /** Removes a watcher from all metrics. */
   public static void unwatch(LongConsumer watcher) {
     METRICS.values().forEach(metric -> metric.watchers().remove(watcher));
   }
@@ -132,7 +132,7 @@ public final class RatisMetrics extends MetricRegistries {
         .replaceAll("^_|_$", "");
   }
 
-  /** What one part of Ratis uses; its metrics are everybody's. */
+  /** The registry of one Ratis component. Its metrics are shared by the whole process. */
   private record Registry(MetricRegistryInfo info, Map<String, Metric> used)
       implements RatisMetricRegistry {
 

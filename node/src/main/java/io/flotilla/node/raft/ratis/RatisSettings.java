@@ -18,16 +18,15 @@ import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * Every Ratis setting that matters, set explicitly, because its defaults suit a demonstration: they
- * put data under a temporary directory, keep hundreds of megabytes of cache a group and never
- * purge.
+ * Sets every important Ratis setting explicitly, because the defaults only suit a demo. They put
+ * data in a temporary directory, cache hundreds of megabytes per group, and never purge the log.
  */
 public final class RatisSettings {
 
-  /** A smaller file would be rolled all the time. */
+  /** Smaller segments would roll over too often. */
   private static final long SEGMENT_BYTES_MIN = 1 << 20;
 
-  /** The folder of the groups' folders; nothing else may be in it. */
+  /** The parent of the groups' folders. It must contain nothing else. */
   private static final String GROUPS = "groups";
 
   private RatisSettings() {}
@@ -42,7 +41,7 @@ public final class RatisSettings {
     return p;
   }
 
-  /** How many groups of earlier runs Ratis will open by itself. */
+  /** The number of groups on disk, which Ratis opens at startup. */
   public static int groupsOnDisk(RaftProperties p) {
     int groups = 0;
     for (File folder : RaftServerConfigKeys.storageDir(p)) {
@@ -61,55 +60,54 @@ public final class RatisSettings {
     RaftServerConfigKeys.setStorageDir(p, List.of(groups(dir)));
     // Unused, since removed groups are deleted; set because the default is a temporary directory.
     RaftServerConfigKeys.setRemovedGroupsDir(p, new File(dir, "removed"));
-    // The disk guard watches; a node whose disk is full must still start, to be read and trimmed.
+    // DiskGuard checks free space. A node with a full disk must still start, for reads and trims.
     RaftServerConfigKeys.setStorageFreeSpaceMin(p, SizeInBytes.valueOf("0"));
-    // A checkpoint of the store decides when to snapshot, by bytes and time, for all groups at
-    // once.
+    // Store checkpoints trigger the snapshots of all groups together, by bytes and time.
     RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(p, false);
     RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(p, false);
     RaftServerConfigKeys.Snapshot.setTriggerWhenRemoveEnabled(p, false);
   }
 
   private static void log(RaftProperties p, RaftConfig config) {
-    // Written as zeros, so kept small; large enough that not every sync also changes the file's
-    // size.
+    // Small, because it is written as zeros. Large enough that most syncs do not grow the file.
     RaftServerConfigKeys.Log.setPreallocatedSize(p, SizeInBytes.valueOf("1MB"));
     int entry = config.requestBytesMax();
     // Direct memory of each group; must hold one append request.
     RaftServerConfigKeys.Log.setWriteBufferSize(
         p, SizeInBytes.valueOf(config.directBytesPerGroup()));
-    // Also the largest entry: a larger one would depose the leader, so sizes are checked before.
+    // Also limits entry size. A larger entry makes the leader step down, so sizes are checked
+    // first.
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(p, SizeInBytes.valueOf(entry));
-    // Heap of each group beside the open segment; older ones are read again if they are needed.
+    // Segments cached per group besides the open one. Older ones are reread when needed.
     RaftServerConfigKeys.Log.setSegmentCacheNumMax(p, 1);
     RaftServerConfigKeys.Log.setQueueElementLimit(p, 1024);
     RaftServerConfigKeys.Log.setQueueByteLimit(p, SizeInBytes.valueOf("16MB"));
-    // Acknowledged means synced: neither shortcut is safe.
+    // An acknowledged entry must be synced, so both flush shortcuts are off.
     RaftServerConfigKeys.Log.setUnsafeFlushEnabled(p, false);
     RaftServerConfigKeys.Log.setAsyncFlushEnabled(p, false);
     // Otherwise each advance of the commit index costs one more replicated, synced entry.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(p, false);
-    // Never start on a shortened log: that replica would have forgotten what it voted for.
+    // Never start with a truncated log: the replica would have lost entries that it acknowledged.
     RaftServerConfigKeys.Log.setCorruptionPolicy(
         p, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
-    // On, a follower confirms entries that it never had: sent again after a broken connection with
-    // more behind it, an append that is still being written is answered for all of them.
+    // If enabled, a follower can acknowledge entries that it never had. That happens when an append
+    // that is still being written is resent with more entries after a broken connection.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(p, false);
-    // Purge whole segments, exactly as far as PurgeLimit says.
+    // Purge whole segments, exactly as far as PurgeLimit allows.
     RaftServerConfigKeys.Log.setPurgeGap(p, 1);
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(p, true);
-    // State is not shipped by Ratis: files of one shared store cannot be.
+    // Ratis must not send snapshots, because all groups share the store's files.
     RaftServerConfigKeys.Log.Appender.setInstallSnapshotEnabled(p, false);
-    // The default leaves a node that was away for ten seconds alone for up to twice 7.5 more: the
-    // first attempt after its return fails on the old connection.
+    // With the default, a node that was down for ten seconds waits up to 2 x 7.5 s more for
+    // entries. The first attempt after its return fails on the old connection.
     RaftServerConfigKeys.Log.Appender.setRetryPolicy(p, "1ms,10, 500ms,1000000");
     // The default sleeps a millisecond between appends.
     RaftServerConfigKeys.Log.Appender.setWaitTimeMin(p, TimeDuration.ZERO);
   }
 
   /**
-   * Divides the heap for logs by the number of groups; holds for logs that are opened from now on.
-   * Ratis keeps the open segment of each log and its last one in memory, whatever that is together.
+   * Divides the heap for Raft logs by the number of groups. Applies to logs opened from now on.
+   * Ratis keeps each log's open segment and last closed one in memory, with no overall limit.
    */
   public static void divide(RaftProperties p, RaftConfig config, int groups) {
     long bytes = segmentBytes(config, groups);
@@ -130,7 +128,7 @@ public final class RatisSettings {
     TimeDuration max = millis(config.electionTimeoutMax());
     RaftServerConfigKeys.Rpc.setTimeoutMin(p, min);
     RaftServerConfigKeys.Rpc.setTimeoutMax(p, max);
-    // Nobody leads yet, so nothing is disturbed by asking early.
+    // There is no leader yet, so an early election disrupts nothing.
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(p, TimeDuration.valueOf(150, MS));
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
         p, TimeDuration.valueOf(Math.min(800, config.electionTimeoutMax().toMillis()), MS));
@@ -139,11 +137,11 @@ public final class RatisSettings {
     RaftServerConfigKeys.LeaderElection.setPreVote(p, true);
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
         p, TimeDuration.valueOf(10, TimeUnit.SECONDS));
-    // Entries that a new member may lack when it is let in: they hold up commits for a moment.
+    // Entries that a new member may lack when it becomes a voter. They briefly delay commits.
     RaftServerConfigKeys.setStagingCatchupGap(p, 64);
-    // A busy machine oversleeps; below this it still counts as an election timeout.
+    // Timers run late on a busy machine. A shorter delay still counts as an election timeout.
     RaftServerConfigKeys.setSleepDeviationThreshold(p, TimeDuration.valueOf(1, TimeUnit.SECONDS));
-    // A pause longer than this closes the server; a suspended laptop should simply go on.
+    // A longer pause closes the server. Set high, so that a suspended laptop can resume.
     RaftServerConfigKeys.setCloseThreshold(p, TimeDuration.valueOf(1, TimeUnit.DAYS));
     // Duplicates are recognised by producer id and sequence; this cache only costs memory.
     RaftServerConfigKeys.RetryCache.setExpiryTime(p, TimeDuration.valueOf(2, TimeUnit.SECONDS));
@@ -152,22 +150,22 @@ public final class RatisSettings {
   }
 
   /**
-   * Ends the short timeouts of first elections, once the groups of earlier runs are open. In a new
-   * group they would have all members stand against the one that is to lead. A candidate also gives
-   * up its round after that time, so on a busy machine it never won.
+   * Ends the short first-election timeouts, once the groups found on disk are open. In a new group
+   * they would make all members compete with the preferred leader. A candidate also abandons its
+   * election after that timeout, so on a busy machine it never won.
    */
   public static void started(RaftProperties p) {
 
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(p, RaftServerConfigKeys.Rpc.timeoutMax(p));
-    // Second, so that no group ever reads a minimum above the maximum.
+    // Set after the maximum, so that no group ever reads a minimum above the maximum.
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(p, RaftServerConfigKeys.Rpc.timeoutMin(p));
   }
 
   private static void limits(RaftProperties p) {
-    // The group committer keeps far below both.
+    // The group committer stays far below both limits.
     RaftServerConfigKeys.Write.setElementLimit(p, 1024);
     RaftServerConfigKeys.Write.setByteLimit(p, SizeInBytes.valueOf("64MB"));
-    // Only for catching up with the metadata; a lease would trust clocks and pauses.
+    // Used only to catch up with the metadata. Leases are unsafe with clock drift and pauses.
     RaftServerConfigKeys.Read.setOption(p, RaftServerConfigKeys.Read.Option.LINEARIZABLE);
     RaftServerConfigKeys.Read.setLeaderLeaseEnabled(p, false);
     RaftServerConfigKeys.Read.setTimeout(p, TimeDuration.valueOf(5, TimeUnit.SECONDS));
@@ -185,13 +183,13 @@ public final class RatisSettings {
   }
 
   /**
-   * Which calls the Raft port takes, and how it is encrypted.
+   * Configures the Raft port's interceptors and encryption.
    *
    * @param closed groups that are being closed or opened
-   * @param votes which replicas vote
-   * @param isOpen whether a group is open here, for certain
+   * @param votes decides which replicas vote
+   * @param isOpen true only if a group is certainly open on this node
    * @param flushed the index up to which a group's log is on disk; negative when it is not open
-   * @param connections told of those that begin and end
+   * @param connections notified when connections open and close
    */
   public static Parameters port(
       String peerId,

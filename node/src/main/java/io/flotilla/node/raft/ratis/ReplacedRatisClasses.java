@@ -4,10 +4,10 @@ import java.net.URL;
 import java.util.List;
 
 /**
- * Checks at the start that our versions of three classes of Ratis are loaded. Ratis 3.3.0 never
- * syncs a folder, so a power cut can take back a vote that was given, or a log file with
- * acknowledged entries; and it has a slow checksum. It has no interface for these, so ours replace
- * them by coming first on the class path. Stateless.
+ * Checks at startup that our versions of three Ratis classes are loaded. Ratis 3.3.0 never syncs a
+ * folder, so a power cut can lose a granted vote, or a log file with acknowledged entries. Its
+ * checksum is also slow. Ratis has no extension point for these classes, so ours replace them by
+ * coming first on the class path. Stateless.
  */
 public final class ReplacedRatisClasses {
 

@@ -11,16 +11,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes a Raft server: waits until all its groups are closed, not for its connections. Ratis 3.3.0
- * gives the streams of each of two connections to a peer three seconds to end by themselves, one
- * after the other; a peer that is busy does not answer, and a node has ten seconds in all where
- * Docker stops it.
+ * Closes a Raft server. Waits until all its groups are closed, but not for its connections. Ratis
+ * 3.3.0 has two connections to a peer, and waits three seconds for the streams of each, one after
+ * the other. A busy peer may not respond, so closing could exceed the ten seconds that Docker gives
+ * a node to stop.
  */
 public final class ServerShutdown {
 
   private static final Logger LOG = LoggerFactory.getLogger(ServerShutdown.class);
 
-  /** Once the groups are closed, connections may take so long. */
+  /** How long to wait for connections to close after the groups are closed. */
   private static final long CONNECTIONS_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
   private static final long LOOK_EVERY_MS = 20;
@@ -40,7 +40,7 @@ public final class ServerShutdown {
           groupsClosed = System.nanoTime();
         }
         if (groupsClosed != 0 && System.nanoTime() - groupsClosed > CONNECTIONS_NANOS_MAX) {
-          LOG.info("not waiting for connections to peers to close");
+          LOG.info("peer connections did not close in time; continuing shutdown");
           return;
         }
       }

@@ -6,8 +6,8 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.ExitUtils;
 
 /**
- * Starts a Ratis server. Ratis 3.3.0 ends the process when it cannot listen, also the process of
- * somebody's tests. Here that is an exception. Thread-safe.
+ * Starts a Ratis server, and throws an exception if it cannot listen on its port. Ratis 3.3.0 would
+ * exit the process instead, even when the node is embedded in tests. Thread-safe.
  */
 public final class ServerStart {
 
@@ -20,7 +20,7 @@ public final class ServerStart {
 
   private ServerStart() {}
 
-  /** Opens the groups of earlier runs, and listens. */
+  /** Opens the groups found on disk, and starts listening. */
   public static void start(RaftServer server, RaftConfig config) throws IOException {
     try {
       server.start();

@@ -25,14 +25,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides whether a replica votes while the members of its group change.
+ * Decides whether a replica votes during a membership change.
  *
- * <p>In Ratis 3.3.0 a new member refuses votes until a leader has sent it an append as to a member.
- * So does a member that comes or goes, after a restart. If its vote is needed, no leader ever
- * comes. Here such a replica becomes a follower when a member asks for its vote.
+ * <p>In Ratis 3.3.0 a new member rejects vote requests until it is in the configuration and has
+ * received an append from a leader. A joining or leaving member also rejects them after a restart.
+ * If its vote is needed, no leader is ever elected. This class makes such a replica a follower when
+ * a member requests its vote.
  *
- * <p>A replica that left its group and comes back has lost entries that it once confirmed. It does
- * not vote before it has them again. Thread-safe; runs on the thread that receives.
+ * <p>A replica that left its group and rejoins has lost entries that it once acknowledged. It does
+ * not vote until it has them again. Thread-safe; runs on the receiving thread.
  */
 public final class VoteInterceptor implements ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(VoteInterceptor.class);
@@ -41,7 +42,7 @@ public final class VoteInterceptor implements ServerInterceptor {
   private final LongUnaryOperator votesFrom;
 
   /**
-   * @param votesFrom for a group, the index that its log here must have reached to vote
+   * @param votesFrom returns the index that a group's local log must reach before it may vote
    */
   public VoteInterceptor(Supplier<RaftServer> server, LongUnaryOperator votesFrom) {
     this.server = server;
@@ -64,8 +65,9 @@ public final class VoteInterceptor implements ServerInterceptor {
   }
 
   /**
-   * Ratis counts no vote that shows an empty log, for the voter may have lost its disk. Here that
-   * one has another name, and an empty log is that of a founder that no leader has reached yet.
+   * Makes a vote from an empty log count. Ratis ignores such votes, since the voter may have lost
+   * its disk. In Flotilla that voter would have a new peer id. So an empty log belongs to a founder
+   * that no leader has reached yet.
    */
   private static RequestVoteReplyProto counted(RequestVoteReplyProto reply) {
     return reply.getLastEntry().getTerm() > 0 ? reply : reply.toBuilder().clearLastEntry().build();
@@ -86,14 +88,14 @@ public final class VoteInterceptor implements ServerInterceptor {
       if (division.getRaftConf().getPeer(RaftPeerId.valueOf(request.getRequestorId())) != null) {
         startAsFollower(group, division);
       }
-    } catch (IOException | IllegalStateException e) { // Ratis tells the candidate.
+    } catch (IOException | IllegalStateException e) { // Ratis replies to the candidate.
       LOG.debug("group {} is not open here", group, e);
     }
     return null;
   }
 
   private static void startAsFollower(long group, RaftServer.Division division) {
-    synchronized (division) { // Ratis' own lock, under which an append would do the same
+    synchronized (division) { // the lock that Ratis holds when an append does the same
       if (division.getInfo().getLifeCycleState() != LifeCycle.State.STARTING) {
         return;
       }
@@ -101,9 +103,13 @@ public final class VoteInterceptor implements ServerInterceptor {
         Method start = division.getClass().getDeclaredMethod("startAsPeer", RaftPeerRole.class);
         start.setAccessible(true);
         start.invoke(division, RaftPeerRole.FOLLOWER);
-        LOG.info("replica votes during a change of members group={}", group);
+        LOG.info("started a joining replica as a follower so that it can vote group={}", group);
       } catch (ReflectiveOperationException e) {
-        LOG.warn("replica cannot vote, so there may be no leader group={}", group, e);
+        LOG.warn(
+            "could not start a joining replica as a follower; it cannot vote, so the election may"
+                + " fail group={}",
+            group,
+            e);
       }
     }
   }

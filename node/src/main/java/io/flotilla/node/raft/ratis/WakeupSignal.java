@@ -6,18 +6,18 @@ import java.util.function.LongSupplier;
 import org.apache.ratis.util.AwaitForSignal;
 
 /**
- * Wakes one thread that waits until there is something to do. In Ratis 3.3.0 a call is lost that
- * comes when the thread has found nothing to do and does not wait yet: an entry then lay there
- * until the next heartbeat was due. Here the thread looks once more behind the calls that it passes
- * over. Thread-safe.
+ * Wakes one thread that waits for work, without lost wake-ups. Ratis 3.3.0 loses a signal that
+ * arrives after the thread has found no work but before it waits. An entry is then delayed until
+ * the next heartbeat. Here the thread clears the pending signals and then checks for work again.
+ * Thread-safe.
  */
 final class WakeupSignal extends AwaitForSignal {
   private final Semaphore calls = new Semaphore(0);
   private final LongSupplier leftMs;
 
   /**
-   * @param whose for the name
-   * @param leftMs until there is something to do that nobody calls for; 0 or less = there is now
+   * @param whose the owner, used in the signal's name
+   * @param leftMs the time until work is due without a signal; 0 or less = due now
    */
   WakeupSignal(Object whose, LongSupplier leftMs) {
     super(whose);
@@ -39,7 +39,7 @@ final class WakeupSignal extends AwaitForSignal {
     return left <= 0 || calls.tryAcquire(left, TimeUnit.MILLISECONDS);
   }
 
-  /** One call that nobody has seen yet is enough. */
+  /** Wakes the thread. Several pending signals count as one. */
   @Override
   public void signal() {
     if (calls.availablePermits() == 0) {

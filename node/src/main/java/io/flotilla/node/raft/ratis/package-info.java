@@ -1,6 +1,6 @@
 /**
- * Apache Ratis as Flotilla needs it: its settings and metrics, and the patches of its faults, which
- * docs/ratis.md lists. Classes that replace ones of Ratis are in org.apache.ratis. Layer 2.
+ * The integration of Apache Ratis: its settings, its metrics, and patches for its bugs, which
+ * docs/ratis.md lists. Classes that replace Ratis classes are in org.apache.ratis. Layer 2.
  */
 @NullMarked
 package io.flotilla.node.raft.ratis;

@@ -23,20 +23,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Frees blob files that hold garbage beside rows that stay: writes those rows again, whereupon
- * nothing refers to the file, and RocksDB deletes it. The worst files first, and at once only as
- * much as a quarter of what is free, so that it works on a disk that is full. RocksDB's own
- * collection can only go by the age of files, and would write nearly everything anew.
+ * Garbage collection for blob files that hold both garbage and live rows. It rewrites the live
+ * rows. Then nothing refers to the file, and RocksDB deletes it. Files with the largest share of
+ * garbage come first. One step rewrites only up to a quarter of the free space, so it works on a
+ * full disk. RocksDB's own garbage collection selects files only by age, and would rewrite nearly
+ * everything.
  *
- * <p>A file is worth it when a quarter of it is garbage, and a 32nd once the disk is short of
- * space. Confined to one thread. Writers wait for a piece of a MiB at most, and half of the time
- * none is written.
+ * <p>A file is collected when a quarter of it is garbage, or 1/32 when disk space is low. Confined
+ * to one thread. It blocks writers only while it rewrites one chunk of 1 MiB, and it pauses half of
+ * the time.
  */
 final class BlobCollector {
 
   private static final Logger LOG = LoggerFactory.getLogger(BlobCollector.class);
 
-  /** Less garbage than that, and than a 64th of all, is not worth asking for each file. */
+  /** Files are not inspected while garbage is below this size or below 1/64 of all blob bytes. */
   private static final long GARBAGE_MIN = 16 << 20;
 
   private static final int GARBAGE_SHARE_MIN = 64;
@@ -44,10 +45,10 @@ final class BlobCollector {
   private static final int SHARE = 4;
   private static final int SHARE_WHEN_SHORT = 32;
 
-  /** With less than this part of the disk free, space is short. */
+  /** Disk space counts as low when less than 1/SHORT of it is free. */
   private static final int SHORT = 5;
 
-  /** Seconds; a snapshot that is older is there for long. */
+  /** In seconds. An older snapshot counts as long-lived. */
   private static final int SNAPSHOT_OLD = 10;
 
   private static final int PIECE_BYTES = 1 << 20;
@@ -60,13 +61,13 @@ final class BlobCollector {
   private final WriteOptions write;
   private final CompactRangeOptions compaction;
   private final BooleanSupplier closed;
-  private boolean ended; // the last step did all that it began
-  // What the last step began with: another one is no use if it left everything as it was.
+  private boolean ended; // whether the last step ran to completion
+  // The state when the last step started. If it is unchanged, another step is useless.
   private long garbageThen;
   private int shareThen;
 
   /**
-   * @param noWrites while it is held, nobody else writes rows
+   * @param noWrites a lock that excludes all other writers
    */
   BlobCollector(
       RocksDB database,
@@ -85,11 +86,11 @@ final class BlobCollector {
     this.closed = closed;
   }
 
-  /** Frees some files; says whether there may be more to do. */
+  /** Frees some blob files. Returns whether more work may remain. */
   boolean step() throws RocksDBException, IOException {
     long oldestSnapshot = database.getLongProperty("rocksdb.oldest-snapshot-time");
     if (oldestSnapshot > 0 && System.currentTimeMillis() / 1_000 - oldestSnapshot > SNAPSHOT_OLD) {
-      return false; // A replica is being copied: files stay until it has them.
+      return false; // A replica is being copied, and its snapshot pins the files.
     }
     long garbage = database.getLongProperty(table, "rocksdb.live-blob-file-garbage-size");
     long all = database.getLongProperty(table, "rocksdb.live-blob-file-size");
@@ -103,7 +104,7 @@ final class BlobCollector {
     garbageThen = garbage;
     shareThen = share;
     if (!ended) {
-      // Also one of the last process: it left rows in two files, of which one is garbage.
+      // An interrupted step, even in an earlier run, left rows in two files. One copy is garbage.
       database.compactRange(table, null, null, compaction);
       ended = true;
     }
@@ -130,7 +131,7 @@ final class BlobCollector {
     return true;
   }
 
-  /** One file at least, if there is one, and more as long as there is room for their rows. */
+  /** The files with the most garbage whose live rows fit in the space; at least one, if any. */
   private List<BlobFile> worst(int share, long room) throws RocksDBException {
     List<BlobFile> chosen = new ArrayList<>();
     long bytes = 0;
@@ -166,7 +167,7 @@ final class BlobCollector {
     }
   }
 
-  /** Only rows that are still as they were: others were deleted, or lie in another file. */
+  /** Rewrites only unchanged rows. The others were deleted, or are now in another file. */
   private void writeAgain(List<BlobFile.Row> piece, Span span) throws RocksDBException {
     noWrites.lock();
     try (WriteBatch rows = new WriteBatch()) {
@@ -182,7 +183,7 @@ final class BlobCollector {
     }
   }
 
-  /** From the first key that was written to behind the last. */
+  /** The range of rewritten keys, from the lowest to the highest. */
   private static final class Span {
     byte @Nullable [] first;
     byte @Nullable [] last;

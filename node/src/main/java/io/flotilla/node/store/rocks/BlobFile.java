@@ -13,12 +13,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A file in which RocksDB keeps values, as RocksDB counts it. Its Java interface tells neither the
- * garbage of each file nor what lies in it, so the one is read from a property in words, and the
- * other from the file, whose format is fixed by its version. Immutable.
+ * A RocksDB blob file, which holds values, with RocksDB's statistics for it. The Java API exposes
+ * neither a file's garbage nor its contents. So the garbage is parsed from a text property, and the
+ * contents are read from the file, whose format is fixed by its version. Immutable.
  *
- * @param bytes of all values in it, with their keys
- * @param garbage bytes of those that no row refers to
+ * @param bytes size of all values in the file, with their keys
+ * @param garbage size of the values that no row refers to
  */
 record BlobFile(long number, long bytes, long garbage) {
 
@@ -62,12 +62,12 @@ record BlobFile(long number, long bytes, long garbage) {
     return files;
   }
 
-  /** Reads its rows one by one; the caller closes it. */
+  /** Opens a reader for the file's rows. The caller must close it. */
   Reader open(Path store) throws IOException {
     return new Reader(FileChannel.open(store.resolve(name())));
   }
 
-  /** With RocksDB's digits, whatever the language of this process has for them. */
+  /** The file name, with ASCII digits regardless of the process's locale. */
   String name() {
     return String.format(Locale.ROOT, "%06d.blob", number);
   }

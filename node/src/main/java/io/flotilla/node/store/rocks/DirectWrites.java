@@ -11,7 +11,9 @@ import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Whether files of a folder can be written past the page cache (O_DIRECT). Stateless. */
+/**
+ * Checks whether a folder supports direct I/O (O_DIRECT), which bypasses the page cache. Stateless.
+ */
 final class DirectWrites {
 
   private static final Logger LOG = LoggerFactory.getLogger(DirectWrites.class);
@@ -19,7 +21,7 @@ final class DirectWrites {
 
   private DirectWrites() {}
 
-  /** Tries it: what a file system says about itself is not to be relied on. */
+  /** Tests it with a real write, because file systems do not report support reliably. */
   static boolean possibleIn(Path folder) {
     Path probe = folder.resolve(PROBE);
     try {
@@ -43,7 +45,7 @@ final class DirectWrites {
     }
   }
 
-  /** By its name: the compiler warns of this class, for it belongs to the JDK and not to Java. */
+  /** Loaded by reflection, because the compiler warns about this JDK-specific class. */
   private static OpenOption direct() throws ReflectiveOperationException {
     Object option =
         Class.forName("com.sun.nio.file.ExtendedOpenOption").getField("DIRECT").get(null);

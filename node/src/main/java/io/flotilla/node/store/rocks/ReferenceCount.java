@@ -5,15 +5,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Counts the open uses of the database, because closing it under a reader crashes the process. A
- * use may end on another thread than it began on. Thread-safe.
+ * A reference count for the database, because closing it during a read crashes the process. A use
+ * may start on one thread and end on another. Thread-safe.
  */
 final class ReferenceCount {
 
   private static final int USES_MAX = Integer.MAX_VALUE;
   private static final long END_WAIT_SECONDS = 30;
 
-  /** Being inside; ends once, however often it is closed. */
+  /** One use of the database. Closing it is idempotent. */
   interface Use extends AutoCloseable {
     @Override
     void close();
@@ -34,7 +34,7 @@ final class ReferenceCount {
     };
   }
 
-  /** Admits no more uses and waits for the last; false when that was done before. */
+  /** Rejects new uses and waits for the open ones. Returns false if it was called before. */
   boolean end() {
     if (!ending.compareAndSet(false, true)) {
       return false;

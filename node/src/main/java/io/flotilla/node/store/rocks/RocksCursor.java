@@ -27,8 +27,8 @@ final class RocksCursor implements View.Cursor {
   private boolean closed;
 
   /**
-   * @param checked whether RocksDB checks what it reads. Without, nothing is kept in the cache,
-   *     where readers that rely on the check would find it
+   * @param checked whether RocksDB verifies checksums. Unverified data is not cached, because
+   *     readers that rely on verification would find it in the cache
    */
   RocksCursor(
       ReferenceCount.Use use,

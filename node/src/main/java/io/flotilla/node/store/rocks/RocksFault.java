@@ -16,7 +16,7 @@ public final class RocksFault extends RuntimeException {
     return status != null && status.getCode() == Status.Code.Corruption;
   }
 
-  /** A read failed: damaged files are told from everything else, for a reader can go on. */
+  /** Converts a read failure. Corruption gets its own error, because a reader can continue. */
   static RuntimeException ofRead(String doing, RocksDBException cause) {
     return isCorruption(cause)
         ? new CorruptStoreException(doing + ": " + cause.getMessage(), cause)

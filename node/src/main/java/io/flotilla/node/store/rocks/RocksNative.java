@@ -6,17 +6,17 @@ import java.nio.file.Path;
 import org.rocksdb.NativeLibraryLoader;
 
 /**
- * Unpacks RocksDB's native code beside the first store that is opened, under one name. By itself it
- * goes to the system's temporary folder under a new name each time, and stays there when the
- * process is killed: 15 MB for each start. Where that folder is mounted noexec, others follow.
- * Thread-safe.
+ * Unpacks RocksDB's native library next to the first store that is opened, under a fixed name. By
+ * default RocksDB unpacks it into the system's temporary folder, under a new name each time. A
+ * killed process leaves that file behind: 15 MB per start. If the folder next to the store is
+ * mounted noexec, other folders are tried. Thread-safe.
  */
 final class RocksNative {
   private static final String FOLDER = "native";
 
   private RocksNative() {}
 
-  /** Done before by this process: nothing happens. */
+  /** Loads the library, unless this process has already loaded it. */
   static void load(Path store) throws IOException {
     Path folder = NativeFolder.preferring(store.resolveSibling(FOLDER).toAbsolutePath());
     NativeLibraryLoader.getInstance().loadLibrary(folder.toString());

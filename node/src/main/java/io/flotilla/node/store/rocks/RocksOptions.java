@@ -20,8 +20,8 @@ import org.rocksdb.WriteBufferManager;
 import org.rocksdb.WriteOptions;
 
 /**
- * Every RocksDB option that matters, set on purpose and with its reason, because defaults change.
- * Owns the native objects; close it after the database.
+ * Sets every important RocksDB option explicitly, with its reason, because defaults change. Owns
+ * the native objects; close it after the database.
  */
 final class RocksOptions implements AutoCloseable {
 
@@ -37,37 +37,38 @@ final class RocksOptions implements AutoCloseable {
   final FlushOptions flush;
 
   /**
-   * @param directWrites whether files can be written past the page cache
+   * @param directWrites whether files can be written with direct I/O
    */
   RocksOptions(RocksSettings settings, boolean directWrites) {
     this.settings = settings;
     this.directWrites = directWrites;
     this.cache = own(new LRUCache(settings.memoryBytes()));
     this.database = database();
-    // The Raft log is the write-ahead log: writing twice would cost twice and promise nothing more.
+    // The Raft log is the write-ahead log. A second one would double the cost and add no safety.
     this.write = own(new WriteOptions()).setDisableWAL(true).setSync(false);
-    // allowWriteStall false: wait for room rather than stop the writers of all partitions.
+    // allowWriteStall false: delay the flush rather than stall the writers of all partitions.
     this.flush = own(new FlushOptions()).setWaitForFlush(true).setAllowWriteStall(false);
   }
 
   @SuppressWarnings("deprecation") // max_background_jobs: two flushes mean six compactions.
   private DBOptions database() {
-    // Memtables are charged to the cache: one bound for both. No stall: a flush is started instead.
+    // Memtables are charged to the cache, so one limit covers both. Reaching it starts a flush
+    // instead of a stall.
     WriteBufferManager buffers =
         own(new WriteBufferManager(settings.writeBufferBytes(), cache, false));
     return own(new DBOptions())
         .setCreateIfMissing(true)
         .setCreateMissingColumnFamilies(true)
-        // Without a WAL only this keeps the tables at one point: a crash loses whole batches.
+        // Without a WAL, only this keeps the tables consistent: a crash loses whole write batches.
         .setAtomicFlush(true)
-        // Closing promises no more than a crash does; who wants more calls flush. One way, always
-        // used.
+        // Closing does not flush, so it behaves like a crash and uses the same recovery path.
+        // Callers that need durability call flush.
         .setAvoidFlushDuringShutdown(true)
         .setWriteBufferManager(buffers)
         // A flush mostly waits for the disk, since it syncs each blob file. With one flush at a
         // time the memtables fill up under load, and RocksDB stops all writes.
         .setMaxBackgroundFlushes(2)
-        // One compaction, on machines that may have two cores and do Raft as well.
+        // One compaction at a time: the machine may have only two cores, and also runs Raft.
         .setMaxBackgroundCompactions(1)
         .setMaxSubcompactions(1)
         // Bounded, because the process's file handles are needed for sockets and Raft logs too.
@@ -75,14 +76,13 @@ final class RocksOptions implements AutoCloseable {
         // Stop at the first sign of corruption: the replica is rebuilt from its peers.
         .setParanoidChecks(true)
         .setWalRecoveryMode(WALRecoveryMode.AbsoluteConsistency)
-        // Files are synced as they are written, not all at the end, so fsyncs of Raft are not held
-        // up.
-        // Past the page cache: copying each payload into it took a fifth of a node's processor
-        // time, and put out what is read. The newest events are in memory anyway.
+        // Files are synced incrementally, so that Raft's fsyncs are not delayed. Direct I/O
+        // bypasses the page cache. Copying each payload into it took a fifth of a node's CPU time,
+        // and evicted data that readers need. The newest events are in memory anyway.
         .setUseDirectIoForFlushAndCompaction(directWrites)
         .setBytesPerSync(MIB)
         .setMaxManifestFileSize(16 * MIB)
-        // RocksDB's own log: kept small, for the rare post mortem.
+        // RocksDB's own log is kept small. It is rarely needed, and only after a failure.
         .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
         .setMaxLogFileSize(8 * MIB)
         .setKeepLogFileNum(4)
@@ -96,7 +96,7 @@ final class RocksOptions implements AutoCloseable {
     options
         .setCompactionStyle(CompactionStyle.LEVEL)
         .setLevelCompactionDynamicLevelBytes(true)
-        // The shared bound decides; a single table may fill it all, as EVENTS does.
+        // Only the shared limit applies. A single table may use all of it, as EVENTS does.
         .setWriteBufferSize(settings.writeBufferBytes())
         .setMaxWriteBufferNumber(3)
         .setMinWriteBufferNumberToMerge(1)
@@ -111,17 +111,17 @@ final class RocksOptions implements AutoCloseable {
     return options
         // Producers compress their batches; compressing again costs time and gains nothing.
         .setCompressionType(CompressionType.NO_COMPRESSION)
-        // Batches lie in blob files: a compaction moves keys, not payloads. Very small ones stay
-        // inline, or reading them would cost a second seek.
+        // Batches are stored in blob files, so a compaction moves only keys. Very small batches
+        // stay inline, to save a second seek when they are read.
         .setEnableBlobFiles(true)
         .setMinBlobSize(256)
-        // A flush writes rows in the order of their keys, so small files hold mostly one partition
-        // each, and go as a whole with it. Writing costs RocksDB an eighth more processor time than
-        // with 64 MiB. 100 GB are 25,000 files, of which it keeps open as many as it may.
+        // A flush writes rows in key order, so a small file mostly holds one partition and is
+        // deleted with it. Writing costs RocksDB an eighth more CPU time than with 64 MiB files.
+        // 100 GB make 25,000 files; RocksDB keeps them open up to its limit.
         .setBlobFileSize(4 * MIB)
         .setBlobCompressionType(CompressionType.NO_COMPRESSION)
-        // Collecting within every compaction would write each payload two times more:
-        // BlobCollector does it where it is worth it.
+        // Garbage collection in every compaction would write each payload two more times.
+        // BlobCollector collects only where it pays off.
         .setEnableBlobGarbageCollection(false);
   }
 
@@ -129,7 +129,7 @@ final class RocksOptions implements AutoCloseable {
     BlockBasedTableConfig format =
         new BlockBasedTableConfig()
             .setBlockCache(cache)
-            // Index and filter blocks count towards the bound; the hottest stay in.
+            // Index and filter blocks count towards the cache limit. The hottest ones are pinned.
             .setCacheIndexAndFilterBlocks(true)
             .setPinL0FilterAndIndexBlocksInCache(true)
             .setBlockSize(16 << 10)

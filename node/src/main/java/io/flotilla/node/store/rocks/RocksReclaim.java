@@ -26,15 +26,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reclaims the disk space of deleted ranges. It compacts them, so that RocksDB deletes the blob
- * files that hold nothing else. {@link BlobCollector} frees the others. One thread of its own,
- * which looks every few seconds. Asking never blocks.
+ * files that hold nothing else. {@link BlobCollector} frees the blob files that also hold live
+ * rows. This class has its own thread, which checks for work every few seconds. Requests never
+ * block.
  *
- * <p>Files are not dropped by their range, though RocksDB could: it would not count the blobs that
- * they name as garbage, and blob files shared with other partitions would stay for ever.
+ * <p>RocksDB could delete the files of a range directly, but that is not used. It would not count
+ * their blobs as garbage, so blob files shared with other partitions would never be freed.
  *
- * <p>A compaction writes all keys of the files that the range touches. So a range waits until what
- * was deleted there is worth it: a log that is trimmed bit by bit would else cost more than it
- * gives.
+ * <p>A compaction rewrites all keys of the files that overlap the range. So a range is compacted
+ * only after enough of it was deleted. Otherwise a log that is trimmed in small steps would cost
+ * more writes than it frees space.
  */
 final class RocksReclaim {
 
@@ -42,18 +43,20 @@ final class RocksReclaim {
 
   private static final Duration LOOK_EVERY = Duration.ofSeconds(5);
 
-  /** Less than this, in ranges that have files in common, waits for more. */
+  /** Ranges that share files are compacted only once they have this many deleted bytes. */
   private static final long BYTES_MIN = 16 << 20;
 
-  /** Keys are written anew for a range while they are at most so many times what it frees. */
+  /**
+   * A range is compacted only if that rewrites at most this multiple of the bytes that it frees.
+   */
   private static final long COST_MAX = 4;
 
-  /** A table with so many files that are smaller than that on average has them merged. */
+  /** A table's files are merged if there are this many and their average is below SMALL_FILE. */
   private static final int FILES_MIN = 32;
 
   private static final long SMALL_FILE = 256 << 10;
 
-  /** Ranges that wait; beyond, the ranges of a table become one that holds them all. */
+  /** Maximum waiting ranges. Beyond it, each table's ranges are merged into one. */
   private static final int WAITING_MAX = 1024;
 
   private static final class Range {
@@ -69,7 +72,7 @@ final class RocksReclaim {
       this.bytes = bytes;
     }
 
-    /** Holds both, and what is between them. */
+    /** The smallest range that covers both ranges. */
     Range and(Range other) {
       long sum = bytes + other.bytes;
       return new Range(
@@ -95,11 +98,11 @@ final class RocksReclaim {
   private final TaskThread thread =
       new TaskThread("flotilla-reclaim", "could not reclaim the space of deleted rows");
   private boolean begun;
-  private boolean more; // blob files to collect
+  private boolean more; // whether blob files remain to be collected
   private volatile boolean closed;
 
   /**
-   * @param noWrites while it is held, nobody else writes rows
+   * @param noWrites a lock that excludes all other writers
    */
   RocksReclaim(
       RocksDB database,
@@ -113,14 +116,14 @@ final class RocksReclaim {
     this.uses = uses;
     this.options =
         new CompactRangeOptions()
-            // Other compactions go on beside it, and writers are not held up for it.
+            // Other compactions continue concurrently, and writers are not stalled.
             .setExclusiveManualCompaction(false)
             .setAllowWriteStall(false);
     this.everything =
         new CompactRangeOptions()
             .setExclusiveManualCompaction(false)
             .setAllowWriteStall(false)
-            // Also the files that a compaction would leave where they are.
+            // Also rewrite bottommost files, which a compaction would otherwise skip.
             .setBottommostLevelCompaction(
                 CompactRangeOptions.BottommostLevelCompaction.kForceOptimized);
     this.blobs =
@@ -157,7 +160,7 @@ final class RocksReclaim {
     }
     do {
       more = false;
-      unlessClosed(this::compactWhatIsDue); // Also what was deleted during a step: it frees most.
+      unlessClosed(this::compactWhatIsDue); // Between steps too: this frees the most.
       unlessClosed(this::collect);
     } while (more && !closed);
   }
@@ -185,13 +188,13 @@ final class RocksReclaim {
     }
   }
 
-  /** Those that are worth it now; the others wait on. */
+  /** The ranges that are worth compacting now. The others keep waiting. */
   private List<Range> due(List<Range> ranges) {
     List<Range> due = new ArrayList<>();
     for (Table table : Table.values()) {
       List<Range> here = ranges.stream().filter(range -> range.table == table).toList();
       List<LiveFileMetaData> files = here.isEmpty() ? List.of() : files(table);
-      // Ranges that have a file in common are compacted in one go.
+      // Ranges that share a file are compacted together.
       for (Range range :
           merged(here, (one, next) -> files.stream().noneMatch(f -> between(one, f, next)))) {
         long cost = files.stream().filter(range::touches).mapToLong(LiveFileMetaData::size).sum();
@@ -210,7 +213,7 @@ final class RocksReclaim {
         && Arrays.compareUnsigned(file.largestKey(), next.from) < 0;
   }
 
-  /** Neighbours become one where the test says so. */
+  /** Merges adjacent ranges for which the predicate is true. */
   private static List<Range> merged(List<Range> ranges, BiPredicate<Range, Range> together) {
     ArrayDeque<Range> merged = new ArrayDeque<>();
     ranges.stream()
@@ -268,9 +271,9 @@ final class RocksReclaim {
   }
 
   /**
-   * Merges the files of tables that have many small ones. Files of topics that came and went do not
-   * overlap, so RocksDB moves them down level by level and never merges them: without this each
-   * such topic would leave a file in each table for ever.
+   * Merges a table's files if it has many small ones. Files of short-lived topics do not overlap,
+   * so RocksDB moves them down level by level and never merges them. Each such topic would
+   * otherwise leave a file in each table forever.
    */
   private void mergeSmallFiles(Table table) {
     List<LiveFileMetaData> files = files(table);
@@ -304,7 +307,7 @@ final class RocksReclaim {
     }
   }
 
-  /** Ends the compaction in progress. Nothing is lost by it: deleted rows stay deleted. */
+  /** Cancels the running compaction. This is safe: deleted rows stay deleted. */
   void close() {
     synchronized (waiting) {
       if (closed) {
@@ -318,7 +321,7 @@ final class RocksReclaim {
     thread.finish();
   }
 
-  /** After the database: its thread may have used them until then. */
+  /** Frees the native options. Call after closing the database, which may use them until then. */
   void release() {
     options.close();
     everything.close();

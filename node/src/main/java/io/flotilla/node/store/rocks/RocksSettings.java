@@ -1,13 +1,13 @@
 package io.flotilla.node.store.rocks;
 
 /**
- * The memory that RocksDB may take, for all tables of a node together.
+ * The memory that RocksDB may use, for all tables of a node together.
  *
- * @param memoryBytes block cache and memtables together. Too small: reads go to the disk, and the
- *     memtables flush often. Too large: taken from the operating system's page cache
+ * @param memoryBytes block cache and memtables together. If too small, reads go to the disk and
+ *     memtables flush often. If too large, less is left for the operating system's page cache
  * @param writeBufferBytes the part of it that memtables may fill before they are flushed. Larger
  *     means fewer and bigger files, and more to replay from the Raft log after a crash
- * @param openFilesMax files that it keeps open. Too few: files are opened again and again
+ * @param openFilesMax maximum number of open files. If too small, files are reopened repeatedly
  */
 public record RocksSettings(long memoryBytes, long writeBufferBytes, int openFilesMax) {
 

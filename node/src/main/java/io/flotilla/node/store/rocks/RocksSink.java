@@ -7,7 +7,7 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 
-/** Copies a batch into RocksDB's own form. Confined to the committing thread. */
+/** Copies a batch into a RocksDB write batch. Confined to the committing thread. */
 record RocksSink(WriteBatch rows, Map<Table, ColumnFamilyHandle> handles)
     implements OverlayBatch.Sink {
 

@@ -31,7 +31,7 @@ final class RocksSnapshot implements Snapshot {
     this.read = new ReadOptions().setVerifyChecksums(true).setSnapshot(snapshot);
   }
 
-  /** A cursor over the database, or over what it was when the snapshot was taken. */
+  /** A cursor over the current database, or over a snapshot of it. */
   static RocksCursor cursor(
       ReferenceCount uses,
       RocksDB database,
@@ -41,7 +41,7 @@ final class RocksSnapshot implements Snapshot {
       boolean backward,
       boolean checked,
       org.rocksdb.@Nullable Snapshot snapshot) {
-    // RocksDB's answer to crossed bounds is not defined: they become an empty range.
+    // RocksDB's behaviour is undefined for reversed bounds, so use an empty range.
     byte[] end = Arrays.compareUnsigned(from, to) < 0 ? to : from;
     return new RocksCursor(uses.begin(), database, table, from, end, backward, checked, snapshot);
   }

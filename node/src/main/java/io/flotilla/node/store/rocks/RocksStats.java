@@ -9,8 +9,9 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
 /**
- * What RocksDB tells of itself without being asked to keep statistics, which would cost each read
- * and write: properties that it has anyway, each read under a lock for microseconds. Stateless.
+ * Reads metrics from the properties that RocksDB always maintains. Reading a property takes a lock
+ * for a few microseconds. RocksDB's statistics stay off, because they would slow every read and
+ * write. Stateless.
  */
 final class RocksStats {
 

@@ -34,15 +34,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's store in RocksDB: one database, a column family for each table, no write-ahead log
- * (Raft's log is it). Thread-safe. A crash, and a close without flush, keep a prefix of whole
- * batches. Any fault of RocksDB becomes a {@link RocksFault} that says what was being done.
+ * A node's store in RocksDB: one database, with a column family for each table. RocksDB's
+ * write-ahead log is off, because the Raft log serves that purpose. Thread-safe. After a crash, or
+ * a close without a flush, the most recent write batches may be lost, but never part of a batch.
+ * Every RocksDB error becomes a {@link RocksFault} that names the operation.
  */
 public final class RocksStore implements Store {
 
   private static final Logger LOG = LoggerFactory.getLogger(RocksStore.class);
 
-  /** Beside RocksDB's files: why they must not be opened again. */
+  /** A marker file next to RocksDB's files. It holds the reason why they must not be reopened. */
   private static final String GIVEN_UP = "GIVEN_UP";
 
   private final RocksOptions options;
@@ -51,7 +52,7 @@ public final class RocksStore implements Store {
   private final ReadOptions read = new ReadOptions().setVerifyChecksums(true);
   private final ReferenceCount uses = new ReferenceCount();
   private final AtomicLong bytesSinceFlush = new AtomicLong();
-  // Writers share it; who rewrites rows as they are keeps them out.
+  // Writers share this lock. A rewrite of unchanged rows takes it exclusively.
   private final ReadWriteLock writes = new ReentrantReadWriteLock();
   private final RocksReclaim reclaim;
   private final BiConsumer<String, Throwable> broken;
@@ -74,10 +75,11 @@ public final class RocksStore implements Store {
   }
 
   /**
-   * Opens the store in a directory, which is created if it is missing. One opener at a time.
+   * Opens the store in a directory, which is created if it is missing. A directory can be open only
+   * once at a time.
    *
-   * @param broken told, before the caller is, when rows cannot be written or flushed: the process
-   *     must not go on, for RocksDB takes no more writes and must not try a failed sync again
+   * @param broken called when rows cannot be written or flushed, before the caller gets the error.
+   *     The process must stop: RocksDB accepts no more writes and must not retry a failed sync
    */
   public static RocksStore open(
       Path directory, RocksSettings settings, BiConsumer<String, Throwable> broken) {
@@ -96,7 +98,7 @@ public final class RocksStore implements Store {
     return openFiles(directory, settings, broken);
   }
 
-  /** Without its name for the list of files, or without the list, RocksDB would begin anew. */
+  /** Fails if CURRENT or the MANIFEST is missing, because RocksDB would then start empty. */
   private static void demandWhole(Path directory) throws IOException {
     Path current = directory.resolve("CURRENT");
     boolean named = Files.exists(current);
@@ -110,7 +112,7 @@ public final class RocksStore implements Store {
     }
   }
 
-  /** What can still be read of a store that was given up, to look into it. */
+  /** Opens a store that is marked as corrupt, to inspect the data that is still readable. */
   public static RocksStore openGivenUp(Path directory, RocksSettings settings) {
     try {
       demandWhole(directory);
@@ -131,7 +133,7 @@ public final class RocksStore implements Store {
     List<ColumnFamilyHandle> opened = new ArrayList<>();
     try {
       RocksDB database = RocksDB.open(options.database, directory.toString(), families, opened);
-      // The handles come in the order of the families, of which the first is RocksDB's own.
+      // The handles are in the order of the column families. The first is RocksDB's default.
       Iterator<ColumnFamilyHandle> next = opened.iterator();
       next.next().close();
       Map<Table, ColumnFamilyHandle> handles = new EnumMap<>(Table.class);
@@ -194,7 +196,7 @@ public final class RocksStore implements Store {
 
   private RocksFault broken(RocksFault fault) {
     if (fault.getCause() instanceof RocksDBException cause && RocksFault.isCorruption(cause)) {
-      giveUp(String.valueOf(fault.getMessage())); // Or each next start would end the same way.
+      giveUp(String.valueOf(fault.getMessage())); // Otherwise every restart would fail again.
     }
     broken.accept(String.valueOf(fault.getMessage()), fault);
     return fault;
@@ -231,7 +233,7 @@ public final class RocksStore implements Store {
 
   @Override
   public Cursor scanUnchecked(Table table, byte[] from, byte[] to) {
-    // Who opens a file reads what others rely on later: its index, and which ranges are deleted.
+    // Open the files with checksums on: later reads rely on their index and range deletions.
     try (Cursor opening = scan(table, from, from)) {
       opening.next();
     }
@@ -276,8 +278,7 @@ public final class RocksStore implements Store {
   }
 
   /**
-   * Waits until all cursors and snapshots are closed: RocksDB would bring the process down
-   * otherwise.
+   * Waits until all cursors and snapshots are closed. Otherwise RocksDB would crash the process.
    */
   @Override
   public void close() {

@@ -1,4 +1,4 @@
-/** The only importer of RocksDB; imported by the composition root alone. */
+/** The only package that imports RocksDB. Only the composition root imports this package. */
 @NullMarked
 package io.flotilla.node.store.rocks;
 

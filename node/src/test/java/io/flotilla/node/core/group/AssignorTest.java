@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Sharing out, without a group around it. */
+/** Tests partition assignment on its own, without a group. */
 class AssignorTest {
 
   private static final int MEMBERS = 1_000;

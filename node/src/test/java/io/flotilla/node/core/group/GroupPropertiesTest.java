@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What holds of a group whatever happens to it. */
+/** Property tests: the invariants of a group hold for any history. */
 class GroupPropertiesTest {
 
   private static final int ENTRIES = 300;

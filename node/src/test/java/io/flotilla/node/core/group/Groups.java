@@ -31,8 +31,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * A coordinator's machine over a store in memory, as the adapter drives it; with short commands on
- * a group called g, and a picture of it in words. Topic "t1" has id 1, and so on.
+ * A coordinator's state machine on an in-memory store, driven as the adapter drives it. Has
+ * shorthand commands for a group called g, and prints its state as text. Topic "t1" has id 1, and
+ * so on.
  */
 public final class Groups {
 

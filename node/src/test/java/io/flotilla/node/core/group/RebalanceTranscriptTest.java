@@ -21,8 +21,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Every way in which a group's partitions change hands. Read as: what happens, then the picture.
- * "1-0@3" = partition 0 of topic 1, owned since generation 3; in brackets: to be let go.
+ * Tests every way in which a group's partitions change owners. Each step shows what happens, then
+ * the resulting state. "1-0@3" = partition 0 of topic 1, owned since generation 3. Partitions in
+ * brackets must be released.
  */
 class RebalanceTranscriptTest {
 

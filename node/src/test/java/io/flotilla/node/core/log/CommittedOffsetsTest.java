@@ -20,7 +20,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** How far consumer groups are, and who may say so. */
+/** Tests the committed offsets of consumer groups, and who may commit them. */
 class CommittedOffsetsTest {
 
   private static final ErrorReason DONE = ErrorReason.ERROR_REASON_UNSPECIFIED;

@@ -17,7 +17,7 @@ import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A log that tests write and compact, one event a word. */
+/** A log that tests write and compact. Each event is written as one word. */
 class CompactedLog {
 
   static final long GRACE_MS = 1_000;

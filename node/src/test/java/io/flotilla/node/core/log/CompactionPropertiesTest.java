@@ -16,7 +16,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Any history of a compacted log, against models of its events and of its size. */
+/** Checks random histories of a compacted log against models of its events and of its size. */
 class CompactionPropertiesTest {
   @Test
   void anyHistoryEndsAsTheModelSays() {

@@ -15,7 +15,7 @@ import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Kafka's contract of compaction, line by line. */
+/** Tests each of Kafka's guarantees for log compaction. */
 class CompactionTest extends CompactedLog {
   @Test
   void theLastEventOfEachKeyStaysWithItsOffsetAndOrder() {

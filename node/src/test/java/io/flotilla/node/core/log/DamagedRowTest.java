@@ -32,7 +32,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whatever becomes of stored bytes: a reader gets what was appended, or a refusal. */
+/** However stored bytes are corrupted, a reader gets either the appended data or an error. */
 class DamagedRowTest {
 
   private static final int BATCHES = 400;

@@ -17,7 +17,9 @@ import java.util.Objects;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
-/** Replicas can tell in a few bytes what they hold, and what they were ever given. */
+/**
+ * A digest of a few bytes identifies a replica's contents, and all that was ever appended to it.
+ */
 class LogDigestTest {
 
   private final Machine machine = new Machine();

@@ -9,7 +9,7 @@ import io.flotilla.node.store.Table;
 import io.flotilla.node.store.WriteBatch;
 import org.junit.jupiter.api.Test;
 
-/** Where a partition's rows are, and that a partition can be built anew beside itself. */
+/** Tests where a partition's rows are stored, and that it can be rebuilt beside its old rows. */
 class LogPlaceTest {
 
   private static final PartitionId P = new PartitionId(7, 3);

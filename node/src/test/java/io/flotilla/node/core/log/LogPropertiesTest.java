@@ -26,7 +26,10 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** What holds for any history, trims included: twins, reopening, and a model of the log. */
+/**
+ * Property tests for any history, including trims: identical replicas, reopening, and a model of
+ * the log.
+ */
 class LogPropertiesTest {
 
   private static final int ENTRIES = 400;

@@ -17,7 +17,7 @@ import io.flotilla.node.store.WriteBatch;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Rows of another replica beside a partition's own, until they take their place. */
+/** Rows from another replica are staged beside a partition's own rows until they replace them. */
 class LogStagingTest {
 
   private final Machine old = new Machine();

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Log start moves forward, what lies below it goes, and the numbers stay right. */
+/** The log start advances, the events below it are deleted, and the counts stay correct. */
 class LogTrimTest {
 
   private static final int KIB_256 = 256 << 10;

@@ -22,7 +22,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
 
-/** A group's machine over a store in memory, as the adapter drives it: apply, commit, publish. */
+/**
+ * A group's state machine on an in-memory store, driven like the adapter: apply, commit, publish.
+ */
 public final class Machine {
 
   static final PartitionId P0 = new PartitionId(7, 0);

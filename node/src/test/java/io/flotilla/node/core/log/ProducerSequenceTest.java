@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Idempotent producers. Each test also holds for a machine that was reopened in between. */
+/** Tests idempotent producers. Each test also holds if the state machine is reopened in between. */
 class ProducerSequenceTest {
 
   private final Machine machine = new Machine();

@@ -21,7 +21,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The earliest offset at or after a time, exact although timestamps go backwards. */
+/**
+ * Finds the earliest offset at or after a time. The result is exact even if timestamps decrease.
+ */
 class TimeLookupTest {
 
   private final Machine machine = new Machine();

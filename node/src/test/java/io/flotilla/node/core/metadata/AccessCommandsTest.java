@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Users and rules as replicas keep them, and what follows from them. */
+/** Tests how replicas store users and rules, and which permissions result. */
 class AccessCommandsTest {
 
   private final Metadata metadata = new Metadata();

@@ -15,7 +15,7 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What the metadata keep of Raft groups that move, and of nodes that are drained. */
+/** Tests what the metadata stores about moving Raft groups and drained nodes. */
 class GroupMovesTest {
 
   private static final long GROUP = MetadataLimits.FIRST_GROUP;

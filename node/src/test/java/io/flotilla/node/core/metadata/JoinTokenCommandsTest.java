@@ -8,7 +8,7 @@ import io.flotilla.proto.state.v1.JoinTokenState;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import org.junit.jupiter.api.Test;
 
-/** Join tokens as replicas keep them. */
+/** Tests how replicas store join tokens. */
 class JoinTokenCommandsTest {
 
   private final Metadata metadata = new Metadata();

@@ -37,7 +37,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
 
-/** The metadata's machine over a store in memory, as the adapter drives it; with short commands. */
+/**
+ * The metadata state machine on an in-memory store, driven as the adapter drives it. Has shorthand
+ * commands.
+ */
 public final class Metadata {
 
   static final long TIME_MS = 77_000;

@@ -17,7 +17,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** What holds for any history: twins, reopening, and a model of names and ids. */
+/** Property tests for any history: identical replicas, reopening, and a model of names and ids. */
 class MetadataPropertiesTest {
 
   private static List<MetadataCommand> history(long seed) {

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** Which Raft groups carry the partitions of topics, and what becomes of them. */
+/** Tests which Raft groups hold the partitions of topics, and the lifecycle of these groups. */
 class TopicGroupsTest {
 
   private final Metadata metadata = new Metadata();

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** A topic gets more partitions; those that it has stay where they are. */
+/** A topic gets more partitions. Its existing partitions stay where they are. */
 class TopicGrowthTest {
 
   private static final StoredTopicSettings COMPACTED =

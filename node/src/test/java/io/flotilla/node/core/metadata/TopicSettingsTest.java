@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** What a topic sets itself: set, changed, reset, refused. */
+/** Tests how a topic's own settings are set, changed, reset and rejected. */
 class TopicSettingsTest {
 
   private static final StoredTopicSettings NONE = StoredTopicSettings.getDefaultInstance();

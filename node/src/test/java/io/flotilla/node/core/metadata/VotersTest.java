@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Which nodes the metadata calls voters, and what observers make of its rows. */
+/** Tests which nodes the metadata lists as voters, and how observers use its rows. */
 class VotersTest {
 
   private final Metadata metadata = new Metadata();

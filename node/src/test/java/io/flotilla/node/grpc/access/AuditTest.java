@@ -13,7 +13,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** What the audit log has when many lines come at once. */
+/** Tests the contents of the audit log after a burst of lines. */
 class AuditTest {
 
   private final Logger log = (Logger) LoggerFactory.getLogger("flotilla.audit");

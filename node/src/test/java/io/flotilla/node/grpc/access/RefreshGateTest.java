@@ -8,7 +8,7 @@ import io.flotilla.node.model.ManualTime;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** How often unknown tokens make a node ask for metadata. */
+/** Tests how often unknown tokens make a node refresh its metadata. */
 class RefreshGateTest {
 
   @Test

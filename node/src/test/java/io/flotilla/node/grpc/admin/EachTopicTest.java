@@ -9,7 +9,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of each of several topics: here numbers, of which the negative ones are refused. */
+/**
+ * Tests the result for each of several topics. Topics are numbers here; negative ones are rejected.
+ */
 class EachTopicTest {
 
   private static Optional<Integer> check(int topic) {

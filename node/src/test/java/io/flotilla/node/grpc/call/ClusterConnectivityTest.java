@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** A node notices when it loses contact with the cluster, and when it has it again. */
+/** A node detects when it loses and regains contact with the cluster. */
 class ClusterConnectivityTest {
 
   private static final Duration SOON = Duration.ofSeconds(30);

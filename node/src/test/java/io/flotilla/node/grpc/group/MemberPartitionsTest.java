@@ -27,9 +27,9 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /**
- * How a partition comes to a member and goes from it to the next one. The group has committed
- * offset 5 of the partition, and its log ends before offset 8. A line for each step says who is
- * told what: the member, the partition's leader, or the group's coordinator.
+ * Tests how a partition is assigned to a member and handed over to the next one. The group has
+ * committed offset 5 of the partition, and its log ends before offset 8. Each step has one line
+ * with a message and its recipient: the member, the partition's leader, or the group's coordinator.
  */
 class MemberPartitionsTest {
 

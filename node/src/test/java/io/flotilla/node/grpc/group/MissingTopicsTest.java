@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** What a member is told of topics that nobody has created. */
+/** Tests how a member is notified of topics that do not exist. */
 class MissingTopicsTest {
 
   private static final Set<String> TOPICS = Set.of("orders", "audit.eu");

@@ -7,7 +7,7 @@ import io.flotilla.proto.types.v1.Quota;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Whose limit holds for a user. */
+/** Tests which quota limit applies to a user. */
 class LimitTest {
 
   private static AccessState row(String who, long streams) {

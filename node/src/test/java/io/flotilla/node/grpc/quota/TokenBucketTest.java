@@ -6,7 +6,7 @@ import io.flotilla.node.model.ManualTime;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** A rate of 1,000 a second, by a clock that the test moves. */
+/** Tests a rate of 1,000 per second, with a manual clock. */
 class TokenBucketTest {
 
   private static final long RATE = 1_000;

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Who is rebuilt, and from whom; above all, when nobody may be. */
+/** Tests which replica is rebuilt from which, and above all when none may be rebuilt. */
 class FindingsTest {
 
   /** Nodes 1, 2 and so on, with these verdicts, as node 2 sees them. */

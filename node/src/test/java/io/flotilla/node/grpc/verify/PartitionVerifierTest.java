@@ -40,7 +40,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Three replicas with real logs; something is wrong with one, and the verdict names it. */
+/** Three replicas have real logs. One is damaged, and the verdict names it. */
 class PartitionVerifierTest {
 
   private static final PartitionId P = new PartitionId(7, 0);

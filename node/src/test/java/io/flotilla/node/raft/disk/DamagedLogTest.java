@@ -21,9 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What a disk may do to a Raft log, on one of three replicas, and that it is found before the log
- * is opened. Each test says what the node did before: Ratis 3.3.0 started with a shorter log and
- * voted with it, or the node did not start at all.
+ * Corrupts the Raft log on one of three replicas, and checks that the damage is found before the
+ * log is opened. Each test describes the earlier behaviour: Ratis 3.3.0 started with a shorter log
+ * and voted with it, or the node did not start at all.
  */
 @Tag("campaign")
 class DamagedLogTest {

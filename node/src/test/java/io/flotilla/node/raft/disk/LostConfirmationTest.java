@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A disk that loses what it had confirmed, and so soon that nothing else bears witness. */
+/** A disk loses an acknowledged entry so early that nothing else shows the loss. */
 @Tag("long")
 class LostConfirmationTest {
 

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a leader's log no longer has, and a follower that was away. */
+/** A follower that was down needs entries that the leader has purged from its log. */
 class PurgedLogTest {
 
   private static final long SOME = 20;

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Most members of a group are lost for good; the last copy goes on, and others join it. */
+/** Most members of a group are lost permanently. The last replica continues, and others join it. */
 @Tag("long")
 class SingleCopyRecoveryTest {
 

@@ -17,9 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Leaders of new groups, and of groups of one: where silence says nothing, nobody listens to it.
- */
+/** New groups and single-member groups elect a leader without waiting for an election timeout. */
 class FirstElectionTest {
 
   private static final int GROUPS = 12;

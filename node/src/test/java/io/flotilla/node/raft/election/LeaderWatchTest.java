@@ -9,7 +9,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.io.grpc.Attributes;
 import org.junit.jupiter.api.Test;
 
-/** The end of a node, as far as the watch over leaders may hold it up. */
+/** The leader watch does not disturb the shutdown of a node. */
 class LeaderWatchTest {
 
   @Test

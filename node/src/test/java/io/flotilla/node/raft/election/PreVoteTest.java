@@ -18,7 +18,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes; the leader is taken for lost, and one of the others asks whether it stands. */
+/**
+ * Of three nodes, the leader is presumed lost. A pre-vote decides which other node is a candidate.
+ */
 class PreVoteTest {
   private static final int NODES = 3;
 

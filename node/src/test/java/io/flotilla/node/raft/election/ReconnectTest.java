@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A node that has stood for election in vain for so long that gRPC, left to itself, would try to
- * connect to the others every six to ten seconds only.
+ * A node has failed to win elections for a long time. By then, gRPC's default backoff would
+ * reconnect to the other nodes only every six to ten seconds.
  */
 @Tag("long")
 class ReconnectTest {

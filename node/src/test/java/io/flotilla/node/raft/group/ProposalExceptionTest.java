@@ -9,7 +9,7 @@ import java.util.concurrent.CompletionException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What clients are told of a proposal that failed, whichever Raft group it was for. */
+/** Tests the error that clients get for a failed proposal, for any kind of Raft group. */
 class ProposalExceptionTest {
 
   @ParameterizedTest

@@ -47,9 +47,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A follower, real, and a leader that is this test: it sends entries, loses its connection, and
- * sends them again with newer ones behind, as Ratis' own leader does. What the follower confirms it
- * must have, on disk: the leader counts it for a majority.
+ * The test acts as the leader of a real follower. It sends entries, loses its connection, and
+ * resends them followed by newer ones, as Ratis' own leader does. The follower must have every
+ * entry that it acknowledges on disk, because the leader counts it towards a majority.
  */
 class HonestFollowerTest {
 

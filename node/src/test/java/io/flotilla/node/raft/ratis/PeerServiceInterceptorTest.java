@@ -16,7 +16,7 @@ import org.apache.ratis.retry.RetryPolicies;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A stranger who reaches the Raft port with Ratis' own client. */
+/** An unauthorised caller connects to the Raft port with Ratis' own client. */
 class PeerServiceInterceptorTest {
 
   @TempDir Path folder;

@@ -29,8 +29,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What Java forces to the disk is seen through its flight recorder; the library's own classes run
- * beside ours, in a class loader where its jars come first, to show what they leave out.
+ * Uses Java Flight Recorder to observe which files are synced to disk. Ratis' original classes run
+ * beside our replacements, to show which syncs they omit. They use a class loader in which Ratis'
+ * jars come first.
  */
 class ReplacedRatisClassesTest {
 

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The store in RocksDB keeps the contract. Small write buffers, so that it flushes by itself too.
+ * The RocksDB store fulfils the store contract. Small write buffers make it flush on its own too.
  */
 class RocksStoreTest extends StoreContractTest {
 

@@ -13,15 +13,16 @@ import org.apache.ratis.util.function.CheckedBiFunction;
 import org.apache.ratis.util.function.CheckedConsumer;
 
 /**
- * In the place of Ratis 3.3.0's class of this name, which never syncs the folder of a log file that
- * it creates: after a power cut a file full of acknowledged entries may be gone with its name. Here
- * the folder is synced when the file is created, before an entry is written. That covers the rename
- * of the file before, too: it precedes the creation in the same folder, and until then the last
- * file goes by its old name with all entries in it. ReplacedRatisClasses checks at each start that
- * this class is the one that is loaded.
+ * Replaces the Ratis 3.3.0 class of this name, which never syncs the folder after it creates a log
+ * file. After a power cut, a file with acknowledged entries could then be missing. This class syncs
+ * the folder when the file is created, before an entry is written. That also covers the rename of
+ * the previous file, which happens earlier in the same folder. Until the sync, the previous file
+ * has its old name and all its entries. ReplacedRatisClasses checks at each start that this class
+ * is the one that is loaded.
  *
- * <p>Used by the log's one writing thread. After a failed write or sync every later one fails: the
- * kernel has forgotten what it could not write, and a second try would succeed without it.
+ * <p>Used by the log's single writer thread. After a failed write or sync, all later ones fail. The
+ * kernel has discarded the data that it could not write, so a retry would succeed without that
+ * data.
  */
 final class BufferedWriteChannel implements Closeable {
 
@@ -40,7 +41,7 @@ final class BufferedWriteChannel implements Closeable {
     this.buffer = buffer;
   }
 
-  /** Opens the file behind its last byte, or empty and known to its folder. */
+  /** Opens the file for appending, or creates it empty and syncs its folder. */
   static BufferedWriteChannel open(File file, boolean append, ByteBuffer buffer)
       throws IOException {
     FileChannel channel =
@@ -67,7 +68,9 @@ final class BufferedWriteChannel implements Closeable {
     return buffer.position();
   }
 
-  /** Has so many bytes put into the buffer, whose content is written first when it is too full. */
+  /**
+   * Lets {@code put} write {@code size} bytes to the buffer. Drains it first if they do not fit.
+   */
   void writeToBuffer(int size, CheckedConsumer<ByteBuffer, IOException> put) throws IOException {
     if (size > buffer.capacity()) {
       throw new IOException(name + ": " + size + " bytes exceed the buffer's " + buffer.capacity());
@@ -82,7 +85,7 @@ final class BufferedWriteChannel implements Closeable {
     }
   }
 
-  /** Writes past the buffer, which must be empty. */
+  /** Writes directly to the file. The buffer must be empty. */
   void writeToChannel(ByteBuffer bytes) throws IOException {
     if (buffer.position() != 0) {
       throw new IllegalStateException(name + ": the buffer is not empty");
@@ -112,10 +115,10 @@ final class BufferedWriteChannel implements Closeable {
   }
 
   /**
-   * Has the file grow by zeros when what the buffer holds and so many bytes more would not fit:
-   * then not every sync of a few bytes also has to write down the file's new size. Large writes are
-   * not worth it; for them the zeros would be nearly half of all that is written. So it takes two
-   * small ones in a row: one may be a file's header, or stand among large ones.
+   * Extends the file with zeros if the buffered bytes plus {@code size} would not fit. Most small
+   * syncs then need not update the file's size. Large writes skip this, because zeros would be
+   * nearly half of all bytes written. Two consecutive small writes are required: a single one may
+   * be a file header, or fall between large writes.
    */
   void preallocateIfNecessary(
       long size, CheckedBiFunction<FileChannel, Long, Long, IOException> grow) throws IOException {
@@ -128,7 +131,7 @@ final class BufferedWriteChannel implements Closeable {
     }
   }
 
-  /** Returns when the disk has everything. */
+  /** Writes the buffer and syncs the file. */
   void flush() throws IOException {
     writeBuffer();
     if (!synced) {
@@ -146,8 +149,8 @@ final class BufferedWriteChannel implements Closeable {
     broken = false;
   }
 
-  /** Acknowledged means synced: the settings that would lead here are off. */
-  @SuppressWarnings("DoNotCallSuggester") // The library calls it, by its settings.
+  /** Unsupported: acknowledged entries must be synced, so the settings that call this are off. */
+  @SuppressWarnings("DoNotCallSuggester") // Ratis calls it if so configured.
   CompletableFuture<Void> asyncFlush(ExecutorService executor) {
     throw new UnsupportedOperationException(name + ": is synced before it is acknowledged");
   }
@@ -156,7 +159,7 @@ final class BufferedWriteChannel implements Closeable {
     return channel.isOpen();
   }
 
-  /** Cuts off what was allocated beyond the last entry. */
+  /** Truncates the preallocated space after the last entry, and closes the file. */
   @Override
   public void close() throws IOException {
     if (channel.isOpen()) {

@@ -1,4 +1,2 @@
-/**
- * One class in the place of Ratis' own: BufferedWriteChannel, through which log files are written.
- */
+/** Replaces one Ratis class: BufferedWriteChannel, which writes the log files. */
 package org.apache.ratis.server.raftlog.segmented;

@@ -7,7 +7,8 @@ package io.flotilla.client;
  * @param id {@code drain-NODE}, {@code replace-NODE}, {@code replicas-TOPIC} or {@code balance}
  * @param goal the goal of the operation, as text
  * @param groups Raft groups that still have to move; balancing plans only a few at a time
- * @param replicaBytes the size of one replica of each of these groups, as of the last minute
+ * @param replicaBytes the total bytes of these groups, counting one replica each, as of the last
+ *     minute
  * @param waiting whether all of these groups are blocked now
  * @param obstacle why the operation or one of its groups is blocked; empty: none is blocked
  */

@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Waits for a condition by polling. Pure. */
+/** Waits for a condition by polling. */
 final class Waiting {
 
   private static final long LOOK_EVERY_MS = 20;

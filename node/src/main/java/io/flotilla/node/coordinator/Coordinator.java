@@ -377,14 +377,16 @@ final class Coordinator {
   }
 
   private void propose(String name, ConsumerGroupCommand command) {
-    CompletableFuture<ConsumerGroupOutcome> proposed = queue.propose(command);
     var unused =
-        proposed.whenComplete(
-            (outcome, fault) -> {
-              if (fault != null) {
-                LOG.info("{} of {} failed: {}", command.getCommandCase(), name, fault.toString());
-              }
-            });
+        queue
+            .propose(command)
+            .whenComplete(
+                (outcome, fault) -> {
+                  if (fault != null) {
+                    var type = command.getCommandCase();
+                    LOG.info("{} failed consumerGroup={}: {}", type, name, fault.toString());
+                  }
+                });
   }
 
   private @Nullable MemberState member(String name, String memberId) {

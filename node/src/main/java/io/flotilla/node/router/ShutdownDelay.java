@@ -24,10 +24,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Delays a graceful shutdown until the replicas of other nodes have caught up. While another node
- * rebuilds its replicas, stopping this node could leave Raft groups without a majority. So nodes
- * that are restarted in turn, or at the same moment, stop one after the other, and publishing
- * continues. When all nodes are asked to stop, none waits. It also does not wait for a node that
- * has long been silent. Blocks the thread that stops the node; the node keeps serving meanwhile.
+ * rebuilds its replicas, stopping this node could leave Raft groups without a majority. So if only
+ * some nodes are stopping, they stop one after the other, and publishing continues. If the whole
+ * cluster is stopping, no node waits. A node does not wait for a peer that has long been
+ * unreachable. Blocks the thread that stops the node; the node keeps serving meanwhile.
  */
 public final class ShutdownDelay {
 

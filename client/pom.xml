@@ -78,6 +78,7 @@
               <goal>copy</goal>
             </goals>
             <configuration>
+              <skip>${maven.test.skip}</skip>
               <outputDirectory>${project.build.directory}/oldest</outputDirectory>
               <artifactItems>
                 <artifactItem>

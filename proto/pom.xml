@@ -11,11 +11,6 @@
   <name>Flotilla protocol</name>
   <description>The only thing node and client share: generated code, nothing by hand.</description>
 
-  <properties>
-    <!-- Generated code is not ours to lint. -->
-    <flotilla.lint>-Xlint:none</flotilla.lint>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>com.google.protobuf</groupId>
@@ -62,12 +57,28 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
+        <!-- The Eclipse compiler needs a third of javac's time for the 300,000 generated lines. -->
         <configuration>
-          <compilerArgs combine.self="override">
-            <arg>-Xlint:none</arg>
-          </compilerArgs>
+          <compilerId>eclipse</compilerId>
+          <!-- Generated code is not ours to lint. -->
+          <showWarnings>false</showWarnings>
+          <compilerArgs combine.self="override"/>
           <annotationProcessorPaths combine.self="override"/>
+          <proc>none</proc>
         </configuration>
+        <dependencies>
+          <dependency>
+            <groupId>org.codehaus.plexus</groupId>
+            <artifactId>plexus-compiler-eclipse</artifactId>
+            <!-- Later versions need Maven 3.9.6. -->
+            <version>2.13.0</version>
+          </dependency>
+          <dependency>
+            <groupId>org.eclipse.jdt</groupId>
+            <artifactId>ecj</artifactId>
+            <version>3.46.0</version>
+          </dependency>
+        </dependencies>
       </plugin>
     </plugins>
   </build>

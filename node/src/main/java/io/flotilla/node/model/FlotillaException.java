@@ -64,6 +64,11 @@ public final class FlotillaException extends RuntimeException {
     return new FlotillaException(ErrorReason.ERROR_REASON_MEMBER_FENCED, message);
   }
 
+  /** Stored or received rows are damaged. */
+  public static FlotillaException corrupt(String message) {
+    return new FlotillaException(ErrorReason.ERROR_REASON_CORRUPT_DATA, message);
+  }
+
   /** The offset is not in [logStart, end]. */
   public static FlotillaException outOfRange(long offset, long logStart, long end) {
     return new FlotillaException(

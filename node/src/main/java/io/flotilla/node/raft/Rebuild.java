@@ -1,5 +1,7 @@
 package io.flotilla.node.raft;
 
+import static io.flotilla.node.model.FlotillaException.corrupt;
+
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.Staging;
 import io.flotilla.node.model.FlotillaException;
@@ -8,7 +10,6 @@ import io.flotilla.node.model.RaftGroupTotals;
 import io.flotilla.node.raft.group.RebuildSource;
 import io.flotilla.node.raft.group.RebuildSource.RebuildSourceException;
 import io.flotilla.node.store.Table;
-import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.work.ByteRateLimiter;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -144,10 +145,6 @@ final class Rebuild implements RebuildSource.Sink {
       throw corrupt("it sent " + sent + ", but " + totals + " came");
     }
     ended = true;
-  }
-
-  private static FlotillaException corrupt(String what) {
-    return new FlotillaException(ErrorReason.ERROR_REASON_CORRUPT_DATA, what);
   }
 
   /** The amount copied and the rate, for log messages. */

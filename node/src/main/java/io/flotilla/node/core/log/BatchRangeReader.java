@@ -1,6 +1,7 @@
 package io.flotilla.node.core.log;
 
 import io.flotilla.batch.BatchOffsets;
+import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
@@ -87,7 +88,7 @@ final class BatchRangeReader {
       return true;
     }
     if (batches.isEmpty()) {
-      throw BatchRows.corrupt("no batch of " + place.partition() + " holds offset " + next);
+      throw FlotillaException.corrupt("no batch of " + place.partition() + " holds offset " + next);
     }
     return false;
   }

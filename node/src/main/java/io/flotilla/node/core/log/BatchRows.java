@@ -1,5 +1,7 @@
 package io.flotilla.node.core.log;
 
+import static io.flotilla.node.model.FlotillaException.corrupt;
+
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import io.flotilla.batch.BatchCodec;
@@ -7,7 +9,6 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Keys;
 import io.flotilla.proto.state.v1.BatchRow;
-import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.io.IOException;
 import java.util.zip.CRC32C;
@@ -74,9 +75,5 @@ public final class BatchRows {
     crc.update(Keys.of(partition.toLong()));
     crc.update(header.build().toByteArray());
     return (int) crc.getValue();
-  }
-
-  static FlotillaException corrupt(String what) {
-    return new FlotillaException(ErrorReason.ERROR_REASON_CORRUPT_DATA, what);
   }
 }

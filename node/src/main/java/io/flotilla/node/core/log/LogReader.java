@@ -11,7 +11,6 @@ import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.PartitionState;
-import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -64,8 +63,7 @@ public final class LogReader {
     try {
       return new BatchRangeReader(view, place, from, maxBytes, this::mayLackBelow).read(end);
     } catch (CorruptStoreException e) {
-      throw new FlotillaException(
-          ErrorReason.ERROR_REASON_CORRUPT_DATA,
+      throw FlotillaException.corrupt(
           "stored batches of " + partition + " from offset " + from + " cannot be read: " + e);
     }
   }

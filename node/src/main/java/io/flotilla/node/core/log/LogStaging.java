@@ -1,8 +1,9 @@
 package io.flotilla.node.core.log;
 
+import static io.flotilla.node.model.FlotillaException.corrupt;
+
 import com.google.protobuf.ByteString;
 import io.flotilla.node.core.Staging;
-import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.RowBlock;
@@ -10,7 +11,6 @@ import io.flotilla.node.store.Store;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
-import io.flotilla.proto.types.v1.ErrorReason;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
@@ -104,10 +104,6 @@ public final class LogStaging implements Staging {
       staged.put(id, known);
     }
     return known;
-  }
-
-  private static FlotillaException corrupt(String what) {
-    return new FlotillaException(ErrorReason.ERROR_REASON_CORRUPT_DATA, what);
   }
 
   /**

@@ -1,6 +1,5 @@
 package io.flotilla.node.core.log;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
@@ -40,15 +39,7 @@ final class CommittedOffsets {
 
   static CommittedOffsets open(View view, LogPlace place) {
     CommittedOffsets committedOffsets = new CommittedOffsets(place);
-    try (View.Cursor rows = view.scan(Table.COMMITTED_OFFSETS, place.from(), place.to())) {
-      while (rows.next()) {
-        committedOffsets.committedOffsets.put(
-            OffsetRows.group(rows.key()), OffsetState.parseFrom(rows.value()));
-      }
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException(
-          "a committed offset of " + place.partition() + " cannot be read", e);
-    }
+    committedOffsets.committedOffsets.putAll(OffsetRows.all(view, place.partition()));
     return committedOffsets;
   }
 

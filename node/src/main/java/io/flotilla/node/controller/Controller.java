@@ -286,7 +286,7 @@ public final class Controller {
   /** Rejects a topic as {@link #deleteTopics} would; deletes nothing. */
   public void validate(DeleteTopic topic) {
     mustLead();
-    var unused = mustExist(image.get(), topic.getName(), topic.getTopicId());
+    var unused = image.get().existingTopic(topic.getName(), topic.getTopicId());
   }
 
   /** Changes settings of a topic, or adds partitions, whose groups are chosen here. */
@@ -296,7 +296,7 @@ public final class Controller {
       MetadataImage now = image.get();
       SettingRules.altered(StoredTopicSettings.getDefaultInstance(), change);
       mustLead();
-      TopicInfo topic = mustExist(now, change.getName(), change.getTopicId());
+      TopicInfo topic = now.existingTopic(change.getName(), change.getTopicId());
       int replicas = change.getReplicationFactor();
       if (replicas < 0 || replicas > topic.replicationFactor()) {
         var unused = replicas(now, replicas); // Throws if invalid
@@ -332,7 +332,7 @@ public final class Controller {
       if (validateOnly) {
         mustLead();
         MetadataImage now = image.get();
-        TopicInfo topic = mustExist(now, change.getTopic(), change.getTopicId());
+        TopicInfo topic = now.existingTopic(change.getTopic(), change.getTopicId());
         return CompletableFuture.completedFuture(validated(now, topic));
       }
       return proposer.propose(MetadataCommand.newBuilder().setPreferLeader(change).build());
@@ -361,20 +361,6 @@ public final class Controller {
     if (metadata == null || !metadata.isLeaderReady()) {
       throw FlotillaException.notLeader("this node does not lead the metadata", null);
     }
-  }
-
-  private static TopicInfo mustExist(MetadataImage now, String name, long topicId) {
-    TopicInfo topic = now.topics().get(name);
-    if (topic == null) {
-      throw new FlotillaException(
-          ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND, "there is no topic \"" + name + "\"");
-    }
-    if (topicId != 0 && topic.topicId() != topicId) {
-      throw new FlotillaException(
-          ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION,
-          "topic \"" + name + "\" has id " + topic.topicId() + " now, not " + topicId);
-    }
-    return topic;
   }
 
   private static MetadataOutcome validated(MetadataImage now, TopicInfo topic) {

@@ -115,21 +115,12 @@ public final class Router {
     if (topicId < 0) {
       throw FlotillaException.invalid("topic_id is " + topicId + "; it must not be negative");
     }
-    TopicInfo topic = image().topics().get(name);
-    if (isOther(topic, topicId)) {
+    MetadataImage now = image();
+    if (isOther(now.topic(name), topicId)) {
       refresh();
-      topic = image().topics().get(name);
+      now = image();
     }
-    if (topic == null) {
-      throw new FlotillaException(
-          ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND, "there is no topic \"" + name + "\"");
-    }
-    if (topicId != 0 && topic.topicId() != topicId) {
-      throw new FlotillaException(
-          ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION,
-          "topic \"" + name + "\" has id " + topic.topicId() + " now, not " + topicId);
-    }
-    return topic;
+    return now.existingTopic(name, topicId);
   }
 
   private static boolean isOther(@Nullable TopicInfo topic, long topicId) {

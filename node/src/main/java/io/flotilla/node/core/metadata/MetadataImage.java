@@ -1,7 +1,9 @@
 package io.flotilla.node.core.metadata;
 
+import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.JoinTokenState;
+import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -127,6 +129,21 @@ public record MetadataImage(
 
   public @Nullable TopicInfo topic(int topicId) {
     return topicsById.get(topicId);
+  }
+
+  /** Throws if the topic does not exist or has another id; topicId 0 matches any id. */
+  public TopicInfo existingTopic(String name, long topicId) {
+    TopicInfo topic = topics.get(name);
+    if (topic == null) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND, "there is no topic \"" + name + "\"");
+    }
+    if (topicId != 0 && topic.topicId() != topicId) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION,
+          "topic \"" + name + "\" has id " + topic.topicId() + " now, not " + topicId);
+    }
+    return topic;
   }
 
   /**

@@ -117,7 +117,7 @@ public final class Replica {
             .build();
     CompletableFuture<RaftClientReply> future;
     try {
-      future = division().submitClientRequestAsync(request);
+      future = protocol().submitClientRequestAsync(request);
     } catch (IOException e) {
       return CompletableFuture.failedFuture(
           new ProposalException(
@@ -130,7 +130,7 @@ public final class Replica {
    * The division accepts requests on the caller's thread. The server's entry point would block that
    * thread and switch threads twice. The division's class is not public, but its interface is.
    */
-  private RaftClientAsynchronousProtocol division() throws IOException {
+  private RaftClientAsynchronousProtocol protocol() throws IOException {
     RaftServer.Division division = server.getDivision(id);
     return division instanceof RaftClientAsynchronousProtocol direct ? direct : server;
   }
@@ -187,24 +187,16 @@ public final class Replica {
 
   /** The last applied index; negative if none. Ratis' own getter fails while the group opens. */
   private long lastApplied() {
-    try {
-      RaftServer.Division division = server.getDivision(id);
-      return division.getStateMachine().getLastAppliedTermIndex().getIndex();
-    } catch (IOException e) {
-      LOG.trace("group {} is not open here", group, e);
-      return RaftLog.INVALID_LOG_INDEX;
-    }
+    RaftServer.Division division = division();
+    return division == null
+        ? RaftLog.INVALID_LOG_INDEX
+        : division.getStateMachine().getLastAppliedTermIndex().getIndex();
   }
 
   /** Whether this replica is open but has not been added to its group yet. */
   public boolean isJoining() {
-    try {
-      RaftServer.Division division = server.getDivision(id);
-      return division.getRaftConf().getPeer(server.getId()) == null;
-    } catch (IOException e) {
-      LOG.trace("group {} is not open here", group, e);
-      return false;
-    }
+    RaftServer.Division division = division();
+    return division != null && division.getRaftConf().getPeer(server.getId()) == null;
   }
 
   /**
@@ -212,29 +204,22 @@ public final class Replica {
    * could still be lost with its leader. Also false while the replica's rows are being replaced.
    */
   public boolean isMember() {
-    try {
-      RaftServer.Division division = server.getDivision(id);
-      RaftConfiguration members = division.getRaftConf();
-      return members.getPeer(server.getId()) != null
-          && members.getPreviousPeers().isEmpty()
-          && members.getLogEntryIndex() <= lastApplied();
-    } catch (IOException e) {
-      LOG.trace("group {} is not open here", group, e);
+    RaftServer.Division division = division();
+    if (division == null) {
       return false;
     }
+    RaftConfiguration members = division.getRaftConf();
+    return members.getPeer(server.getId()) != null
+        && members.getPreviousPeers().isEmpty()
+        && members.getLogEntryIndex() <= lastApplied();
   }
 
   /** This replica's membership state in its group. */
   public RaftMemberState memberState() {
-    try {
-      RaftServer.Division division = server.getDivision(id);
-      return quarantined
-          ? RaftMemberState.OUTSIDE
-          : DivisionState.memberState(division, lastApplied());
-    } catch (IOException e) {
-      LOG.trace("group {} is not open here", group, e);
-      return RaftMemberState.OUTSIDE;
-    }
+    RaftServer.Division division = division();
+    return division == null || quarantined
+        ? RaftMemberState.OUTSIDE
+        : DivisionState.memberState(division, lastApplied());
   }
 
   /** This replica's log position and known members; null while the replica is closed. */
@@ -292,13 +277,10 @@ public final class Replica {
 
   /** Entries that are committed, as far as this replica knows, and not yet applied here. */
   public long behindEntries() {
-    try {
-      RaftServer.Division division = server.getDivision(id);
-      return Math.max(0, division.getRaftLog().getLastCommittedIndex() - lastApplied());
-    } catch (IOException e) {
-      LOG.trace("group {} is not open here", group, e);
-      return 0;
-    }
+    RaftServer.Division division = division();
+    return division == null
+        ? 0
+        : Math.max(0, division.getRaftLog().getLastCommittedIndex() - lastApplied());
   }
 
   /** Asks the local leader to transfer leadership to a peer. True if it did. */
@@ -381,8 +363,14 @@ public final class Replica {
   }
 
   private @Nullable DivisionInfo info() {
+    RaftServer.Division division = division();
+    return division == null ? null : division.getInfo();
+  }
+
+  /** Ratis' state of this replica; null while the group is not open here. */
+  private RaftServer.@Nullable Division division() {
     try {
-      return server.getDivision(id).getInfo();
+      return server.getDivision(id);
     } catch (IOException e) {
       LOG.trace("group {} is not open here", group, e);
       return null;

@@ -154,38 +154,31 @@ final class GroupCommitter {
     if (refused != null) {
       return CompletableFuture.failedFuture(refused);
     }
-    return submit(
-        PartitionCommand.newBuilder().setPartitionId(partition.toLong()).setAppend(batch).build());
+    return submit(commandFor(partition).setAppend(batch).build());
   }
 
   /** Queues a trim. Completes like {@link #append}. */
   CompletableFuture<AppendOutcome> trim(PartitionId partition, Trim trim) {
-    return submit(
-        PartitionCommand.newBuilder().setPartitionId(partition.toLong()).setTrim(trim).build());
+    return submit(commandFor(partition).setTrim(trim).build());
   }
 
   /** Queues a compaction step. Completes like {@link #append}. */
   CompletableFuture<AppendOutcome> compact(PartitionId partition, Compact step) {
-    return submit(
-        PartitionCommand.newBuilder().setPartitionId(partition.toLong()).setCompact(step).build());
+    return submit(commandFor(partition).setCompact(step).build());
   }
 
   /** Queues a committed-offset command, even if a disk is full. Completes like {@link #append}. */
   CompletableFuture<AppendOutcome> offsetCommand(PartitionId partition, OffsetCommand command) {
-    return submit(
-        PartitionCommand.newBuilder()
-            .setPartitionId(partition.toLong())
-            .setCommittedOffset(command)
-            .build());
+    return submit(commandFor(partition).setCommittedOffset(command).build());
   }
 
   /** Queues the deletion of a partition. Completes like {@link #append}. */
   CompletableFuture<AppendOutcome> drop(PartitionId partition) {
-    return submit(
-        PartitionCommand.newBuilder()
-            .setPartitionId(partition.toLong())
-            .setDrop(Drop.getDefaultInstance())
-            .build());
+    return submit(commandFor(partition).setDrop(Drop.getDefaultInstance()).build());
+  }
+
+  private static PartitionCommand.Builder commandFor(PartitionId partition) {
+    return PartitionCommand.newBuilder().setPartitionId(partition.toLong());
   }
 
   private CompletableFuture<AppendOutcome> submit(PartitionCommand wanted) {

@@ -118,8 +118,7 @@ public final class Partition {
    */
   public CompletableFuture<Appended> append(AppendBatch batch) {
     if (!leads()) {
-      return CompletableFuture.failedFuture(
-          FlotillaException.notLeader("this node does not lead partition " + id, null));
+      return notLeader();
     }
     long bytes = batch.getBatch().getPayload().size();
     if (!take(bytes)) {
@@ -139,6 +138,11 @@ public final class Partition {
                   complete(result, batch, outcome, fault, System.nanoTime() - begin);
                 });
     return result;
+  }
+
+  <T> CompletableFuture<T> notLeader() {
+    return CompletableFuture.failedFuture(
+        FlotillaException.notLeader("this node does not lead partition " + id, null));
   }
 
   private boolean take(long bytes) {
@@ -193,8 +197,7 @@ public final class Partition {
 
   private CompletableFuture<Long> trim(Trim command) {
     if (!leads()) {
-      return CompletableFuture.failedFuture(
-          FlotillaException.notLeader("this node does not lead partition " + id, null));
+      return notLeader();
     }
     return committer
         .trim(id, command)
@@ -224,8 +227,7 @@ public final class Partition {
    */
   CompletableFuture<Boolean> compact(Compact step) {
     if (!leads()) {
-      return CompletableFuture.failedFuture(
-          FlotillaException.notLeader("this node does not lead partition " + id, null));
+      return notLeader();
     }
     return committer
         .compact(id, step)
@@ -326,8 +328,7 @@ public final class Partition {
   /** A linearizable read of the high watermark, confirmed by an entry committed after the call. */
   public CompletableFuture<Long> end() {
     if (closed() || !replica.isLeader()) {
-      return CompletableFuture.failedFuture(
-          FlotillaException.notLeader("this node does not lead partition " + id, null));
+      return notLeader();
     }
     return committer
         .barrier()

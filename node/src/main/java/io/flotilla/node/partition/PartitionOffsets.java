@@ -44,8 +44,7 @@ public final class PartitionOffsets {
   /** Completes and fails like an append. A rejected command fails with the reason. */
   public CompletableFuture<AppendOutcome> propose(OffsetCommand command) {
     if (!partition.leads()) {
-      return CompletableFuture.failedFuture(
-          FlotillaException.notLeader("this node does not lead partition " + partition.id(), null));
+      return partition.notLeader();
     }
     long bytes = command.getSerializedSize();
     if (!inFlight.tryTake(bytes)) {

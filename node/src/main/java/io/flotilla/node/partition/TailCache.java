@@ -28,18 +28,8 @@ final class TailCache {
   private final ArrayDeque<Kept> order = new ArrayDeque<>(); // guarded by this
   private long bytes; // guarded by this
 
-  /** A cached batch and its owner. Immutable. */
-  private static final class Kept {
-    final Tail tail;
-    final long offset;
-    final int bytes;
-
-    Kept(Tail tail, long offset, int bytes) {
-      this.tail = tail;
-      this.offset = offset;
-      this.bytes = bytes;
-    }
-  }
+  /** A cached batch and its owner. */
+  private record Kept(Tail tail, long offset, int bytes) {}
 
   TailCache(long bytesMax, Time time) {
     this.bytesMax = bytesMax;

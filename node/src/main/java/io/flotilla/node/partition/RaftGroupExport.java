@@ -5,10 +5,12 @@ import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.group.GroupKeys;
 import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.LogPlace;
+import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.RaftGroupChunk;
 import io.flotilla.node.model.RaftGroupTotals;
+import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.RowBlock;
 import io.flotilla.node.store.Snapshot;
@@ -71,39 +73,33 @@ public final class RaftGroupExport {
   private long reader;
   private boolean closed;
 
-  private RaftGroupExport(
-      long token, long group, Applied at, Snapshot snapshot, List<Range> ranges) {
+  /**
+   * @param at the last entry whose effects the snapshot holds
+   */
+  RaftGroupExport(long token, long group, Applied at, Snapshot snapshot) {
     this.token = token;
     this.group = group;
     this.at = at;
     this.snapshot = snapshot;
-    this.ranges = ranges;
+    this.ranges = ranges(group, snapshot);
     this.last = new Mark(RaftGroupTotals.NONE, 0, ranges.get(0).from);
     marks.add(last);
   }
 
-  /**
-   * @param at the last entry whose effects the snapshot holds
-   */
-  static RaftGroupExport ofMetadata(long token, long group, Applied at, Snapshot snapshot) {
-    return new RaftGroupExport(
-        token,
-        group,
-        at,
-        snapshot,
-        List.of(new Range(Table.METADATA, 0, Keys.FIRST, Keys.last(), 0)));
-  }
-
-  static RaftGroupExport ofCoordinator(long token, long group, Applied at, Snapshot snapshot) {
-    Range range = new Range(Table.GROUPS, 0, GroupKeys.from(group), GroupKeys.to(group), 0);
-    return new RaftGroupExport(token, group, at, snapshot, List.of(range));
+  private static List<Range> ranges(long group, Snapshot snapshot) {
+    if (Coordinators.isCoordinator(group)) {
+      return List.of(new Range(Table.GROUPS, 0, GroupKeys.from(group), GroupKeys.to(group), 0));
+    }
+    return group == RaftGroupIds.METADATA
+        ? List.of(new Range(Table.METADATA, 0, Keys.FIRST, Keys.last(), 0))
+        : partitionRanges(group, snapshot);
   }
 
   /**
    * Exports the partitions for which the group's log has commands, whatever the local metadata
    * says.
    */
-  static RaftGroupExport ofPartitions(long token, long group, Applied at, Snapshot snapshot) {
+  private static List<Range> partitionRanges(long group, Snapshot snapshot) {
     List<Range> ranges = new ArrayList<>();
     ranges.add(
         new Range(
@@ -118,7 +114,7 @@ public final class RaftGroupExport {
         ranges.add(new Range(table, id.toLong(), place.from(), place.to(), Long.BYTES));
       }
     }
-    return new RaftGroupExport(token, group, at, snapshot, ranges);
+    return ranges;
   }
 
   /** Identifies this export on this node. */

@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -94,25 +93,18 @@ public final class RaftGroupExports implements AutoCloseable {
     }
     long fresh = random.nextLong() | 1;
     raft.holdLog(group, fresh, before.index(), OPEN_TIME_MAX);
-    RaftGroupExport export = export(fresh, group, before, info);
+    RaftGroupExport export = export(fresh, group, before);
     open.put(fresh, export);
     LOG.info("exporting a Raft group to another node group={} at={}", group, export.at());
     return export;
   }
 
-  private RaftGroupExport export(
-      long token, long group, Applied before, @Nullable RaftGroupInfo info) {
+  private RaftGroupExport export(long token, long group, Applied before) {
     Snapshot snapshot = store.snapshot();
     // Entries that change no row, such as a new leader's first, are only tracked in memory.
     Applied written = AppliedRow.of(snapshot, group);
     boolean newer = written.term() > 0 && written.index() >= before.index();
-    Applied at = newer ? written : before;
-    if (Coordinators.isCoordinator(group)) {
-      return RaftGroupExport.ofCoordinator(token, group, at, snapshot);
-    }
-    return info == null
-        ? RaftGroupExport.ofMetadata(token, group, at, snapshot)
-        : RaftGroupExport.ofPartitions(token, group, at, snapshot);
+    return new RaftGroupExport(token, group, newer ? written : before, snapshot);
   }
 
   /** Keeps an export open after its stream broke, so that another stream can resume it. */

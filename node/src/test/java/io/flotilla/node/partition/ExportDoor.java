@@ -1,8 +1,6 @@
 package io.flotilla.node.partition;
 
 import io.flotilla.node.core.Applied;
-import io.flotilla.node.model.Coordinators;
-import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.store.Snapshot;
 
 /** Makes exports for a simulation, which has no Raft host. Stateless. */
@@ -14,12 +12,7 @@ public final class ExportDoor {
 
   /** All rows of a group at one moment; closed by {@link #close}. */
   public static RaftGroupExport open(long group, Applied at, Snapshot snapshot) {
-    if (Coordinators.isCoordinator(group)) {
-      return RaftGroupExport.ofCoordinator(TOKEN, group, at, snapshot);
-    }
-    return group == RaftGroupIds.METADATA
-        ? RaftGroupExport.ofMetadata(TOKEN, group, at, snapshot)
-        : RaftGroupExport.ofPartitions(TOKEN, group, at, snapshot);
+    return new RaftGroupExport(TOKEN, group, at, snapshot);
   }
 
   public static void close(RaftGroupExport export) {

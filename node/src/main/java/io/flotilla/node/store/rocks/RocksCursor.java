@@ -1,6 +1,7 @@
 package io.flotilla.node.store.rocks;
 
 import io.flotilla.node.store.View;
+import java.util.Arrays;
 import java.util.NoSuchElementException;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
@@ -31,7 +32,7 @@ final class RocksCursor implements View.Cursor {
    *     readers that rely on verification would find it in the cache
    */
   RocksCursor(
-      ReferenceCount.Use use,
+      ReferenceCount uses,
       RocksDB database,
       ColumnFamilyHandle table,
       byte[] from,
@@ -39,10 +40,11 @@ final class RocksCursor implements View.Cursor {
       boolean backward,
       boolean checked,
       @Nullable Snapshot snapshot) {
-    this.use = use;
+    this.use = uses.begin();
     this.backward = backward;
     this.lower = new Slice(from);
-    this.upper = new Slice(to);
+    // RocksDB's behaviour is undefined for reversed bounds, so use an empty range.
+    this.upper = new Slice(Arrays.compareUnsigned(from, to) < 0 ? to : from);
     this.options =
         new ReadOptions()
             .setVerifyChecksums(checked)

@@ -2,7 +2,6 @@ package io.flotilla.node.store.rocks;
 
 import io.flotilla.node.store.Snapshot;
 import io.flotilla.node.store.Table;
-import java.util.Arrays;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
@@ -31,21 +30,6 @@ final class RocksSnapshot implements Snapshot {
     this.read = new ReadOptions().setVerifyChecksums(true).setSnapshot(snapshot);
   }
 
-  /** A cursor over the current database, or over a snapshot of it. */
-  static RocksCursor cursor(
-      ReferenceCount uses,
-      RocksDB database,
-      ColumnFamilyHandle table,
-      byte[] from,
-      byte[] to,
-      boolean backward,
-      boolean checked,
-      org.rocksdb.@Nullable Snapshot snapshot) {
-    // RocksDB's behaviour is undefined for reversed bounds, so use an empty range.
-    byte[] end = Arrays.compareUnsigned(from, to) < 0 ? to : from;
-    return new RocksCursor(uses.begin(), database, table, from, end, backward, checked, snapshot);
-  }
-
   @Override
   public synchronized byte @Nullable [] get(Table table, byte[] key) { // guards against close
     requireOpen();
@@ -59,13 +43,13 @@ final class RocksSnapshot implements Snapshot {
   @Override
   public synchronized Cursor scan(Table table, byte[] from, byte[] to) { // guards against close
     requireOpen();
-    return cursor(uses, database, handles.apply(table), from, to, false, true, snapshot);
+    return new RocksCursor(uses, database, handles.apply(table), from, to, false, true, snapshot);
   }
 
   @Override
   public synchronized Cursor scanBackward(Table table, byte[] from, byte[] to) { // likewise
     requireOpen();
-    return cursor(uses, database, handles.apply(table), from, to, true, true, snapshot);
+    return new RocksCursor(uses, database, handles.apply(table), from, to, true, true, snapshot);
   }
 
   private void requireOpen() {

@@ -246,7 +246,7 @@ public final class RocksStore implements Store {
   }
 
   private Cursor cursor(Table table, byte[] from, byte[] to, boolean backward, boolean checked) {
-    return RocksSnapshot.cursor(uses, database, handle(table), from, to, backward, checked, null);
+    return new RocksCursor(uses, database, handle(table), from, to, backward, checked, null);
   }
 
   @Override

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.DoubleConsumer;
 import java.util.function.Supplier;
 
 /**
@@ -111,7 +112,7 @@ public final class NodeMeters implements AutoCloseable {
   }
 
   /** Registers a histogram of whole numbers. */
-  public CountHistogram sizes(Metric metric, String... labels) {
+  public DoubleConsumer sizes(Metric metric, String... labels) {
     DistributionSummary summary =
         DistributionSummary.builder(metric.base())
             .description(metric.help())

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.DoubleConsumer;
 import java.util.function.IntFunction;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -85,8 +86,8 @@ public final class TrafficMeters {
 
   private final Map<Integer, TopicTraffic> topics = new ConcurrentHashMap<>();
   private final Map<SeriesByLabel, ToLongFunction<TopicTraffic.Sum>> series;
-  private final CountHistogram batchEvents;
-  private final CountHistogram entryBatches;
+  private final DoubleConsumer batchEvents;
+  private final DoubleConsumer entryBatches;
   private final Latency publish;
   private final Latency endToEnd;
   private final int topicsMax;
@@ -129,7 +130,7 @@ public final class TrafficMeters {
   }
 
   void published(int events, long nanos) {
-    batchEvents.record(events);
+    batchEvents.accept(events);
     publish.record(nanos, TimeUnit.NANOSECONDS);
   }
 
@@ -139,7 +140,7 @@ public final class TrafficMeters {
 
   /** Records the number of commands in a proposed entry. */
   public void proposed(int commands) {
-    entryBatches.record(commands);
+    entryBatches.accept(commands);
   }
 
   /**

@@ -46,7 +46,7 @@ class OperationsTest {
   private void topic(int id, int replicas) {
     String name = id == ORDERS ? "orders" : "audit";
     StoredTopicSettings settings = StoredTopicSettings.getDefaultInstance();
-    topics.put(id, new TopicInfo(id, name, replicas, 0, List.of(), settings));
+    topics.put(id, new TopicInfo(id, name, replicas, 0, List.of(), settings, List.of()));
   }
 
   /** Of 1,000 bytes, with a partition of each topic that there is. */

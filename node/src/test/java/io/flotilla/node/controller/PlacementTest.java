@@ -51,7 +51,7 @@ class PlacementTest {
   private static List<NodeInfo> nodes(String... racks) {
     List<NodeInfo> nodes = new ArrayList<>();
     for (int i = 0; i < racks.length; i++) {
-      nodes.add(new NodeInfo(i + 1, "aa", "h", 1, 2, racks[i], "1"));
+      nodes.add(new NodeInfo(i + 1, "aa", "h", 1, 2, racks[i], "1", false, 1, false));
     }
     return nodes;
   }
@@ -228,7 +228,7 @@ class PlacementTest {
             3,
             0,
             Collections.nCopies(from, 1000L),
-            StoredTopicSettings.getDefaultInstance());
+            StoredTopicSettings.getDefaultInstance(), List.of());
     return placement.grow(topic, to, false);
   }
 
@@ -247,7 +247,8 @@ class PlacementTest {
     List<Long> groups = new ArrayList<>(List.of(1000L, 1001L, 1002L));
     for (int i = 0; i < 6; i++) {
       TopicInfo topic =
-          new TopicInfo(1, "orders", 3, 0, groups, StoredTopicSettings.getDefaultInstance());
+          new TopicInfo(
+              1, "orders", 3, 0, groups, StoredTopicSettings.getDefaultInstance(), List.of());
       Placement placement =
           new Placement(carrying(1, 1, 1), nodes("", "", ""), List.of(), limits(1, PER_NODE, 50));
       groups.add(placement.grow(topic, groups.size() + 1, false).get(0).getGroup());

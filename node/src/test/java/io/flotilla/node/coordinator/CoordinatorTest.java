@@ -159,7 +159,8 @@ class CoordinatorTest {
   private MetadataImage topics() {
     List<Long> raftGroups = Collections.nCopies(partitions, 1_000L);
     TopicInfo topic =
-        new TopicInfo(1, "t1", 1, 0, raftGroups, StoredTopicSettings.getDefaultInstance());
+        new TopicInfo(
+            1, "t1", 1, 0, raftGroups, StoredTopicSettings.getDefaultInstance(), List.of());
     return new MetadataImage(
         1,
         new TreeMap<>(),

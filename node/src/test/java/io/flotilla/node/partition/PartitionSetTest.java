@@ -106,9 +106,10 @@ class PartitionSetTest {
 
   /** Topic 1 with one partition in group 1000, or what is left when it was deleted. */
   private MetadataImage topic(boolean there) {
-    NodeInfo node = new NodeInfo(1, "aa", "127.0.0.1", 1, self.raftPort(), "", "");
+    NodeInfo node = new NodeInfo(1, "aa", "127.0.0.1", 1, self.raftPort(), "", "", false, 1, false);
     TopicInfo orders =
-        new TopicInfo(1, "orders", 1, 0, List.of(1000L), StoredTopicSettings.getDefaultInstance());
+        new TopicInfo(
+            1, "orders", 1, 0, List.of(1000L), StoredTopicSettings.getDefaultInstance(), List.of());
     RaftGroupInfo group = new RaftGroupInfo(1000, List.of("1.aa"), List.of(ORDERS), 0, 0);
     return new MetadataImage(
         there ? 2 : 3,
@@ -128,7 +129,13 @@ class PartitionSetTest {
     for (int id : topicIds) {
       TopicInfo topic =
           new TopicInfo(
-              id, "topic-" + id, 1, 0, List.of(1000L), StoredTopicSettings.getDefaultInstance());
+              id,
+              "topic-" + id,
+              1,
+              0,
+              List.of(1000L),
+              StoredTopicSettings.getDefaultInstance(),
+              List.of());
       topics.put(topic.name(), topic);
       byId.put(id, topic);
       carried.add(new PartitionId(id, 0));

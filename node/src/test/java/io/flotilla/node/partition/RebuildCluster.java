@@ -186,9 +186,11 @@ final class RebuildCluster implements AutoCloseable {
   private MetadataImage image() {
     TreeMap<Integer, NodeInfo> infos = new TreeMap<>();
     addresses.forEach(
-        a -> infos.put(a.id(), new NodeInfo(a.id(), "aa", a.host(), 1, a.raftPort(), "", "")));
+        a -> infos.put(a.id(), new NodeInfo(
+            a.id(), "aa", a.host(), 1, a.raftPort(), "", "", false, 1, false)));
     TopicInfo orders =
-        new TopicInfo(1, "orders", 1, 0, List.of(GROUP), StoredTopicSettings.getDefaultInstance());
+        new TopicInfo(
+            1, "orders", 1, 0, List.of(GROUP), StoredTopicSettings.getDefaultInstance(), List.of());
     RaftGroupInfo group =
         new RaftGroupInfo(GROUP, List.of(peer(1), peer(2), peer(3)), List.of(ORDERS), 0, 0);
     return new MetadataImage(

@@ -26,18 +26,6 @@ public record NodeInfo(
     int featureLevel,
     boolean observer) {
 
-  /** Creates a voter that is not draining. */
-  public NodeInfo(
-      int nodeId,
-      String incarnation,
-      String host,
-      int grpcPort,
-      int raftPort,
-      String rack,
-      String version) {
-    this(nodeId, incarnation, host, grpcPort, raftPort, rack, version, false, 1, false);
-  }
-
   /** Throws if this node does not support the feature level. */
   public void demandLevel(int level) {
     if (featureLevel < level) {

@@ -37,17 +37,6 @@ public record TopicInfo(
     growths = List.copyOf(growths);
   }
 
-  /** Creates a topic whose partition count has never changed. */
-  public TopicInfo(
-      int topicId,
-      String name,
-      int replicationFactor,
-      long createdUnixMs,
-      List<Long> groups,
-      StoredTopicSettings settings) {
-    this(topicId, name, replicationFactor, createdUnixMs, groups, settings, List.of());
-  }
-
   /** The effective settings: the topic's own over the defaults. */
   public StoredTopicSettings settingsOver(StoredTopicSettings defaults) {
     return defaults.toBuilder().mergeFrom(settings).build();

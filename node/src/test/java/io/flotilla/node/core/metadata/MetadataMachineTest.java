@@ -55,7 +55,7 @@ class MetadataMachineTest {
   void aRegisteredNodeIsInTheImage() {
     done(register(2, "x"));
     NodeInfo node = metadata.image().node(2);
-    assertThat(node).isEqualTo(new NodeInfo(2, "x", "host2", 9000, 9001, "", "1"));
+    assertThat(node).isEqualTo(new NodeInfo(2, "x", "host2", 9000, 9001, "", "1", false, 1, false));
     assertThat(Objects.requireNonNull(node).peerId()).isEqualTo("2.x");
   }
 
@@ -166,7 +166,7 @@ class MetadataMachineTest {
                 3,
                 Metadata.TIME_MS,
                 List.of(1000L, 1001L),
-                StoredTopicSettings.getDefaultInstance()));
+                StoredTopicSettings.getDefaultInstance(), List.of()));
     assertThat(metadata.image().topic(2)).isEqualTo(metadata.image().topic("b"));
     assertThat(metadata.image().group(1001))
         .isEqualTo(

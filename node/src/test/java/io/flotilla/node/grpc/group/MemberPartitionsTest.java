@@ -220,7 +220,7 @@ class MemberPartitionsTest {
     @Override
     public TopicInfo topic(String name, long topicId) {
       return new TopicInfo(
-          1, name, 1, 0, List.of(1_000L), StoredTopicSettings.getDefaultInstance());
+          1, name, 1, 0, List.of(1_000L), StoredTopicSettings.getDefaultInstance(), List.of());
     }
 
     @Override

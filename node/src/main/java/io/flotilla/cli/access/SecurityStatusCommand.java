@@ -158,12 +158,7 @@ final class SecurityStatusCommand extends WatchableAction {
             new Table<Node>()
                 .number("NODE", Node::node)
                 .text("MODE", node -> node.mode().isEmpty() ? "no answer" : node.mode())
-                .text(
-                    "CERTIFICATE UNTIL",
-                    node ->
-                        node.certificateUntil() == null
-                            ? Text.NONE
-                            : Text.time(node.certificateUntil(), utc()))
+                .text("CERTIFICATE UNTIL", node -> Text.time(node.certificateUntil(), utc()))
                 .text("CA", node -> authorities(node, wide))
                 .render(answer.nodes(), wide));
     lines.add("");
@@ -208,10 +203,8 @@ final class SecurityStatusCommand extends WatchableAction {
   }
 
   private static String authorities(Node node, boolean wide) {
-    return node.authorities().isEmpty()
-        ? Text.NONE
-        : node.authorities().stream()
-            .map(ca -> wide ? ca : ca.substring(0, FINGERPRINT_CHARS))
-            .collect(Collectors.joining(", "));
+    return node.authorities().stream()
+        .map(ca -> wide ? ca : ca.substring(0, FINGERPRINT_CHARS))
+        .collect(Collectors.joining(", "));
   }
 }

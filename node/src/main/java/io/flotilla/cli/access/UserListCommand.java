@@ -61,16 +61,12 @@ final class UserListCommand extends WatchableAction {
     Table<Row> table =
         new Table<Row>()
             .text("USER", Row::name)
-            .text("ROLES", row -> orNone(row.roles()))
+            .text("ROLES", row -> String.join(", ", row.roles()))
             .number("RULES", Row::rules)
-            .text("TOKENS", row -> orNone(row.tokens()))
+            .text("TOKENS", row -> String.join(", ", row.tokens()))
             .text("LOCKED", row -> row.locked() ? "yes" : "no")
-            .text("QUOTA", row -> orNone(row.quota().words()))
+            .text("QUOTA", row -> String.join(", ", row.quota().words()))
             .wideText("CREATED", row -> Text.time(row.created(), utc()));
     printer.list(rows, table, "no users. Next: flotilla user create NAME --publish TOPIC");
-  }
-
-  private static String orNone(List<String> names) {
-    return names.isEmpty() ? Text.NONE : String.join(", ", names);
   }
 }

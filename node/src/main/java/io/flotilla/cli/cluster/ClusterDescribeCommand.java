@@ -12,7 +12,6 @@ import io.flotilla.client.FlotillaClient;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
 /** {@code flotilla cluster describe}. */
@@ -82,10 +81,10 @@ final class ClusterDescribeCommand extends WatchableAction {
         .text("STATE", row -> row.state() + (row.draining() ? ", draining" : ""))
         .number("LEADERS", NodeRow::leaders)
         .number("REPLICAS", NodeRow::replicas)
-        .text("DISK", row -> orNone(row.disk()))
+        .text("DISK", NodeRow::disk)
         .number("FREE", ClusterDescribeCommand::free)
         .text("VERSION", NodeRow::version)
-        .wideText("RACK", row -> orNone(row.rack()))
+        .wideText("RACK", NodeRow::rack)
         .wideText("INCARNATION", NodeRow::incarnation);
   }
 
@@ -100,14 +99,10 @@ final class ClusterDescribeCommand extends WatchableAction {
         .number("PARTITION", ReplicaRow::partition)
         .number("NODE", ReplicaRow::node)
         .text("ROLE", ReplicaRow::role)
-        .number("TERM", row -> orNone(row.term()))
-        .number("LOG START", row -> orNone(row.logStart()))
-        .number("END", row -> orNone(row.end()))
-        .number("LAG EVENTS", row -> orNone(row.lagEvents()))
-        .wideNumber("APPLIED INDEX", row -> orNone(row.appliedIndex()));
-  }
-
-  private static Object orNone(@Nullable Object value) {
-    return value == null ? Text.NONE : value;
+        .number("TERM", ReplicaRow::term)
+        .number("LOG START", ReplicaRow::logStart)
+        .number("END", ReplicaRow::end)
+        .number("LAG EVENTS", ReplicaRow::lagEvents)
+        .wideNumber("APPLIED INDEX", ReplicaRow::appliedIndex);
   }
 }

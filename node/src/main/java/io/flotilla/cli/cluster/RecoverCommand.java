@@ -176,7 +176,7 @@ final class RecoverCommand extends ClusterAction {
               .number("PARTITION", Row::partition)
               .text("COPY ON NODE", row -> row.node() == null ? "none left" : row.node())
               .number("END", Row::end)
-              .text("NEWEST EVENT", this::newest)
+              .text("NEWEST EVENT", row -> Text.time(row.newestEvent(), utc()))
               .render(answer.partitions(), false));
     }
     lines.add("");
@@ -186,10 +186,5 @@ final class RecoverCommand extends ClusterAction {
       lines.add("Stop readers first. Set positions kept outside the cluster back to END at most.");
     }
     return lines;
-  }
-
-  private String newest(Row row) {
-    Instant newest = row.newestEvent();
-    return newest == null ? Text.NONE : Text.time(newest, utc());
   }
 }

@@ -6,7 +6,6 @@ import io.flotilla.cli.output.Text;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** The output of {@code explain group}. */
@@ -45,11 +44,11 @@ record GroupCase(
             .text("TOPIC", PartitionRow::topic)
             .number("PARTITION", PartitionRow::partition)
             .text("STANDING", row -> row.standing().replace('_', ' '))
-            .text("MEMBER", row -> row.member() == null ? Text.NONE : row.member())
-            .number("LAG EVENTS", row -> row.lagEvents() == null ? Text.NONE : row.lagEvents())
-            .number("LAG S", row -> seconds(row.lagMs()))
+            .text("MEMBER", PartitionRow::member)
+            .number("LAG EVENTS", PartitionRow::lagEvents)
+            .number("LAG S", row -> Text.seconds(row.lagMs()))
             .number("GROWS/S", row -> growth(row.growthPerSecond()))
-            .wideNumber("CLEAR IN S", row -> seconds(row.catchUpMs()));
+            .wideNumber("CLEAR IN S", row -> Text.seconds(row.catchUpMs()));
     List<String> lines = new ArrayList<>(Reason.text(message, where, reasons));
     if (lastChange != null && lastChangeTime != null) {
       lines.add("  last    " + Text.printable(lastChange) + ", " + Text.time(lastChangeTime, utc));
@@ -61,13 +60,7 @@ record GroupCase(
     return lines;
   }
 
-  private static String seconds(@Nullable Long millis) {
-    return millis == null ? Text.NONE : String.format(Locale.ROOT, "%.1f", millis / 1000.0);
-  }
-
   private static String growth(@Nullable Double perSecond) {
-    return perSecond == null
-        ? Text.NONE
-        : (perSecond > 0 ? "+" : "") + Text.count(Math.round(perSecond));
+    return (perSecond != null && perSecond > 0 ? "+" : "") + Text.rate(perSecond);
   }
 }

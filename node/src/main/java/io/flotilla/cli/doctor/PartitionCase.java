@@ -42,15 +42,11 @@ record PartitionCase(
             .text("ADDRESS", ReplicaRow::address)
             .text("ROLE", row -> row.role().equals("unknown") ? "silent" : row.role())
             .number("SILENT S", row -> row.silentMs() == null ? Text.NONE : row.silentMs() / 1000)
-            .number("END", row -> orNone(row.end()))
-            .number("LAG EVENTS", row -> orNone(row.lagEvents()));
+            .number("END", ReplicaRow::end)
+            .number("LAG EVENTS", ReplicaRow::lagEvents);
     List<String> lines = new ArrayList<>(Reason.text(message, where, reasons));
     lines.add("");
     lines.addAll(table.render(replicas, wide));
     return lines;
-  }
-
-  private static Object orNone(@Nullable Object value) {
-    return value == null ? Text.NONE : value;
   }
 }

@@ -59,7 +59,7 @@ final class GroupListCommand extends WatchableAction {
             .number("MEMBERS", Row::members)
             .text("CREATED", row -> Text.time(row.created(), utc()))
             .wideNumber("GENERATION", row -> String.valueOf(row.generation()))
-            .wideNumber("COORDINATOR", row -> GroupText.orNone(row.coordinator()));
+            .wideNumber("COORDINATOR", Row::coordinator);
     printer.list(rows, table, whenEmpty());
   }
 

@@ -163,9 +163,9 @@ final class GroupResetCommand extends ClusterAction {
   static Table<Row> table(boolean plan) {
     return new Table<Row>()
         .number("PARTITION", Row::partition)
-        .number("OLD", row -> GroupText.orNone(row.oldOffset()))
+        .number("OLD", Row::oldOffset)
         .number(plan ? "WOULD BE" : "NEW", Row::newOffset)
-        .number("REPEATED", row -> GroupText.orNone(row.repeated()))
-        .number("SKIPPED", row -> GroupText.orNone(row.skipped()));
+        .number("REPEATED", Row::repeated)
+        .number("SKIPPED", Row::skipped);
   }
 }

@@ -7,8 +7,6 @@ import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Formats a consumer group as text: summary, partitions, members, history.
@@ -44,40 +42,27 @@ record GroupTables(boolean utc, boolean wide) {
     return new Table<PartitionRow>()
         .text("TOPIC", PartitionRow::topic)
         .number("PARTITION", PartitionRow::partition)
-        .text("MEMBER", row -> GroupText.orNone(row.member()))
-        .number("COMMITTED", row -> GroupText.orNone(row.committed()))
-        .number("END", row -> GroupText.orNone(row.end()))
-        .number("LAG EVENTS", row -> row.unread() ? "not read" : GroupText.orNone(row.lagEvents()))
-        .number("LAG S", row -> seconds(row.lagMs()))
-        .number("EVENTS/S", row -> rate(row.consumedPerSecond()))
-        .wideNumber("PUBLISHED/S", row -> rate(row.publishedPerSecond()))
-        .wideText(
-            "OLDEST UNPROCESSED",
-            row ->
-                row.oldestUnprocessed() == null
-                    ? Text.NONE
-                    : Text.time(row.oldestUnprocessed(), utc))
-        .wideText("PROBLEM", row -> GroupText.orNone(row.problem()));
-  }
-
-  private static String seconds(@Nullable Long millis) {
-    return millis == null ? Text.NONE : String.format(Locale.ROOT, "%.1f", millis / 1000.0);
-  }
-
-  private static String rate(@Nullable Double perSecond) {
-    return perSecond == null ? Text.NONE : Text.count(Math.round(perSecond));
+        .text("MEMBER", PartitionRow::member)
+        .number("COMMITTED", PartitionRow::committed)
+        .number("END", PartitionRow::end)
+        .number("LAG EVENTS", row -> row.unread() ? "not read" : row.lagEvents())
+        .number("LAG S", row -> Text.seconds(row.lagMs()))
+        .number("EVENTS/S", row -> Text.rate(row.consumedPerSecond()))
+        .wideNumber("PUBLISHED/S", row -> Text.rate(row.publishedPerSecond()))
+        .wideText("OLDEST UNPROCESSED", row -> Text.time(row.oldestUnprocessed(), utc))
+        .wideText("PROBLEM", PartitionRow::problem);
   }
 
   private Table<MemberRow> members() {
     return new Table<MemberRow>()
         .text("MEMBER", MemberRow::id)
-        .text("INSTANCE", row -> GroupText.orNone(row.instance()))
-        .text("CLIENT", row -> GroupText.orNone(row.client()))
+        .text("INSTANCE", MemberRow::instance)
+        .text("CLIENT", MemberRow::client)
         .text("HOST", MemberRow::host)
-        .number("NODE", row -> GroupText.orNone(row.node()))
+        .number("NODE", MemberRow::node)
         .number("PARTITIONS", row -> row.partitions().size())
         .number("REVOKING", row -> row.revoking().size())
-        .wideText("RACK", row -> GroupText.orNone(row.rack()))
+        .wideText("RACK", MemberRow::rack)
         .wideText("TOPICS", row -> String.join(",", row.topics()))
         .wideText("JOINED", row -> Text.time(row.joined(), utc))
         .wideText("HAS", row -> String.join(",", row.partitions()));

@@ -10,7 +10,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /** Sentences that describe a consumer group. Stateless. */
 public final class GroupText {
@@ -19,10 +18,6 @@ public final class GroupText {
 
   static String word(Enum<?> value) {
     return value.name().toLowerCase(Locale.ROOT);
-  }
-
-  static Object orNone(@Nullable Object value) {
-    return value == null ? Text.NONE : value;
   }
 
   /** The group's status in one sentence. */

@@ -1,8 +1,9 @@
 package io.flotilla.cli.output;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
-import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A text table: no borders, two spaces between columns, right-aligned numbers, one header line.
@@ -16,30 +17,35 @@ public final class Table<R> {
 
   private static final int TEXT_COLUMN_MIN = 8;
 
-  private record Column<R>(String header, boolean right, boolean wide, Function<R, Object> cell) {}
+  /** Gives the value of a column in one row. Null and empty text show as {@link Text#NONE}. */
+  public interface Cell<R> {
+    @Nullable Object of(R row);
+  }
+
+  private record Column<R>(String header, boolean right, boolean wide, Cell<R> cell) {}
 
   private final List<Column<R>> columns = new ArrayList<>();
 
   /** Adds a text column. */
-  public Table<R> text(String header, Function<R, Object> cell) {
+  public Table<R> text(String header, Cell<R> cell) {
     columns.add(new Column<>(header, false, false, cell));
     return this;
   }
 
   /** Adds a number column. */
-  public Table<R> number(String header, Function<R, Object> cell) {
+  public Table<R> number(String header, Cell<R> cell) {
     columns.add(new Column<>(header, true, false, cell));
     return this;
   }
 
   /** Adds a text column that only {@code -o wide} shows. */
-  public Table<R> wideText(String header, Function<R, Object> cell) {
+  public Table<R> wideText(String header, Cell<R> cell) {
     columns.add(new Column<>(header, false, true, cell));
     return this;
   }
 
   /** Adds a number column that only {@code -o wide} shows. */
-  public Table<R> wideNumber(String header, Function<R, Object> cell) {
+  public Table<R> wideNumber(String header, Cell<R> cell) {
     columns.add(new Column<>(header, true, true, cell));
     return this;
   }
@@ -60,11 +66,11 @@ public final class Table<R> {
   }
 
   private String cell(Column<R> column, R row) {
-    Object value = column.cell().apply(row);
+    Object value = column.cell().of(row);
     if (value instanceof Long number) {
       return Text.count(number);
     }
-    String text = Text.printable(String.valueOf(value));
+    String text = value == null ? "" : Text.printable(value.toString());
     return text.isEmpty() ? Text.NONE : text;
   }
 
@@ -72,7 +78,7 @@ public final class Table<R> {
     int[] widths = new int[shown.size()];
     for (List<String> line : cells) {
       for (int i = 0; i < widths.length; i++) {
-        widths[i] = Math.max(widths[i], width(line.get(i)));
+        widths[i] = Math.max(widths[i], Text.width(line.get(i)));
       }
     }
     return widths;
@@ -80,7 +86,7 @@ public final class Table<R> {
 
   /** Narrows the widest text column until the table fits. */
   private void fit(int[] widths, List<Column<R>> shown) {
-    while (total(widths) > COLUMNS_MAX) {
+    while (Arrays.stream(widths).sum() + 2 * (widths.length - 1) > COLUMNS_MAX) {
       int widest = -1;
       for (int i = 0; i < widths.length; i++) {
         if (!shown.get(i).right() && (widest < 0 || widths[i] > widths[widest])) {
@@ -94,26 +100,14 @@ public final class Table<R> {
     }
   }
 
-  private static int total(int[] widths) {
-    int total = 2 * (widths.length - 1);
-    for (int width : widths) {
-      total += width;
-    }
-    return total;
-  }
-
   private String line(List<String> cells, int[] widths, List<Column<R>> shown) {
     StringBuilder line = new StringBuilder();
     for (int i = 0; i < widths.length; i++) {
       String cell = Text.clip(cells.get(i), widths[i]);
-      String padding = " ".repeat(widths[i] - width(cell));
+      String padding = " ".repeat(widths[i] - Text.width(cell));
       line.append(i == 0 ? "" : "  ");
       line.append(shown.get(i).right() ? padding + cell : cell + padding);
     }
     return line.toString().stripTrailing();
-  }
-
-  private static int width(String text) {
-    return text.codePointCount(0, text.length());
   }
 }

@@ -7,6 +7,8 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /** Formats numbers, times and untrusted text for display. Stateless. */
 public final class Text {
@@ -36,8 +38,21 @@ public final class Text {
     return DisplayFormat.duration(duration);
   }
 
-  /** Formats a time to the second, with its zone. */
-  public static String time(Instant instant, boolean utc) {
+  /** {@code 4.2} for 4,200 ms, or {@link #NONE}. */
+  public static String seconds(@Nullable Long millis) {
+    return millis == null ? NONE : String.format(Locale.ROOT, "%.1f", millis / 1000.0);
+  }
+
+  /** A rate as a whole number, or {@link #NONE}. */
+  public static String rate(@Nullable Double perSecond) {
+    return perSecond == null ? NONE : count(Math.round(perSecond));
+  }
+
+  /** Formats a time to the second, with its zone; {@link #NONE} if there is no time. */
+  public static String time(@Nullable Instant instant, boolean utc) {
+    if (instant == null) {
+      return NONE;
+    }
     ZoneId zone = utc ? ZoneOffset.UTC : ZoneId.systemDefault();
     return DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(
         instant.truncatedTo(ChronoUnit.SECONDS).atZone(zone));
@@ -51,9 +66,19 @@ public final class Text {
     return DisplayFormat.printable(text);
   }
 
+  /** The same; {@link #NONE} if there is no text. */
+  public static String printableOrNone(@Nullable String text) {
+    return text == null ? NONE : printable(text);
+  }
+
+  /** The number of columns that the text takes. */
+  public static int width(String text) {
+    return text.codePointCount(0, text.length());
+  }
+
   /** Truncates to this many characters. Truncated text ends with an ellipsis. */
   public static String clip(String text, int columns) {
-    if (text.codePointCount(0, text.length()) <= columns) {
+    if (width(text) <= columns) {
       return text;
     }
     return text.substring(0, text.offsetByCodePoints(0, Math.max(0, columns - 1))) + "…";

@@ -5,10 +5,8 @@ import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
 import io.flotilla.cli.output.Table;
-import io.flotilla.cli.output.Text;
 import io.flotilla.cli.settings.Profiles;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
 /** {@code flotilla profile list}. */
@@ -31,14 +29,10 @@ final class ProfileListCommand extends ProfileAction {
         new Table<Row>()
             .text("PROFILE", Row::name)
             .text("IN USE", row -> row.current() ? "*" : "")
-            .text("SERVER", row -> orNone(row.server()))
-            .text("TIMEOUT", row -> orNone(row.timeout()))
-            .text("OUTPUT", row -> orNone(row.output()));
+            .text("SERVER", Row::server)
+            .text("TIMEOUT", Row::timeout)
+            .text("OUTPUT", Row::output);
     printer.list(rows, table, "");
     return ExitCode.DONE;
-  }
-
-  private static String orNone(@Nullable String text) {
-    return text == null ? Text.NONE : text;
   }
 }

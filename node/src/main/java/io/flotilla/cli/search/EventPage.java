@@ -5,7 +5,6 @@ import io.flotilla.client.Header;
 import io.flotilla.client.ReceivedEvent;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** Formats all fields of one event as text. Stateless. */
 final class EventPage {
@@ -18,17 +17,13 @@ final class EventPage {
     lines.add("position   " + event);
     lines.add("timestamp  " + Text.time(event.timestamp(), utc));
     lines.add("appended   " + Text.time(event.appendTime(), utc));
-    lines.add("key        " + shown(event.keyText()));
+    lines.add("key        " + Text.printableOrNone(event.keyText()));
     for (Header header : event.headers()) {
       lines.add("header     " + Text.printable(header.key() + ": " + header.valueText()));
     }
     byte[] value = event.value();
     lines.add("size       " + (value == null ? "a tombstone" : Text.bytes(value.length)));
-    lines.add("value      " + shown(event.valueText()));
+    lines.add("value      " + Text.printableOrNone(event.valueText()));
     return lines;
-  }
-
-  private static String shown(@Nullable String text) {
-    return text == null ? Text.NONE : Text.printable(text);
   }
 }

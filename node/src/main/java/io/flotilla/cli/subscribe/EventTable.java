@@ -3,8 +3,6 @@ package io.flotilla.cli.subscribe;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.ReceivedEvent;
-import java.nio.charset.StandardCharsets;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Prints events as table rows as they arrive. Columns have fixed widths, because later events are
@@ -41,13 +39,13 @@ final class EventTable implements EventWriter {
                 String.valueOf(event.partition()),
                 String.valueOf(event.offset()),
                 Text.time(event.timestamp(), utc),
-                shown(event.key()),
-                shown(event.value())));
+                Text.printableOrNone(event.keyText()),
+                Text.printableOrNone(event.valueText())));
   }
 
   private String row(String partition, String offset, String time, String key, String value) {
     String keyShown = wide ? key : Text.clip(key, KEY_COLUMNS);
-    String padding = " ".repeat(Math.max(0, KEY_COLUMNS - width(keyShown)));
+    String padding = " ".repeat(Math.max(0, KEY_COLUMNS - Text.width(keyShown)));
     return String.format("%4s  %9s  %-25s  ", partition, offset, time)
         + keyShown
         + padding
@@ -60,21 +58,10 @@ final class EventTable implements EventWriter {
       return "";
     }
     String shown = wide ? name : Text.clip(name, TOPIC_COLUMNS);
-    return shown + " ".repeat(Math.max(0, TOPIC_COLUMNS - width(shown))) + "  ";
+    return shown + " ".repeat(Math.max(0, TOPIC_COLUMNS - Text.width(shown))) + "  ";
   }
 
   private int valueColumns() {
     return topics ? VALUE_COLUMNS - TOPIC_COLUMNS - 2 : VALUE_COLUMNS;
-  }
-
-  private static int width(String text) {
-    return text.codePointCount(0, text.length());
-  }
-
-  private static String shown(byte @Nullable [] bytes) {
-    if (bytes == null) {
-      return Text.NONE;
-    }
-    return Text.printable(new String(bytes, StandardCharsets.UTF_8));
   }
 }

@@ -8,7 +8,6 @@ import io.flotilla.cli.top.TopSample.TopicRow;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The tables that {@code top} shows.
@@ -54,7 +53,7 @@ record TopTables(boolean utc, boolean wide, String hint) {
         .text("STATE", NodeRow::state)
         .number("LEADERS", NodeRow::leaders)
         .number("REPLICAS", NodeRow::replicas)
-        .number("PUBLISHED/S", row -> rate(row.publishedPerSecond()))
+        .number("PUBLISHED/S", row -> Text.rate(row.publishedPerSecond()))
         .number("LAG EVENTS", NodeRow::lagEvents)
         .number("DISK FREE", TopTables::free);
   }
@@ -69,7 +68,7 @@ record TopTables(boolean utc, boolean wide, String hint) {
         .text("TOPIC", TopicRow::topic)
         .number("PARTITIONS", TopicRow::partitions)
         .number("EVENTS", TopicRow::events)
-        .number("PUBLISHED/S", row -> rate(row.publishedPerSecond()));
+        .number("PUBLISHED/S", row -> Text.rate(row.publishedPerSecond()));
   }
 
   private static Table<GroupRow> groups() {
@@ -79,11 +78,7 @@ record TopTables(boolean utc, boolean wide, String hint) {
         .number("MEMBERS", GroupRow::members)
         .number("LAG EVENTS", GroupRow::lagEvents)
         .number("LAG", row -> Text.duration(Duration.ofMillis(row.lagMs())))
-        .number("CONSUMED/S", row -> rate(row.consumedPerSecond()))
+        .number("CONSUMED/S", row -> Text.rate(row.consumedPerSecond()))
         .text("", row -> row.fallingBehind() ? "falling behind" : "");
-  }
-
-  private static String rate(@Nullable Double perSecond) {
-    return perSecond == null ? Text.NONE : Text.count(Math.round(perSecond));
   }
 }

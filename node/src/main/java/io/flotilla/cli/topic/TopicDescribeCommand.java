@@ -20,7 +20,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -116,12 +115,12 @@ final class TopicDescribeCommand extends WatchableAction {
     Table<PartitionRow> table =
         new Table<PartitionRow>()
             .number("PARTITION", PartitionRow::partition)
-            .number("LEADER", row -> orNone(row.leader()))
-            .number("TERM", row -> orNone(row.term()))
+            .number("LEADER", PartitionRow::leader)
+            .number("TERM", PartitionRow::term)
             .text("REPLICAS", row -> numbers(row.replicas()))
             .number("GROUP", row -> String.valueOf(row.group()))
-            .number("LOG START", row -> orNone(row.logStart()))
-            .number("END", row -> orNone(row.end()))
+            .number("LOG START", PartitionRow::logStart)
+            .number("END", PartitionRow::end)
             .number("EVENTS", TopicDescribeCommand::events);
     lines.addAll(table.render(topic.partitions(), wide));
     return lines;
@@ -129,10 +128,6 @@ final class TopicDescribeCommand extends WatchableAction {
 
   private static Object events(PartitionRow row) {
     return row.logStart() == null || row.end() == null ? Text.NONE : row.end() - row.logStart();
-  }
-
-  private static Object orNone(@Nullable Object value) {
-    return value == null ? Text.NONE : value;
   }
 
   private static String numbers(List<Integer> nodes) {

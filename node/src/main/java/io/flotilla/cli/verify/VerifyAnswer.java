@@ -71,12 +71,12 @@ record VerifyAnswer(
             .number("PARTITION", ReplicaRow::partition)
             .number("NODE", ReplicaRow::node)
             .text("VERDICT", ReplicaRow::verdict)
-            .number("LOG START", row -> orNone(row.logStart()))
-            .number("END", row -> orNone(row.end()))
+            .number("LOG START", ReplicaRow::logStart)
+            .number("END", ReplicaRow::end)
             .number("EVENTS", ReplicaRow::events)
             .number("SIZE", row -> Text.bytes(row.bytes()))
             .text("CHAIN", row -> row.chain().isEmpty() ? Text.NONE : shown(row.chain(), wide))
-            .number("FIRST BAD", row -> orNone(row.firstBad()))
+            .number("FIRST BAD", ReplicaRow::firstBad)
             .wideNumber("BATCHES", ReplicaRow::batches);
     List<String> lines = new ArrayList<>(table.render(replicas, wide));
     lines.add("");
@@ -112,9 +112,5 @@ record VerifyAnswer(
         + from
         + ": "
         + Text.printable(row.detail());
-  }
-
-  private static Object orNone(@Nullable Object value) {
-    return value == null ? Text.NONE : value;
   }
 }

@@ -7,7 +7,6 @@ import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
-import io.flotilla.cli.output.Table;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine;
@@ -47,11 +46,7 @@ final class ExamplesCommand extends Action {
   protected ExitCode run(Printer printer) {
     List<Row> rows = new ArrayList<>();
     collect(HelpCommand.named(spec.root().commandLine(), words), rows);
-    if (printer.format().structured()) {
-      printer.list(rows, new Table<>(), "");
-    } else {
-      text(rows).forEach(printer.terminal()::line);
-    }
+    printer.list(rows, ExamplesCommand::text);
     return ExitCode.DONE;
   }
 

@@ -103,11 +103,7 @@ final class ExplainErrorCommand extends Action {
       return ExitCode.DONE;
     }
     List<Row> asked = reasons.stream().map(reason -> find(all, reason)).toList();
-    if (printer.format().structured()) {
-      printer.list(asked, table(), "");
-    } else {
-      asked.stream().flatMap(ExplainErrorCommand::text).forEach(printer.terminal()::line);
-    }
+    printer.list(asked, rows -> rows.stream().flatMap(ExplainErrorCommand::text).toList());
     return ExitCode.DONE;
   }
 

@@ -11,7 +11,6 @@ import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.ReplicaMove;
 import java.util.List;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -56,17 +55,11 @@ final class ClusterBalanceCommand extends ClusterAction {
     }
 
     private String left() {
-      return nodes(from.stream().filter(node -> !to.contains(node)).toList());
+      return Text.join(", ", from.stream().filter(node -> !to.contains(node)).toList());
     }
 
     private String joined() {
-      return nodes(to.stream().filter(node -> !from.contains(node)).toList());
-    }
-
-    private static String nodes(List<Integer> nodes) {
-      return nodes.isEmpty()
-          ? Text.NONE
-          : nodes.stream().map(String::valueOf).collect(Collectors.joining(", "));
+      return Text.join(", ", to.stream().filter(node -> !from.contains(node)).toList());
     }
   }
 

@@ -6,7 +6,6 @@ import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NodeDrain;
 import java.util.List;
-import java.util.stream.Collectors;
 
 /** Waits until drained nodes hold no replica, and shows progress. Stateless. */
 final class DrainWait {
@@ -41,7 +40,6 @@ final class DrainWait {
 
   /** {@code node 4}, {@code nodes 4, 5}. */
   static String name(List<Integer> nodes) {
-    return (nodes.size() == 1 ? "node " : "nodes ")
-        + nodes.stream().map(String::valueOf).collect(Collectors.joining(", "));
+    return (nodes.size() == 1 ? "node " : "nodes ") + Text.join(", ", nodes);
   }
 }

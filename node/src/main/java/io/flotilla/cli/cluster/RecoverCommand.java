@@ -19,7 +19,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -134,7 +133,7 @@ final class RecoverCommand extends ClusterAction {
   }
 
   private static String names(List<Integer> nodes) {
-    return nodes.stream().map(String::valueOf).collect(Collectors.joining(","));
+    return Text.join(",", nodes);
   }
 
   private List<String> text(Answer answer, boolean withTable) {

@@ -55,6 +55,16 @@ public final class Printer {
 
   /** Prints records. Text output is a table, or a note if there are none. */
   public <R extends Record> void list(List<R> answers, Table<R> table, String whenEmpty) {
+    if (answers.isEmpty() && !format.structured()) {
+      terminal.note(whenEmpty);
+      terminal.flush();
+    } else {
+      list(answers, all -> table.render(all, wide()));
+    }
+  }
+
+  /** Prints records, using the function for text output. */
+  public <R extends Record> void list(List<R> answers, Function<List<R>, List<String>> text) {
     switch (format.kind()) {
       case JSON -> terminal.line(Json.pretty(answers));
       case NDJSON -> {
@@ -64,22 +74,6 @@ public final class Printer {
           answers.forEach(answer -> terminal.line(Json.line(answer)));
         }
       }
-      default -> {
-        if (answers.isEmpty()) {
-          terminal.note(whenEmpty);
-        } else {
-          table.render(answers, wide()).forEach(terminal::line);
-        }
-      }
-    }
-    terminal.flush();
-  }
-
-  /** Prints records, using the function for text output. */
-  public <R extends Record> void list(List<R> answers, Function<List<R>, List<String>> text) {
-    switch (format.kind()) {
-      case JSON -> terminal.line(Json.pretty(answers));
-      case NDJSON -> answers.forEach(answer -> terminal.line(Json.line(answer)));
       default -> text.apply(answers).forEach(terminal::line);
     }
     terminal.flush();

@@ -7,7 +7,9 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
+import java.util.Collection;
 import java.util.Locale;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Formats numbers, times and untrusted text for display. Stateless. */
@@ -82,5 +84,10 @@ public final class Text {
       return text;
     }
     return text.substring(0, text.offsetByCodePoints(0, Math.max(0, columns - 1))) + "…";
+  }
+
+  /** Joins values, such as the ids of nodes. */
+  public static String join(String separator, Collection<?> values) {
+    return values.stream().map(String::valueOf).collect(Collectors.joining(separator));
   }
 }

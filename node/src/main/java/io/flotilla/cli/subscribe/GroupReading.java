@@ -16,7 +16,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -191,6 +190,6 @@ final class GroupReading implements GroupListener {
   }
 
   private static String names(Set<TopicPartition> partitions) {
-    return partitions.stream().map(TopicPartition::toString).collect(Collectors.joining(", "));
+    return Text.join(", ", partitions);
   }
 }

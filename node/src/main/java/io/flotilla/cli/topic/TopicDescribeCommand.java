@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -117,7 +116,7 @@ final class TopicDescribeCommand extends WatchableAction {
             .number("PARTITION", PartitionRow::partition)
             .number("LEADER", PartitionRow::leader)
             .number("TERM", PartitionRow::term)
-            .text("REPLICAS", row -> numbers(row.replicas()))
+            .text("REPLICAS", row -> Text.join(",", row.replicas()))
             .number("GROUP", row -> String.valueOf(row.group()))
             .number("LOG START", PartitionRow::logStart)
             .number("END", PartitionRow::end)
@@ -128,9 +127,5 @@ final class TopicDescribeCommand extends WatchableAction {
 
   private static Object events(PartitionRow row) {
     return row.logStart() == null || row.end() == null ? Text.NONE : row.end() - row.logStart();
-  }
-
-  private static String numbers(List<Integer> nodes) {
-    return nodes.stream().map(String::valueOf).collect(Collectors.joining(","));
   }
 }

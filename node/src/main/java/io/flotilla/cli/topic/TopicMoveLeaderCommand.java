@@ -10,7 +10,6 @@ import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.LeaderMove;
 import java.util.List;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -97,7 +96,7 @@ final class TopicMoveLeaderCommand extends ClusterAction {
   private static List<String> text(Answer answer) {
     String which =
         (answer.partitions().size() > 1 ? "partitions " : "partition ")
-            + answer.partitions().stream().map(String::valueOf).collect(Collectors.joining(", "))
+            + Text.join(", ", answer.partitions())
             + " of "
             + answer.name()
             + (answer.otherPartitions() == 0

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Locale;
 import picocli.AutoComplete;
 import picocli.CommandLine;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
@@ -20,7 +19,6 @@ import picocli.CommandLine.Spec;
  * the names of topics and groups. Bash and zsh use picocli's script. Zsh runs it through
  * bashcompinit.
  */
-@Command
 @Examples(
     value = {
       "flotilla completion bash",

@@ -10,13 +10,11 @@ import io.flotilla.cli.output.Shape;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code flotilla examples [COMMAND...]}: lists the examples from the help of each command. */
-@Command
 @Examples(
     value = {"flotilla examples", "flotilla examples group", "flotilla examples publish -o json"},
     seeAlso = {"flotilla help"})

@@ -18,14 +18,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /**
  * {@code flotilla explain error [REASON...]}: shows entries of the protocol's error catalogue. Also
  * explains the few reasons that only the command line reports.
  */
-@Command
 @Examples(
     value = {
       "flotilla explain error TOPIC_NOT_FOUND",

@@ -10,14 +10,12 @@ import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
 import java.util.List;
 import picocli.CommandLine;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** {@code flotilla help [COMMAND...]}. */
-@Command
 @Examples(
     value = {
       "flotilla help publish",

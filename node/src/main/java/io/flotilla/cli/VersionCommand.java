@@ -10,10 +10,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
 import java.util.Properties;
-import picocli.CommandLine.Command;
 
 /** {@code flotilla version}. */
-@Command
 @Examples(
     value = {"flotilla version", "flotilla version -o json"},
     seeAlso = {"flotilla cluster describe"})

@@ -10,11 +10,9 @@ import io.flotilla.client.AccessCheck;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.proto.types.v1.Resource;
 import java.util.List;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla acl check USER OPERATION RESOURCE}. */
-@Command
 @Examples(
     value = {
       "flotilla acl check billing publish orders-7",

@@ -1,10 +1,8 @@
 package io.flotilla.cli.access;
 
 import io.flotilla.cli.command.Examples;
-import picocli.CommandLine.Command;
 
 /** {@code flotilla acl deny WHO OPERATION RESOURCE...}. */
-@Command
 @Examples(
     value = {
       "flotilla acl deny role:interns all 'payroll-*'",

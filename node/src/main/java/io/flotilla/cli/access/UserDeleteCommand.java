@@ -10,12 +10,10 @@ import io.flotilla.cli.output.Shape;
 import io.flotilla.client.FlotillaClient;
 import java.io.IOException;
 import java.util.List;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla user delete NAME}: asks for the name to be typed, or requires {@code --yes}. */
-@Command
 @Examples(
     value = {"flotilla user delete billing", "flotilla user delete billing --yes"},
     seeAlso = {"flotilla user lock"})

@@ -12,10 +12,8 @@ import io.flotilla.client.Quota;
 import io.flotilla.client.UserDescription;
 import java.time.Instant;
 import java.util.List;
-import picocli.CommandLine.Command;
 
 /** {@code flotilla user list}. */
-@Command
 @Examples(
     value = {"flotilla user list", "flotilla user list -o ndjson"},
     seeAlso = {"flotilla acl list"})

@@ -12,10 +12,8 @@ import io.flotilla.client.FlotillaClient;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
-import picocli.CommandLine.Command;
 
 /** {@code flotilla cluster describe}. */
-@Command
 @Examples(
     value = {
       "flotilla cluster describe",

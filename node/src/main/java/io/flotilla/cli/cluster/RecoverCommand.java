@@ -20,14 +20,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
  * {@code flotilla cluster recover}: prompts for the ids of the lost nodes, or requires {@code
  * --give-up}.
  */
-@Command
 @Examples(
     value = {
       "flotilla cluster recover --dry-run",

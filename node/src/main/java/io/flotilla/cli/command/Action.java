@@ -11,12 +11,14 @@ import io.flotilla.cli.settings.Settings;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
 
 /**
  * The base class of executable commands. It handles {@code -o schema} without running the command,
  * and rejects unsupported formats. A subclass only declares the type of its output and produces it.
  * Confined to the main thread.
  */
+@Command
 public abstract class Action {
 
   @ArgGroup(validate = false, heading = "%nEvery command:%n", order = 100)

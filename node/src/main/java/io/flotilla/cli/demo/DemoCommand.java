@@ -12,13 +12,11 @@ import io.flotilla.client.FlotillaClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import picocli.CommandLine.Command;
 
 /**
  * {@code flotilla demo}: starts a cluster in a temporary folder, runs the demo, and checks its
  * result. The folder is deleted on success and kept on failure. The processes are always stopped.
  */
-@Command
 @Examples(
     value = {"flotilla demo", "flotilla demo -o json"},
     seeAlso = {"flotilla up"})

@@ -14,11 +14,9 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code flotilla doctor}. */
-@Command
 @Examples(
     value = {
       "flotilla doctor",

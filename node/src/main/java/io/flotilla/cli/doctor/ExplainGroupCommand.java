@@ -12,11 +12,9 @@ import io.flotilla.doctor.Verdict;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla explain group GROUP}. */
-@Command
 @Examples(
     value = {"flotilla explain group billing", "flotilla explain group billing -o json"},
     seeAlso = {"flotilla group describe", "flotilla group reset"})

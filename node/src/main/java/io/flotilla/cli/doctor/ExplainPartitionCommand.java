@@ -13,11 +13,9 @@ import io.flotilla.client.PartitionDescription;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.doctor.Verdict;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla explain partition TOPIC-PARTITION}. */
-@Command
 @Examples(
     value = {"flotilla explain partition orders-2", "flotilla explain partition orders-2 -o json"},
     seeAlso = {"flotilla topic describe", "flotilla doctor"})

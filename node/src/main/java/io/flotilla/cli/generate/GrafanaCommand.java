@@ -1,10 +1,8 @@
 package io.flotilla.cli.generate;
 
 import io.flotilla.cli.command.Examples;
-import picocli.CommandLine.Command;
 
 /** {@code flotilla generate grafana}. */
-@Command
 @Examples(
     value = {"flotilla generate grafana", "flotilla generate grafana -o json"},
     seeAlso = {"flotilla generate prometheus-rules"})

@@ -1,10 +1,8 @@
 package io.flotilla.cli.generate;
 
 import io.flotilla.cli.command.Examples;
-import picocli.CommandLine.Command;
 
 /** {@code flotilla generate prometheus-rules}. */
-@Command
 @Examples(
     value = {"flotilla generate prometheus-rules", "flotilla generate prometheus-rules -o json"},
     seeAlso = {"flotilla generate grafana", "flotilla doctor"})

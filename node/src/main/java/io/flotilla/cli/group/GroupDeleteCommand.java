@@ -14,7 +14,6 @@ import io.flotilla.client.FlotillaClient;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -22,7 +21,6 @@ import picocli.CommandLine.Parameters;
  * {@code flotilla group delete NAME}: deletes a group, or with {@code --topic} only its committed
  * offsets in that topic. Asks for the name to be typed, or requires {@code --yes}.
  */
-@Command
 @Examples(
     value = {
       "flotilla group delete billing --yes",

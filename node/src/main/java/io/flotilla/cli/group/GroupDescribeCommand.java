@@ -5,11 +5,9 @@ import io.flotilla.cli.command.WatchableAction;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
 import io.flotilla.client.FlotillaClient;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla group describe NAME}. */
-@Command
 @Examples(
     value = {
       "flotilla group describe billing",

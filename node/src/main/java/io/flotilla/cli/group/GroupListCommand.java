@@ -12,11 +12,9 @@ import io.flotilla.client.GroupDescription;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla group list [PREFIX]}. */
-@Command
 @Examples(
     value = {"flotilla group list", "flotilla group list billing", "flotilla group list -o ndjson"},
     seeAlso = {"flotilla group describe"})

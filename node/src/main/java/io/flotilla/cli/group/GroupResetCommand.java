@@ -18,12 +18,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla group reset NAME}: shows the effect first, and asks for confirmation. */
-@Command
 @Examples(
     value = {
       "flotilla group reset billing --topic orders --to earliest --dry-run",

@@ -7,10 +7,8 @@ import io.flotilla.cli.output.Shape;
 import io.flotilla.cli.output.Table;
 import io.flotilla.cli.settings.Profiles;
 import java.util.List;
-import picocli.CommandLine.Command;
 
 /** {@code flotilla profile list}. */
-@Command
 @Examples(
     value = {"flotilla profile list", "flotilla profile list -o ndjson"},
     seeAlso = {"flotilla profile show"})

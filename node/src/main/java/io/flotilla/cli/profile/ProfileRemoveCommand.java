@@ -7,11 +7,9 @@ import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
 import io.flotilla.cli.settings.Profiles;
 import java.util.List;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla profile remove NAME}. */
-@Command
 @Examples(
     value = {"flotilla profile remove staging", "flotilla profile remove staging -o json"},
     seeAlso = {"flotilla profile list"})

@@ -15,12 +15,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
 
 /** {@code flotilla profile set NAME KEY=VALUE…}. */
-@Command
 @Examples(
     value = {
       "flotilla profile set staging server=10.0.0.1:9095,10.0.0.2:9095 timeout=30s",

@@ -13,12 +13,10 @@ import io.flotilla.cli.settings.Settings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla profile show [NAME] [--effective]}. */
-@Command
 @Examples(
     value = {
       "flotilla profile show",

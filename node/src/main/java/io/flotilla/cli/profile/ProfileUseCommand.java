@@ -8,11 +8,9 @@ import io.flotilla.cli.output.Shape;
 import io.flotilla.cli.settings.Profiles;
 import io.flotilla.cli.settings.Setting;
 import java.util.List;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla profile use NAME}. */
-@Command
 @Examples(
     value = {"flotilla profile use default", "flotilla profile use -"},
     seeAlso = {"flotilla profile list", "flotilla profile set"})

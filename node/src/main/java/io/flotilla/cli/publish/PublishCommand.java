@@ -21,12 +21,10 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla publish TOPIC [FILE]}. */
-@Command
 @Examples(
     value = {
       "echo 'Bruno started following you.' | flotilla publish notifications --key 1",

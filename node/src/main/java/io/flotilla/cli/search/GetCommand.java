@@ -23,12 +23,10 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla get TOPIC-PARTITION@OFFSET}, or {@code --key K}: one event. */
-@Command
 @Examples(
     value = {
       "flotilla get orders-0@0",

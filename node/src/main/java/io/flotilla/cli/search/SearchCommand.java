@@ -6,7 +6,6 @@ import io.flotilla.cli.command.PositionConverter;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.BrokenPipeException;
-import io.flotilla.cli.output.Format;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
 import io.flotilla.cli.subscribe.EventWriter;
@@ -19,7 +18,6 @@ import io.flotilla.search.EventSearch;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -29,7 +27,6 @@ import picocli.CommandLine.TypeConversionException;
  * {@code flotilla search TOPIC}: shows the stored events that match; {@link EventSearch} finds
  * them.
  */
-@Command
 @Examples(
     value = {
       "flotilla search orders --key customer-7",
@@ -93,11 +90,6 @@ public final class SearchCommand extends ClusterAction {
   @Override
   public Shape shape() {
     return EventWriter.shape();
-  }
-
-  @Override
-  protected Format defaultFormat() {
-    return Format.TABLE;
   }
 
   @Override

@@ -20,7 +20,6 @@ import io.flotilla.client.Subscriber;
 import java.time.Duration;
 import java.util.List;
 import picocli.CommandLine.ArgGroup;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -28,7 +27,6 @@ import picocli.CommandLine.Parameters;
  * {@code flotilla subscribe TOPIC…}: reads as a standalone consumer, or with {@code --group} as a
  * member of a consumer group.
  */
-@Command
 @Examples(
     value = {
       "flotilla subscribe orders",

@@ -15,14 +15,12 @@ import io.flotilla.sampler.GroupSampler;
 import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
  * {@code flotilla top}: redraws its tables on a terminal. Otherwise it prints one line of JSON per
  * sample.
  */
-@Command
 @Examples(
     value = {
       "flotilla top",

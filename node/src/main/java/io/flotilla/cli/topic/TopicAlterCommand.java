@@ -20,12 +20,10 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla topic alter NAME}: shows the changes and applies them. */
-@Command
 @Examples(
     value = {
       "flotilla topic alter orders --set retention.time=7d --reset retention.bytes",

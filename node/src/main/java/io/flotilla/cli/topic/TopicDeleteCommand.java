@@ -21,7 +21,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -29,7 +28,6 @@ import picocli.CommandLine.Parameters;
  * {@code flotilla topic delete NAME...}: asks for the name or the number of topics to be typed, or
  * requires {@code --yes}.
  */
-@Command
 @Examples(
     value = {
       "flotilla topic delete orders --dry-run",

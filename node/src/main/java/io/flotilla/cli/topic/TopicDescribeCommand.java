@@ -19,11 +19,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla topic describe NAME}. */
-@Command
 @Examples(
     value = {"flotilla topic describe orders", "flotilla topic describe orders -o json"},
     seeAlso = {"flotilla cluster describe", "flotilla topic list"})

@@ -10,11 +10,9 @@ import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import java.time.Instant;
 import java.util.List;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla topic list [PREFIX]}. */
-@Command
 @Examples(
     value = {"flotilla topic list", "flotilla topic list orders.", "flotilla topic list --watch"},
     seeAlso = {"flotilla topic describe"})

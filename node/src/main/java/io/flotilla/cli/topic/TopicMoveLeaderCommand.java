@@ -10,12 +10,10 @@ import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.LeaderMove;
 import java.util.List;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla topic move-leader NAME}. */
-@Command
 @Examples(
     value = {
       "flotilla topic move-leader orders --partition 0 --to 1",

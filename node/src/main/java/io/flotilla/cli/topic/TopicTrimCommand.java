@@ -20,12 +20,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla topic trim NAME}: asks for the name to be typed, or requires {@code --yes}. */
-@Command
 @Examples(
     value = {
       "flotilla topic trim orders --before time:2026-11-01T00:00:00Z --yes",

@@ -13,12 +13,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla verify TOPIC}. */
-@Command
 @Examples(
     value = {"flotilla verify orders", "flotilla verify orders --partition 0 -o json"},
     seeAlso = {"flotilla cluster describe"})

@@ -3,7 +3,6 @@ package io.flotilla.cli;
 import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.HelpLayout;
-import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
@@ -68,18 +67,11 @@ final class HelpCommand extends Action {
     for (String word : words) {
       CommandLine next = command.getSubcommands().get(word);
       if (next == null) {
-        throw unknown(command, word);
+        String help = command.getCommandSpec().qualifiedName() + " --help";
+        throw UsageErrors.unknownCommand(command, word, help);
       }
       command = next;
     }
     return command;
-  }
-
-  private static CliException unknown(CommandLine command, String word) {
-    String name = command.getCommandSpec().qualifiedName();
-    return CliException.usage(
-        "unknown command \"" + word + "\"",
-        "\"" + name + "\" knows: " + String.join(", ", command.getSubcommands().keySet()),
-        name + " --help");
   }
 }

@@ -86,12 +86,9 @@ public final class Main {
       return action.execute(terminal).number();
     } catch (BrokenPipeException | OutputException outputEnds) {
       throw outputEnds;
-    } catch (CliException e) {
-      int code = fail(e.report(), action.format(), terminal);
-      trace(e, action, terminal);
-      return code;
     } catch (Exception e) {
-      int code = fail(report(e), action.format(), terminal);
+      ErrorReport report = e instanceof CliException known ? known.report() : report(e);
+      int code = fail(report, action.format(), terminal);
       trace(e, action, terminal);
       return code;
     }

@@ -65,6 +65,15 @@ final class UsageErrors {
         name + " --help");
   }
 
+  /** The error for a word that is none of the command's subcommands. */
+  static CliException unknownCommand(CommandLine command, String word, String hint) {
+    String name = command.getCommandSpec().qualifiedName();
+    return CliException.usage(
+        "unknown command \"" + word + "\"",
+        "\"" + name + "\" knows: " + String.join(", ", command.getSubcommands().keySet()),
+        hint);
+  }
+
   /** The requested format, as far as it can be read from arguments that did not parse. */
   static Format formatOf(String[] args) {
     for (int i = 0; i < args.length; i++) {
@@ -100,10 +109,7 @@ final class UsageErrors {
           "unknown option \"" + word + "\"", "\"" + name + "\" has no such option", nearest);
     }
     if (group) {
-      return CliException.usage(
-          "unknown command \"" + word + "\"",
-          "\"" + name + "\" knows: " + String.join(", ", command.getSubcommands().keySet()),
-          nearest);
+      return unknownCommand(command, word, nearest);
     }
     return CliException.usage(
         "unexpected argument \"" + word + "\"", "\"" + name + "\" takes no more arguments", help);

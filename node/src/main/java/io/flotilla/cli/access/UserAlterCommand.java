@@ -2,7 +2,6 @@ package io.flotilla.cli.access;
 
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
-import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
@@ -101,10 +100,8 @@ final class UserAlterCommand extends ClusterAction {
     boolean limits = !quota.equals(Quota.NONE);
     boolean roles = !add.isEmpty() || !remove.isEmpty();
     if (!limits && !roles) {
-      throw CliException.usage(
-          "cannot " + intent(),
-          "nothing is to be changed",
-          "flotilla user alter '" + who + "' --publish-rate 10MB");
+      throw cannot(
+          "nothing is to be changed", "flotilla user alter '" + who + "' --publish-rate 10MB");
     }
     if (limits) {
       client.access().changeQuota(who, quota);

@@ -2,7 +2,6 @@ package io.flotilla.cli.cluster;
 
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
-import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
@@ -67,10 +66,7 @@ final class NodeDrainCommand extends ClusterAction {
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) throws InterruptedException {
     if (cancel && dryRun) {
-      throw CliException.usage(
-          "cannot " + intent(),
-          "--cancel moves nothing that --dry-run could show",
-          "leave one out");
+      throw cannot("--cancel moves nothing that --dry-run could show", "leave one out");
     }
     NodeDrain left =
         cancel ? client.admin().cancelDrain(nodes) : client.admin().drainNodes(nodes, dryRun);

@@ -53,6 +53,11 @@ public abstract class ClusterAction extends Action {
     }
   }
 
+  /** A usage error that names the {@link #intent}. */
+  protected final CliException cannot(String because, String hint) {
+    return CliException.usage("cannot " + intent(), because, hint);
+  }
+
   /** The arguments with which another user can log in to the same cluster. */
   protected final String login(Printer printer) {
     String servers = connection.servers(settings());

@@ -90,8 +90,7 @@ public final class GetCommand extends ClusterAction {
   protected ExitCode run(FlotillaClient client, Printer printer) throws IOException {
     Optional<Position> position = position(event);
     if (position.isPresent() == (key != null)) {
-      throw CliException.usage(
-          "cannot " + intent(),
+      throw cannot(
           "either TOPIC-PARTITION@OFFSET, or a topic and --key, say which one",
           "flotilla get %s-0@0, or flotilla get %s --key K".formatted(topic(), topic()));
     }

@@ -3,7 +3,6 @@ package io.flotilla.cli.search;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.PositionConverter;
-import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.BrokenPipeException;
 import io.flotilla.cli.output.Printer;
@@ -110,8 +109,7 @@ public final class SearchCommand extends ClusterAction {
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) throws IOException {
     if (max < 1) {
-      throw CliException.usage(
-          "cannot " + intent(), "--max is at least 1, found " + max, "leave it out for no limit");
+      throw cannot("--max is at least 1, found " + max, "leave it out for no limit");
     }
     EventFilter filter = new EventFilter(key, headers, conditions);
     EventSearch search =
@@ -128,8 +126,7 @@ public final class SearchCommand extends ClusterAction {
     try {
       return new EventSearch(client, query);
     } catch (IllegalArgumentException e) {
-      throw CliException.usage(
-          "cannot " + intent(), String.valueOf(e.getMessage()), "leave out --partition for all");
+      throw cannot(String.valueOf(e.getMessage()), "leave out --partition for all");
     }
   }
 

@@ -5,7 +5,6 @@ import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.Interruption;
 import io.flotilla.cli.command.PositionConverter;
 import io.flotilla.cli.error.Advice;
-import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Format;
 import io.flotilla.cli.output.Printer;
@@ -165,18 +164,18 @@ public final class SubscribeCommand extends ClusterAction {
 
   private void check() {
     if (max != NO_MAX && max < 1) {
-      throw usage("--max is at least 1, found " + max, "leave it out for no limit");
+      throw cannot("--max is at least 1, found " + max, "leave it out for no limit");
     }
     if (member.group.isEmpty() && !member.none()) {
-      throw usage("--instance-id and --quiet are about a group", "name it: --group NAME");
+      throw cannot("--instance-id and --quiet are about a group", "name it: --group NAME");
     }
     if (member.group.isEmpty() && (topics.size() > 1 || topics.get(0).contains("*"))) {
-      throw usage(
+      throw cannot(
           "without a group one topic is read, by its name",
           "read several as a consumer group: --group NAME");
     }
     if (!member.group.isEmpty() && (untilEnd || !partitions.isEmpty())) {
-      throw usage(
+      throw cannot(
           "--partition and --until-end do not go with --group, which says what is read",
           "leave them out, or read without --group");
     }
@@ -194,7 +193,7 @@ public final class SubscribeCommand extends ClusterAction {
       var unused = options.build();
       return options;
     } catch (IllegalArgumentException e) {
-      throw usage(String.valueOf(e.getMessage()), "flotilla subscribe --help");
+      throw cannot(String.valueOf(e.getMessage()), "flotilla subscribe --help");
     }
   }
 
@@ -209,11 +208,7 @@ public final class SubscribeCommand extends ClusterAction {
           .passOverRemoved(true)
           .build();
     } catch (IllegalArgumentException e) {
-      throw usage(String.valueOf(e.getMessage()), "flotilla subscribe --help");
+      throw cannot(String.valueOf(e.getMessage()), "flotilla subscribe --help");
     }
-  }
-
-  private CliException usage(String because, String remedy) {
-    return CliException.usage("cannot " + intent(), because, remedy);
   }
 }

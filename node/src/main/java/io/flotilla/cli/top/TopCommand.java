@@ -4,7 +4,6 @@ import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.DurationConverter;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.Outage;
-import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
@@ -61,10 +60,7 @@ public final class TopCommand extends ClusterAction {
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) throws IOException {
     if (max < 1 || every.compareTo(EVERY_MIN) < 0) {
-      throw CliException.usage(
-          "cannot " + intent(),
-          "--max is at least 1, and --every at least 100ms",
-          "flotilla top --every 1s");
+      throw cannot("--max is at least 1, and --every at least 100ms", "flotilla top --every 1s");
     }
     Printer shown = printer.watching();
     GroupSampler groups = new GroupSampler(GROUPS_AT_ONCE, Integer.MAX_VALUE);

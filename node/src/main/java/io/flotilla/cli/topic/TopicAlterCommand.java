@@ -3,7 +3,6 @@ package io.flotilla.cli.topic;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.TypedName;
-import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
@@ -103,10 +102,8 @@ final class TopicAlterCommand extends ClusterAction {
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) throws IOException {
     if (set.isEmpty() && reset.isEmpty() && partitions == 0 && replicas == 0) {
-      throw CliException.usage(
-          "cannot alter topic \"" + name + "\"",
-          "nothing is to be changed",
-          "flotilla topic alter " + name + " --set retention.time=7d");
+      throw cannot(
+          "nothing is to be changed", "flotilla topic alter " + name + " --set retention.time=7d");
     }
     TopicChange change =
         TopicChange.of(name, SettingText.settings(set))

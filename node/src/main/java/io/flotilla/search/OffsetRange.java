@@ -6,6 +6,7 @@ import io.flotilla.client.StartPosition;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * A range of offsets in a partition. Immutable.
@@ -62,7 +63,14 @@ public record OffsetRange(int partition, long logStart, long from, long until) {
       offsets.replaceAll((partition, end) -> at.offset()); // It may be out of range.
       return offsets;
     }
-    for (PartitionOffsetInfo each : admin.listOffsets(query.topic(), position)) {
+    offsets.putAll(offsetsAt(admin, query.topic(), position));
+    return offsets;
+  }
+
+  /** The offset of a position, sorted by partition. Partitions that have none are left out. */
+  public static Map<Integer, Long> offsetsAt(Admin admin, String topic, StartPosition position) {
+    Map<Integer, Long> offsets = new TreeMap<>();
+    for (PartitionOffsetInfo each : admin.listOffsets(topic, position)) {
       Long offset = each.offset();
       if (offset != null) {
         offsets.put(each.partition(), offset);

@@ -4,6 +4,7 @@ import io.flotilla.client.StartPosition;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.OffsetDateTime;
+import java.util.Optional;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
@@ -41,9 +42,21 @@ public final class PositionConverter implements ITypeConverter<StartPosition> {
     throw bad(text);
   }
 
+  /** Parses a position, or a plain number as an offset. Empty if the text is neither. */
+  public static Optional<StartPosition> positionOrOffset(String text) {
+    try {
+      return Optional.of(new PositionConverter().convert(isNumber(text) ? "offset:" + text : text));
+    } catch (TypeConversionException neither) {
+      return Optional.empty();
+    }
+  }
+
+  private static boolean isNumber(String text) {
+    return !text.isEmpty() && text.chars().allMatch(Character::isDigit);
+  }
+
   private static Instant time(String text) {
-    boolean millis = !text.isEmpty() && text.chars().allMatch(Character::isDigit);
-    return millis
+    return isNumber(text)
         ? Instant.ofEpochMilli(Long.parseLong(text))
         : OffsetDateTime.parse(text).toInstant();
   }

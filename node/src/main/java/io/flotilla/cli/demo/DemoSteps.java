@@ -18,8 +18,8 @@ import io.flotilla.client.ReplicaDescription;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
+import io.flotilla.search.OffsetRange;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -190,11 +190,8 @@ final class DemoSteps {
 
   /** Whether the node is up, and its replicas have reached the end offsets as of this call. */
   private boolean caughtUp(int node) {
-    Map<Integer, Long> ends = new HashMap<>();
-    client
-        .admin()
-        .listOffsets(DemoEvents.TOPIC, StartPosition.latest())
-        .forEach(end -> ends.put(end.partition(), end.offset()));
+    Map<Integer, Long> ends =
+        OffsetRange.offsetsAt(client.admin(), DemoEvents.TOPIC, StartPosition.latest());
     ClusterDescription now = client.admin().describeCluster(true);
     boolean up =
         now.nodes().stream()

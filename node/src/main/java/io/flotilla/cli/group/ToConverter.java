@@ -13,12 +13,10 @@ final class ToConverter implements ITypeConverter<StartPosition> {
 
   @Override
   public StartPosition convert(String text) {
-    try {
-      return !text.isEmpty() && text.chars().allMatch(Character::isDigit)
-          ? StartPosition.offset(Long.parseLong(text))
-          : new PositionConverter().convert(text);
-    } catch (NumberFormatException | TypeConversionException e) {
-      throw new TypeConversionException("\"" + text + "\" is no place to move to; use " + FORMS);
-    }
+    return PositionConverter.positionOrOffset(text).orElseThrow(() -> bad(text));
+  }
+
+  private static TypeConversionException bad(String text) {
+    return new TypeConversionException("\"" + text + "\" is no place to move to; use " + FORMS);
   }
 }

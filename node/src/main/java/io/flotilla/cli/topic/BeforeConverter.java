@@ -12,19 +12,9 @@ final class BeforeConverter implements ITypeConverter<StartPosition> {
 
   @Override
   public StartPosition convert(String text) {
-    StartPosition position;
-    try {
-      position =
-          !text.isEmpty() && text.chars().allMatch(Character::isDigit)
-              ? StartPosition.offset(Long.parseLong(text))
-              : new PositionConverter().convert(text);
-    } catch (NumberFormatException | TypeConversionException e) {
-      throw bad(text);
-    }
-    if (position instanceof StartPosition.Earliest) {
-      throw bad(text);
-    }
-    return position;
+    return PositionConverter.positionOrOffset(text)
+        .filter(position -> !(position instanceof StartPosition.Earliest))
+        .orElseThrow(() -> bad(text));
   }
 
   private static TypeConversionException bad(String text) {

@@ -12,11 +12,10 @@ import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.FlotillaClientException.Kind;
 import io.flotilla.client.PartitionDescription;
-import io.flotilla.client.PartitionOffsetInfo;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.TopicDescription;
+import io.flotilla.search.OffsetRange;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Parameters;
@@ -66,20 +65,15 @@ final class TopicDescribeCommand extends WatchableAction {
 
   /** Offsets by partition. If a partition has no leader, returns none and prints a note. */
   private Map<Integer, Long> offsets(Admin admin, StartPosition position, Printer printer) {
-    Map<Integer, Long> offsets = new HashMap<>();
     try {
-      for (PartitionOffsetInfo info : admin.listOffsets(name, position)) {
-        if (info.offset() != null) {
-          offsets.put(info.partition(), info.offset());
-        }
-      }
+      return OffsetRange.offsetsAt(admin, name, position);
     } catch (FlotillaClientException e) {
       if (e.kind() == Kind.REFUSED) {
         throw e;
       }
       printer.terminal().note("note: offsets are not known now: " + e.getMessage());
+      return Map.of();
     }
-    return offsets;
   }
 
   private static PartitionRow row(

@@ -13,13 +13,12 @@ import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.Admin;
 import io.flotilla.client.FlotillaClient;
-import io.flotilla.client.PartitionOffsetInfo;
 import io.flotilla.client.StartPosition;
+import io.flotilla.search.OffsetRange;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -114,10 +113,12 @@ final class TopicTrimCommand extends ClusterAction {
   }
 
   private List<Row> plan(Admin admin) {
-    Map<Integer, Long> starts = offsets(admin, StartPosition.earliest());
-    Map<Integer, Long> ends = offsets(admin, StartPosition.latest());
+    Map<Integer, Long> starts = OffsetRange.offsetsAt(admin, name, StartPosition.earliest());
+    Map<Integer, Long> ends = OffsetRange.offsetsAt(admin, name, StartPosition.latest());
     Map<Integer, Long> cuts =
-        before instanceof StartPosition.AtTime ? offsets(admin, before) : Map.of();
+        before instanceof StartPosition.AtTime
+            ? OffsetRange.offsetsAt(admin, name, before)
+            : Map.of();
     List<Row> plan = new ArrayList<>();
     for (int partition : partitions.isEmpty() ? starts.keySet() : partitions) {
       Long start = starts.get(partition);
@@ -146,17 +147,6 @@ final class TopicTrimCommand extends ClusterAction {
           "it ends at offset " + end,
           "give an offset up to that, or --before latest");
     }
-  }
-
-  private Map<Integer, Long> offsets(Admin admin, StartPosition position) {
-    Map<Integer, Long> offsets = new TreeMap<>();
-    for (PartitionOffsetInfo info : admin.listOffsets(name, position)) {
-      Long offset = info.offset();
-      if (offset != null) {
-        offsets.put(info.partition(), offset);
-      }
-    }
-    return offsets;
   }
 
   private Row trim(Admin admin, Row row) {

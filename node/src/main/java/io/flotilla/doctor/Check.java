@@ -89,11 +89,6 @@ public enum Check {
     return List.of("flotilla", "doctor", "--only", label);
   }
 
-  /** Whether there is a Prometheus alert with this name. */
-  public boolean hasAlert() {
-    return alert;
-  }
-
   /** The path of its runbook section, from the repository's root; empty if there is none. */
   public String runbook() {
     return alert ? RUNBOOK + "#flotilla" + label.toLowerCase(Locale.ROOT) : "";

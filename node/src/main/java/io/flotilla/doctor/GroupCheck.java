@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Finds consumer groups that have events waiting but no members, and groups that lag and do not
  * catch up. The Prometheus alert does the same. Pure.
  */
-final class GroupCheck {
+public final class GroupCheck {
 
   static final Duration LAG_WARN = Duration.ofMinutes(5);
 
@@ -46,7 +46,8 @@ final class GroupCheck {
             + (left > 0 ? ", " + DisplayFormat.count(left) + " more were not" : ""));
   }
 
-  private static boolean alone(GroupDescription group) {
+  /** Whether the group has no members. */
+  public static boolean alone(GroupDescription group) {
     return group.memberCount() == 0 && group.members().isEmpty();
   }
 
@@ -72,14 +73,9 @@ final class GroupCheck {
 
   /** Names the partition's owner if it has not committed for {@link #LAG_WARN}; otherwise empty. */
   private static String silence(GroupDescription group, Worst worst) {
-    Instant oldest = worst.progress().oldestUnprocessed();
-    Instant committed = worst.partition().committed();
     for (GroupMemberDescription member : group.members()) {
-      if (oldest != null && member.memberId().equals(worst.partition().memberId())) {
-        Instant now = oldest.plus(worst.progress().lag()); // by the leader's clock
-        Instant last =
-            committed == null || committed.isBefore(member.joined()) ? member.joined() : committed;
-        Duration silent = Duration.between(last, now);
+      if (member.memberId().equals(worst.partition().memberId())) {
+        Duration silent = silence(worst.partition(), worst.progress(), member);
         return silent.compareTo(LAG_WARN) < 0
             ? ""
             : "; member "
@@ -89,6 +85,19 @@ final class GroupCheck {
       }
     }
     return "";
+  }
+
+  /** How long the partition's owner has not committed, by the leader's clock. */
+  public static Duration silence(
+      GroupPartitionDescription now, Progress progress, GroupMemberDescription owner) {
+    Instant oldest = progress.oldestUnprocessed();
+    if (oldest == null) {
+      return Duration.ZERO;
+    }
+    Instant committed = now.committed();
+    Instant last =
+        committed == null || committed.isBefore(owner.joined()) ? owner.joined() : committed;
+    return Duration.between(last, oldest.plus(progress.lag()));
   }
 
   private static @Nullable Worst worst(GroupDescription group) {

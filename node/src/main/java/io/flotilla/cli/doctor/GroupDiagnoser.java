@@ -11,6 +11,7 @@ import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.doctor.Check;
+import io.flotilla.doctor.GroupCheck;
 import io.flotilla.doctor.Verdict;
 import java.time.Duration;
 import java.time.Instant;
@@ -57,7 +58,7 @@ final class GroupDiagnoser {
 
   /** Whether a second sample is useful: the group has lag, and it has members. */
   static boolean wantsSecondLook(GroupDescription first) {
-    return first.memberCount() + first.members().size() > 0
+    return !GroupCheck.alone(first)
         && first.partitions().stream()
             .anyMatch(
                 each ->
@@ -160,7 +161,7 @@ final class GroupDiagnoser {
 
   private static String silence(PartitionLag lag) {
     return GroupText.span(
-        PartitionLag.silence(
+        GroupCheck.silence(
             lag.now(),
             Objects.requireNonNull(lag.now().progress()),
             Objects.requireNonNull(lag.owner())));

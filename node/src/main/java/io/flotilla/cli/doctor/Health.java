@@ -10,7 +10,6 @@ import io.flotilla.doctor.Finding;
 import io.flotilla.doctor.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -42,11 +41,7 @@ record Health(
 
   static Health of(Evidence evidence) {
     List<Reason> problems =
-        Checks.all(evidence).stream()
-            .filter(Health::isInTheWay)
-            .sorted(Comparator.comparing(Finding::verdict).reversed())
-            .map(finding -> Reason.of(finding.check(), String.join("; ", finding.what())))
-            .toList();
+        Checks.all(evidence).stream().filter(Health::isInTheWay).map(Reason::of).toList();
     ClusterDescription cluster = evidence.cluster();
     int nodes = cluster == null ? 0 : cluster.nodes().size();
     int partitions = cluster == null ? 0 : cluster.partitionCount();

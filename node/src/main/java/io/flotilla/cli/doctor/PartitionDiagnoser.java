@@ -193,7 +193,7 @@ final class PartitionDiagnoser {
       findings.add(NodeChecks.disks(cluster));
     }
     return findings.stream()
-        .filter(finding -> finding.verdict().compareTo(Verdict.UNKNOWN) > 0)
+        .filter(Finding::wrong)
         .sorted(Comparator.comparing(Finding::verdict).reversed())
         .flatMap(finding -> reasons(finding).stream())
         .toList();
@@ -205,7 +205,7 @@ final class PartitionDiagnoser {
       case NODE_DOWN -> List.of(silence());
       case PARTITIONS_LEADERLESS -> voting < majority ? List.of() : List.of(election());
       case UNDER_REPLICATED -> rebuilding();
-      default -> List.of(Reason.of(finding.check(), String.join("; ", finding.what())));
+      default -> List.of(Reason.of(finding));
     };
   }
 
@@ -228,15 +228,14 @@ final class PartitionDiagnoser {
     }
     String which =
         silent.stream().map(node -> "node " + node.nodeId()).collect(Collectors.joining(" or "));
-    return new Reason(
-        Check.PARTITIONS_LEADERLESS.label(),
+    return Reason.of(
+        Check.PARTITIONS_LEADERLESS,
         because + "; a leader needs " + majority + " of " + replicas.size() + " that answer",
         "bring back "
             + (needed < silent.size() && needed > 1 ? needed + " of " : "")
             + (needed == silent.size() ? which.replace(" or ", " and ") : which)
             + ": "
-            + Check.NODE_DOWN.remedy(),
-        Check.PARTITIONS_LEADERLESS.runbook());
+            + Check.NODE_DOWN.remedy());
   }
 
   private static String told(NodeDescription node) {
@@ -251,14 +250,13 @@ final class PartitionDiagnoser {
   }
 
   private Reason election() {
-    return new Reason(
-        Check.PARTITIONS_LEADERLESS.label(),
+    return Reason.of(
+        Check.PARTITIONS_LEADERLESS,
         answering() + ", enough to elect a leader, which takes seconds",
         "wait, and ask again; if it lasts, see the logs of nodes "
             + replicas.stream()
                 .map(each -> String.valueOf(each.nodeId()))
-                .collect(Collectors.joining(", ")),
-        Check.PARTITIONS_LEADERLESS.runbook());
+                .collect(Collectors.joining(", ")));
   }
 
   /** Replicas that are missing although their nodes are up. */
@@ -269,18 +267,16 @@ final class PartitionDiagnoser {
     for (ReplicaDescription replica : replicas) {
       if (replica.role() == Role.JOINING) {
         reasons.add(
-            new Reason(
-                Check.UNDER_REPLICATED.label(),
+            Reason.of(
+                Check.UNDER_REPLICATED,
                 "node " + replica.nodeId() + " rebuilds its replica, and has no vote meanwhile",
-                "wait; how far it is: flotilla cluster describe --watch",
-                Check.UNDER_REPLICATED.runbook()));
+                "wait; how far it is: flotilla cluster describe --watch"));
       } else if (replica.role() == Role.UNKNOWN && !silent.contains(replica.nodeId())) {
         reasons.add(
-            new Reason(
-                Check.UNDER_REPLICATED.label(),
+            Reason.of(
+                Check.UNDER_REPLICATED,
                 "node " + replica.nodeId() + " answers, but has not opened its replica",
-                "wait while it starts; if it lasts, its log says why",
-                Check.UNDER_REPLICATED.runbook()));
+                "wait while it starts; if it lasts, its log says why"));
       }
     }
     return reasons;

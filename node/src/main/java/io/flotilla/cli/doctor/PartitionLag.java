@@ -4,6 +4,7 @@ import io.flotilla.client.GroupDescription;
 import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
+import io.flotilla.doctor.GroupCheck;
 import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -101,7 +102,7 @@ record PartitionLag(
     if (progress.lagEvents() == 0) {
       return LagStatus.CAUGHT_UP;
     }
-    if (group.members().isEmpty() && group.memberCount() == 0) {
+    if (GroupCheck.alone(group)) {
       return LagStatus.NO_MEMBERS;
     }
     if (owner == null) {
@@ -111,7 +112,7 @@ record PartitionLag(
       return LagStatus.OWNER_LOST;
     }
     if (progress.lag().compareTo(SILENT_MIN) >= 0
-        && silence(now, progress, owner).compareTo(SILENT_MIN) >= 0) {
+        && GroupCheck.silence(now, progress, owner).compareTo(SILENT_MIN) >= 0) {
       return LagStatus.NOT_COMMITTING;
     }
     if (committed != null && committed < progress.logStartOffset()) {
@@ -121,19 +122,6 @@ record PartitionLag(
       return LagStatus.KEEPING_UP;
     }
     return catchUp == null ? LagStatus.FALLING_BEHIND : LagStatus.CATCHING_UP;
-  }
-
-  /** How long the partition's owner has not committed, by the leader's clock. */
-  static Duration silence(
-      GroupPartitionDescription now, Progress progress, GroupMemberDescription owner) {
-    Instant oldest = progress.oldestUnprocessed();
-    if (oldest == null) {
-      return Duration.ZERO;
-    }
-    Instant committed = now.committed();
-    Instant last =
-        committed == null || committed.isBefore(owner.joined()) ? owner.joined() : committed;
-    return Duration.between(last, oldest.plus(progress.lag()));
   }
 
   long lagEvents() {

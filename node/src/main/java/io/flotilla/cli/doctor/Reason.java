@@ -3,6 +3,7 @@ package io.flotilla.cli.doctor;
 import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Text;
 import io.flotilla.doctor.Check;
+import io.flotilla.doctor.Finding;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -17,8 +18,16 @@ record Reason(
     @Doc("What to do about it.") String hint,
     @Doc("The runbook's section in the repository; empty when there is none.") String runbook) {
 
+  static Reason of(Finding finding) {
+    return of(finding.check(), String.join("; ", finding.what()));
+  }
+
   static Reason of(Check check, String because) {
-    return new Reason(check.label(), because, check.remedy(), check.runbook());
+    return of(check, because, check.remedy());
+  }
+
+  static Reason of(Check check, String because, String hint) {
+    return new Reason(check.label(), because, hint, check.runbook());
   }
 
   /** Formats four parts: the problem, the server that was asked, the cause, and the fix. */

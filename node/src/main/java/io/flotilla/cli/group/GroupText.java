@@ -5,6 +5,7 @@ import io.flotilla.client.GroupDescription;
 import io.flotilla.client.GroupDescription.State;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
+import io.flotilla.doctor.GroupCheck;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -25,8 +26,7 @@ public final class GroupText {
     List<GroupPartitionDescription> known =
         group.partitions().stream().filter(each -> each.progress() != null).toList();
     StringBuilder text = new StringBuilder(group.name()).append(' ');
-    text.append(
-        group.members().isEmpty() && group.memberCount() == 0 ? memberless(known) : lag(known));
+    text.append(GroupCheck.alone(group) ? memberless(known) : lag(known));
     int unknown = group.partitions().size() - known.size();
     if (unknown > 0) {
       text.append("; ").append(Text.count(unknown, "partition")).append(" cannot be told now");

@@ -246,7 +246,7 @@ final class DiagnosisTest {
     String runbook = Files.readString(monitoring.resolve("ALERTS.md"));
     for (Check check : Check.values()) {
       boolean alert = rules.contains("- alert: Flotilla" + check.label() + "\n");
-      assertThat(check.hasAlert()).as(check.label()).isEqualTo(alert);
+      assertThat(!check.runbook().isEmpty()).as(check.label()).isEqualTo(alert);
       if (alert) {
         assertThat(runbook).contains("## Flotilla" + check.label() + "\n");
       }

@@ -26,6 +26,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The training run for the command line's class data sharing (CDS) archive, which shortens JVM
@@ -119,12 +120,7 @@ final class CommandArchiveRun {
   }
 
   private static String[] asking(List<String> command, String server) {
-    String[] words = command.toArray(new String[command.size() + 4]);
-    int next = command.size();
-    words[next++] = "-s";
-    words[next++] = server;
-    words[next++] = "--timeout";
-    words[next] = "500ms";
-    return words;
+    return Stream.concat(command.stream(), Stream.of("-s", server, "--timeout", "500ms"))
+        .toArray(String[]::new);
   }
 }

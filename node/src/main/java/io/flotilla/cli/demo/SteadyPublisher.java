@@ -2,6 +2,7 @@ package io.flotilla.cli.demo;
 
 import io.flotilla.client.Position;
 import io.flotilla.client.Producer;
+import io.flotilla.work.TaskThread;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -23,12 +24,7 @@ final class SteadyPublisher implements AutoCloseable {
   private final CompletableFuture<Position> first = new CompletableFuture<>();
   private final AtomicLong failed = new AtomicLong();
   private final ScheduledExecutorService clock =
-      Executors.newSingleThreadScheduledExecutor(
-          task -> {
-            Thread thread = new Thread(task, "demo-publisher");
-            thread.setDaemon(true);
-            return thread;
-          });
+      Executors.newSingleThreadScheduledExecutor(TaskThread.daemons("demo-publisher"));
   private long next;
 
   SteadyPublisher(Producer producer, Ledger ledger) {

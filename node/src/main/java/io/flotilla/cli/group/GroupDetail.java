@@ -1,5 +1,6 @@
 package io.flotilla.cli.group;
 
+import com.google.common.base.Strings;
 import io.flotilla.cli.output.Doc;
 import io.flotilla.client.GroupChange;
 import io.flotilla.client.GroupDescription;
@@ -103,55 +104,33 @@ record GroupDetail(
 
   private static PartitionRow partition(GroupPartitionDescription one) {
     Progress progress = one.progress();
-    String member = orNull(one.memberId());
-    String topic = one.partition().topic();
-    int number = one.partition().partition();
-    if (progress == null) {
-      return new PartitionRow(
-          topic,
-          number,
-          member,
-          one.committedOffset(),
-          one.committed(),
-          null,
-          null,
-          one.unread(),
-          null,
-          null,
-          null,
-          null,
-          null,
-          null,
-          false,
-          one.problem());
-    }
-    Duration catchUp = progress.catchUp();
+    Duration catchUp = progress == null ? null : progress.catchUp();
     return new PartitionRow(
-        topic,
-        number,
-        member,
+        one.partition().topic(),
+        one.partition().partition(),
+        Strings.emptyToNull(one.memberId()),
         one.committedOffset(),
         one.committed(),
-        progress.logStartOffset(),
-        progress.endOffset(),
+        progress == null ? null : progress.logStartOffset(),
+        progress == null ? null : progress.endOffset(),
         one.unread(),
-        progress.lagEvents(),
-        progress.lag().toMillis(),
-        progress.oldestUnprocessed(),
-        progress.consumedPerSecond(),
-        progress.publishedPerSecond(),
+        progress == null ? null : progress.lagEvents(),
+        progress == null ? null : progress.lag().toMillis(),
+        progress == null ? null : progress.oldestUnprocessed(),
+        progress == null ? null : progress.consumedPerSecond(),
+        progress == null ? null : progress.publishedPerSecond(),
         catchUp == null ? null : catchUp.toMillis(),
-        progress.fallingBehind(),
-        null);
+        progress != null && progress.fallingBehind(),
+        progress == null ? one.problem() : null);
   }
 
   private static MemberRow member(GroupMemberDescription one) {
     return new MemberRow(
         one.memberId(),
-        orNull(one.instanceId()),
-        orNull(one.clientId()),
+        Strings.emptyToNull(one.instanceId()),
+        Strings.emptyToNull(one.clientId()),
         one.host(),
-        orNull(one.rack()),
+        Strings.emptyToNull(one.rack()),
         one.node(),
         one.topics(),
         one.joined(),
@@ -162,9 +141,5 @@ record GroupDetail(
 
   private static ChangeRow change(GroupChange one) {
     return new ChangeRow(one.generation(), one.time(), one.what());
-  }
-
-  private static @Nullable String orNull(String text) {
-    return text.isEmpty() ? null : text;
   }
 }

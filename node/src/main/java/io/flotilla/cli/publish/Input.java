@@ -59,11 +59,6 @@ public final class Input {
   private static InputStream notToBeClosed(InputStream in) {
     return new FilterInputStream(in) {
       @Override
-      public int read(byte[] bytes, int offset, int length) throws IOException {
-        return in.read(bytes, offset, length);
-      }
-
-      @Override
       public void close() {
         // Do not close standard input, which belongs to the process.
       }

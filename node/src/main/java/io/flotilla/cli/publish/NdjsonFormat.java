@@ -78,11 +78,7 @@ final class NdjsonFormat implements LineFormat {
         default -> skip(field, parser);
       }
     }
-    Event event = Event.of(key, value);
-    for (Header header : headers) {
-      event = event.withHeader(header.key(), header.value());
-    }
-    return timestamp == null ? event : event.withTimestamp(timestamp);
+    return new Event(key, value, headers, timestamp);
   }
 
   private static void skip(String field, JsonParser parser) throws IOException, BadLineException {

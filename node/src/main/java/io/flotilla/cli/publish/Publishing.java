@@ -7,6 +7,7 @@ import io.flotilla.client.Header;
 import io.flotilla.client.Position;
 import io.flotilla.client.Producer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -95,19 +96,10 @@ final class Publishing {
     if (defaults.headers().isEmpty() && (event.key() != null || defaults.key() == null)) {
       return event;
     }
-    Event whole = event.key() != null ? event : withKey(event, defaults.key());
-    for (Header header : defaults.headers()) {
-      whole = whole.withHeader(header.key(), header.value());
-    }
-    return whole;
-  }
-
-  private static Event withKey(Event event, byte @Nullable [] key) {
-    Event keyed = Event.of(key, event.value());
-    for (Header header : event.headers()) {
-      keyed = keyed.withHeader(header.key(), header.value());
-    }
-    return event.timestamp() == null ? keyed : keyed.withTimestamp(event.timestamp());
+    List<Header> headers = new ArrayList<>(event.headers());
+    headers.addAll(defaults.headers());
+    byte[] key = event.key() != null ? event.key() : defaults.key();
+    return new Event(key, event.value(), headers, event.timestamp());
   }
 
   private void progress() {

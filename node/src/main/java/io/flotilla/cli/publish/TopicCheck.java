@@ -24,7 +24,7 @@ final class TopicCheck {
       admin.describeTopic(topic);
       return false;
     } catch (FlotillaClientException e) {
-      if (!is(e, ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND)
+      if (e.reason() != ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND
           || !(create || admin.describeCluster(false).topicAutoCreate())) {
         throw Advice.toAllow("publish", e);
       }
@@ -39,14 +39,10 @@ final class TopicCheck {
               + (create ? "" : ", as these nodes are for development (topics.auto-create)"));
       return true;
     } catch (FlotillaClientException e) {
-      if (is(e, ErrorReason.ERROR_REASON_TOPIC_EXISTS)) {
+      if (e.reason() == ErrorReason.ERROR_REASON_TOPIC_EXISTS) {
         return false; // Another publisher created it first.
       }
       throw e;
     }
-  }
-
-  private static boolean is(FlotillaClientException e, ErrorReason reason) {
-    return e.reason() == reason;
   }
 }

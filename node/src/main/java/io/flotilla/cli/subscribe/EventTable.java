@@ -8,23 +8,12 @@ import io.flotilla.client.ReceivedEvent;
  * Prints events as table rows as they arrive. Columns have fixed widths, because later events are
  * not known yet. Only the last column is truncated, and not in wide output.
  */
-final class EventTable implements EventWriter {
+record EventTable(Terminal terminal, boolean utc, boolean wide, boolean topics)
+    implements EventWriter {
 
   private static final int TOPIC_COLUMNS = 12;
   private static final int KEY_COLUMNS = 20;
   private static final int VALUE_COLUMNS = 34;
-
-  private final Terminal terminal;
-  private final boolean utc;
-  private final boolean wide;
-  private final boolean topics;
-
-  EventTable(Terminal terminal, boolean utc, boolean wide, boolean topics) {
-    this.terminal = terminal;
-    this.utc = utc;
-    this.wide = wide;
-    this.topics = topics;
-  }
 
   @Override
   public void begin() {

@@ -34,15 +34,7 @@ final class SettingText {
   private SettingText() {}
 
   static String name(Name name) {
-    return switch (name) {
-      case RETENTION_TIME -> "retention.time";
-      case RETENTION_BYTES -> "retention.bytes";
-      case CLEANUP -> "cleanup";
-      case COMPACTION_LAG_MIN -> "compaction.lag.min";
-      case COMPACTION_LAG_MAX -> "compaction.lag.max";
-      case COMPACTION_DIRTY_PERCENT -> "compaction.dirty.percent";
-      case TOMBSTONE_RETENTION -> "tombstone.retention";
-    };
+    return name.name().toLowerCase(Locale.ROOT).replace('_', '.');
   }
 
   private static Name name(String text) {

@@ -12,7 +12,6 @@ import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.TopicChange;
 import io.flotilla.client.TopicDescription;
-import io.flotilla.client.TopicSettings;
 import io.flotilla.client.TopicSettings.Name;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -144,9 +143,9 @@ final class TopicAlterCommand extends ClusterAction {
           new Change(
               SettingText.name(setting),
               SettingText.value(before.settings(), setting),
-              source(before.ownSettings(), setting),
+              SettingText.source(before.ownSettings(), setting),
               SettingText.value(after.settings(), setting),
-              source(after.ownSettings(), setting));
+              SettingText.source(after.ownSettings(), setting));
       if (!change.before().equals(change.after())
           || !change.sourceBefore().equals(change.sourceAfter())) {
         changes.add(change);
@@ -160,10 +159,6 @@ final class TopicAlterCommand extends ClusterAction {
       changes.add(
           new Change(name, String.valueOf(before), "topic", String.valueOf(after), "topic"));
     }
-  }
-
-  private static String source(TopicSettings own, Name setting) {
-    return SettingText.source(own, setting);
   }
 
   private static List<String> text(Answer answer) {

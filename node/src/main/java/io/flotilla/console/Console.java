@@ -9,6 +9,7 @@ import io.flotilla.console.monitor.ClusterMonitor;
 import io.flotilla.console.page.Pages;
 import io.flotilla.console.page.ServingNode;
 import io.flotilla.console.web.Answers;
+import io.flotilla.console.web.Answers.Problem;
 import io.flotilla.console.web.OriginCheck;
 import io.flotilla.console.web.Params;
 import io.flotilla.console.web.Refusal;
@@ -176,17 +177,12 @@ public final class Console implements HttpHandler, AutoCloseable {
     } catch (Refusal e) {
       Answers.refuse(exchange, e);
     } catch (FlotillaClientException e) {
-      var reason = e.reason();
-      Answers.problem(
-          exchange,
-          status(e),
-          reason == null ? null : reason.name(),
-          String.valueOf(e.getMessage()));
+      Answers.send(exchange, status(e), Answers.problem(e));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException e) {
       LOG.warn("the console failed path={}", exchange.getRequestURI().getPath(), e);
-      Answers.problem(exchange, 500, null, "this failed; the node's log says why");
+      Answers.send(exchange, 500, new Problem(null, "this failed; the node's log says why"));
     }
     return false;
   }

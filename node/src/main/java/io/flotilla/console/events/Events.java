@@ -6,11 +6,9 @@ import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
 import io.flotilla.console.web.Answers;
-import io.flotilla.console.web.EventStream;
 import io.flotilla.console.web.Params;
 import io.flotilla.console.web.Refusal;
 import io.flotilla.console.web.Streams;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +32,7 @@ public final class Events {
       request = EventRequest.of(params);
     } catch (IllegalArgumentException e) {
       // Send the error on the stream, because browsers hide the body of an HTTP error there.
-      return stream -> problem(stream, e);
+      return stream -> stream.send("problem", Answers.problem(e));
     }
     boolean live = params.flag("live");
     return stream -> {
@@ -44,23 +42,10 @@ public final class Events {
         } else {
           new SearchStream(client.get(), request, stream).run();
         }
-      } catch (FlotillaClientException e) {
-        problem(stream, e);
-      } catch (IllegalArgumentException e) {
-        problem(stream, e);
+      } catch (FlotillaClientException | IllegalArgumentException e) {
+        stream.send("problem", Answers.problem(e));
       }
     };
-  }
-
-  private static void problem(EventStream stream, FlotillaClientException e) throws IOException {
-    var reason = e.reason();
-    stream.send(
-        "problem",
-        Answers.problem(reason == null ? null : reason.name(), String.valueOf(e.getMessage())));
-  }
-
-  private static void problem(EventStream stream, IllegalArgumentException e) throws IOException {
-    stream.send("problem", Answers.problem(null, String.valueOf(e.getMessage())));
   }
 
   /** The event at an offset, or the next one that still exists. */

@@ -4,12 +4,11 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
+import io.flotilla.client.FlotillaClientException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +21,9 @@ public final class Answers {
   private static final int UNREAD_BYTES_MAX = 64 << 20;
   private static final String POLICY =
       "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
+  /** An error: a reason from the error catalogue, if there is one, and a message. */
+  public record Problem(@Nullable String reason, String message) {}
 
   private Answers() {}
 
@@ -58,24 +60,16 @@ public final class Answers {
           .getResponseHeaders()
           .set("WWW-Authenticate", "Basic realm=\"Flotilla\", charset=\"UTF-8\"");
     }
-    problem(exchange, refusal.status(), null, refusal.text());
+    send(exchange, refusal.status(), problem(refusal));
   }
 
-  /** Sends an error: a reason from the error catalogue, if there is one, and a message. */
-  public static void problem(
-      HttpExchange exchange, int status, @Nullable String reason, String message)
-      throws IOException {
-    send(exchange, status, problem(reason, message));
+  /** The body of an error: its message, and the catalogue's reason if the cluster gave one. */
+  public static Problem problem(RuntimeException e) {
+    var reason = e instanceof FlotillaClientException refused ? refused.reason() : null;
+    return new Problem(reason == null ? null : reason.name(), String.valueOf(e.getMessage()));
   }
 
-  public static Object problem(@Nullable String reason, String message) {
-    Map<String, Object> problem = new LinkedHashMap<>();
-    problem.put("reason", reason);
-    problem.put("message", message);
-    return problem;
-  }
-
-  private static void send(HttpExchange exchange, int status, Object value) throws IOException {
+  public static void send(HttpExchange exchange, int status, Object value) throws IOException {
     Headers headers = exchange.getResponseHeaders();
     headers.set("Content-Type", "application/json");
     headers.set("Cache-Control", "no-store");

@@ -33,9 +33,4 @@ public final class Refusal extends RuntimeException {
   public int status() {
     return status;
   }
-
-  /** The message; never null. */
-  public String text() {
-    return String.valueOf(getMessage());
-  }
 }

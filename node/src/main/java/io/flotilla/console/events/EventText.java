@@ -2,8 +2,6 @@ package io.flotilla.console.events;
 
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -37,20 +35,8 @@ final class EventText {
   }
 
   private static @Nullable String decode(byte[] bytes, boolean cut) {
-    var decoder =
-        StandardCharsets.UTF_8
-            .newDecoder()
-            .onMalformedInput(CodingErrorAction.REPORT)
-            .onUnmappableCharacter(CodingErrorAction.REPORT);
-    try {
-      if (!cut) {
-        return decoder.decode(ByteBuffer.wrap(bytes)).toString();
-      }
-      CharBuffer chars = CharBuffer.allocate(bytes.length);
-      var result = decoder.decode(ByteBuffer.wrap(bytes), chars, false);
-      return result.isError() ? null : chars.flip().toString();
-    } catch (CharacterCodingException e) {
-      return null;
-    }
+    CharBuffer chars = CharBuffer.allocate(bytes.length);
+    var result = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes), chars, !cut);
+    return result.isError() ? null : chars.flip().toString();
   }
 }

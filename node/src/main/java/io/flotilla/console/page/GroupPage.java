@@ -136,34 +136,19 @@ record GroupPage(
 
   private static PartitionRow row(GroupPartitionDescription each, Map<String, String> names) {
     Progress progress = each.progress();
-    String name = names.getOrDefault(each.memberId(), "");
-    if (progress == null) {
-      return new PartitionRow(
-          each.partition().topic(),
-          each.partition().partition(),
-          each.memberId(),
-          name,
-          each.committedOffset(),
-          null,
-          null,
-          null,
-          null,
-          null,
-          each.problem());
-    }
-    var oldest = progress.oldestUnprocessed();
+    var oldest = progress == null ? null : progress.oldestUnprocessed();
     return new PartitionRow(
         each.partition().topic(),
         each.partition().partition(),
         each.memberId(),
-        name,
+        names.getOrDefault(each.memberId(), ""),
         each.committedOffset(),
-        progress.endOffset(),
-        progress.lagEvents(),
-        progress.lag().toMillis(),
-        progress.consumedPerSecond(),
+        progress == null ? null : progress.endOffset(),
+        progress == null ? null : progress.lagEvents(),
+        progress == null ? null : progress.lag().toMillis(),
+        progress == null ? null : progress.consumedPerSecond(),
         oldest == null ? null : oldest.toEpochMilli(),
-        null);
+        progress == null ? each.problem() : null);
   }
 
   private static MemberRow member(GroupMemberDescription each, Map<String, Long> lags) {

@@ -4,10 +4,11 @@ import io.flotilla.client.NodeDescription;
 import io.flotilla.client.NodeDescription.Doings;
 import io.flotilla.client.NodeDescription.Load;
 import io.flotilla.client.ReplicaDescription;
+import io.flotilla.client.ReplicaDescription.Role;
 import io.flotilla.sampler.ClusterSample;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,44 +29,27 @@ record ReplicaSum(
     @Nullable Long leaderships) {
 
   static List<ReplicaSum> all(ClusterSample sample) {
-    Map<Integer, Counter> counters = new HashMap<>();
-    for (ReplicaDescription replica : sample.cluster().replicas()) {
-      counters.computeIfAbsent(replica.nodeId(), node -> new Counter()).add(replica);
-    }
+    Map<Integer, List<ReplicaDescription>> byNode =
+        sample.cluster().replicas().stream()
+            .collect(Collectors.groupingBy(ReplicaDescription::nodeId));
     return sample.cluster().nodes().stream()
-        .map(node -> counters.getOrDefault(node.nodeId(), new Counter()).of(node))
+        .map(node -> of(node, byNode.getOrDefault(node.nodeId(), List.of())))
         .toList();
   }
 
-  private static final class Counter {
-    private long leads;
-    private long follows;
-    private long other;
-    private long lag;
-    private long term;
-
-    void add(ReplicaDescription replica) {
-      switch (replica.role()) {
-        case LEADER -> leads++;
-        case FOLLOWER -> follows++;
-        default -> other++;
-      }
-      lag += replica.lagEvents();
-      term = Math.max(term, replica.term());
-    }
-
-    ReplicaSum of(NodeDescription node) {
-      Load load = node.load();
-      Doings doings = load == null ? null : load.doings();
-      return new ReplicaSum(
-          node.nodeId(),
-          leads,
-          follows,
-          other,
-          lag,
-          term,
-          doings == null ? null : doings.elections(),
-          doings == null ? null : doings.leaderships());
-    }
+  private static ReplicaSum of(NodeDescription node, List<ReplicaDescription> replicas) {
+    long leads = replicas.stream().filter(each -> each.role() == Role.LEADER).count();
+    long follows = replicas.stream().filter(each -> each.role() == Role.FOLLOWER).count();
+    Load load = node.load();
+    Doings doings = load == null ? null : load.doings();
+    return new ReplicaSum(
+        node.nodeId(),
+        leads,
+        follows,
+        replicas.size() - leads - follows,
+        replicas.stream().mapToLong(ReplicaDescription::lagEvents).sum(),
+        replicas.stream().mapToLong(ReplicaDescription::term).max().orElse(0),
+        doings == null ? null : doings.elections(),
+        doings == null ? null : doings.leaderships());
   }
 }

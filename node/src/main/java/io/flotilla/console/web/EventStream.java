@@ -1,5 +1,6 @@
 package io.flotilla.console.web;
 
+import com.google.common.primitives.Bytes;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import java.io.IOException;
@@ -36,14 +37,8 @@ public final class EventStream implements AutoCloseable {
 
   /** Sends an event; fails if the browser has disconnected. */
   public void send(String event, Object value) throws IOException {
-    byte[] json = Answers.json(value);
     byte[] head = ("event: " + event + "\ndata: ").getBytes(StandardCharsets.UTF_8);
-    byte[] all = new byte[head.length + json.length + 2];
-    System.arraycopy(head, 0, all, 0, head.length);
-    System.arraycopy(json, 0, all, head.length, json.length);
-    all[all.length - 2] = '\n';
-    all[all.length - 1] = '\n';
-    write(all);
+    write(Bytes.concat(head, Answers.json(value), new byte[] {'\n', '\n'}));
   }
 
   private void write(byte[] bytes) throws IOException {

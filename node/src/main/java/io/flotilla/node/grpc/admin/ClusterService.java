@@ -39,7 +39,6 @@ import io.flotilla.proto.v1.UpgradeClusterRequest;
 import io.flotilla.proto.v1.UpgradeClusterResponse;
 import io.flotilla.proto.v1.WatchTopologyRequest;
 import io.flotilla.proto.v1.WatchTopologyResponse;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.List;
@@ -122,14 +121,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
   @Override
   public void watchTopology(
       WatchTopologyRequest request, StreamObserver<WatchTopologyResponse> observer) {
-    new TopologyWatch(
-            request,
-            router,
-            connectivity,
-            defaults,
-            threads,
-            (ServerCallStreamObserver<WatchTopologyResponse>) observer)
-        .begin(streams);
+    new TopologyWatch(request, router, connectivity, defaults, threads, streams, observer).begin();
   }
 
   @Override

@@ -3,12 +3,11 @@ package io.flotilla.node.grpc.admin;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
-import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.Caller;
 import io.flotilla.node.grpc.call.ClusterConnectivity;
 import io.flotilla.node.grpc.call.OpenStreams;
-import io.flotilla.node.grpc.call.StreamWriter;
+import io.flotilla.node.grpc.call.StreamCall;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.TopicName;
 import io.flotilla.node.router.Router;
@@ -17,13 +16,13 @@ import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
+import io.flotilla.proto.v1.GoAway;
 import io.flotilla.proto.v1.WatchTopologyRequest;
 import io.flotilla.proto.v1.WatchTopologyResponse;
-import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 
 /**
@@ -31,21 +30,19 @@ import java.util.stream.Collectors;
  * the transport is not ready. So a slow watcher gets fewer, larger updates and retains only one
  * image. Confined to its serial executor; new images only wake it.
  */
-final class TopologyWatch {
+final class TopologyWatch extends StreamCall<WatchTopologyResponse> {
 
   private static final int TOPICS_MAX = 1_000;
 
   private final Set<String> names;
-  private final Caller caller = CallScope.current().caller();
+  private final Caller caller = scope.caller();
   private final List<AccessState> rights = caller.rights();
   private final Router router;
   private final ClusterConnectivity connectivity;
   private final StoredTopicSettings defaults;
-  private final Executor serial;
-  private final ServerCallStreamObserver<WatchTopologyResponse> observer;
-  private final StreamWriter<WatchTopologyResponse> writer;
   private MetadataImage told = MetadataImage.EMPTY;
-  private Runnable unregister = () -> {};
+  private Runnable unlisten = () -> {};
+  private Runnable unlost = () -> {};
 
   TopologyWatch(
       WatchTopologyRequest request,
@@ -53,7 +50,9 @@ final class TopologyWatch {
       ClusterConnectivity connectivity,
       StoredTopicSettings defaults,
       CallThreads threads,
-      ServerCallStreamObserver<WatchTopologyResponse> observer) {
+      OpenStreams streams,
+      StreamObserver<WatchTopologyResponse> observer) {
+    super(threads, streams, observer);
     if (request.getTopicsCount() > TOPICS_MAX) {
       throw FlotillaException.invalid(
           "topics must be at most " + TOPICS_MAX + "; name none to watch all");
@@ -63,33 +62,15 @@ final class TopologyWatch {
     this.names = Set.copyOf(request.getTopicsList());
     this.router = router;
     this.connectivity = connectivity;
-    this.serial = threads.serial(this::fail);
-    this.observer = observer;
-    this.writer = new StreamWriter<>(observer);
   }
 
-  void begin(OpenStreams streams) {
-    OpenStreams.Leaving leaving = goAway -> serial.execute(() -> fail(OpenStreams.end(goAway)));
-    observer.setOnReadyHandler(() -> serial.execute(this::pump));
-    observer.setOnCancelHandler(
-        () ->
-            serial.execute(
-                () -> {
-                  writer.cancelled();
-                  unregister.run();
-                }));
-    Runnable unlisten = router.onImage(() -> serial.execute(this::pump));
-    Runnable unlost = connectivity.whenLost(() -> serial.execute(() -> fail(alone())));
-    unregister =
-        () -> {
-          unlisten.run();
-          unlost.run();
-          streams.remove(leaving);
-        };
-    streams.add(leaving);
+  void begin() {
+    unlisten = router.onImage(() -> serial.execute(this::pump));
+    unlost = connectivity.whenLost(() -> serial.execute(() -> fail(alone())));
+    register();
     serial.execute(
         () -> {
-          writer.fillSilence(streams.silenceMax(), serial, () -> difference(told));
+          fillSilence(() -> difference(told));
           pump();
         });
   }
@@ -99,7 +80,8 @@ final class TopologyWatch {
         "node " + router.nodeId() + " has lost contact with the cluster: watch another one", null);
   }
 
-  private void pump() {
+  @Override
+  protected void pump() {
     writer.drain();
     MetadataImage image = router.image();
     if (!caller.rights().equals(rights)) { // A new stream starts with all topics now visible.
@@ -159,10 +141,15 @@ final class TopologyWatch {
         && caller.may(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, name);
   }
 
-  private void fail(Throwable thrown) {
-    if (!writer.ended()) {
-      unregister.run();
-      writer.fail(thrown);
-    }
+  @Override
+  protected void goAway(GoAway goAway) {
+    fail(OpenStreams.end(goAway));
+  }
+
+  @Override
+  protected void end() {
+    unlisten.run();
+    unlost.run();
+    unregister();
   }
 }

@@ -1,12 +1,11 @@
 package io.flotilla.node.grpc.group;
 
-import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.CallThreads.Alarm;
 import io.flotilla.node.grpc.call.Caller;
 import io.flotilla.node.grpc.call.EventTraces;
 import io.flotilla.node.grpc.call.OpenStreams;
-import io.flotilla.node.grpc.call.StreamWriter;
+import io.flotilla.node.grpc.call.StreamCall;
 import io.flotilla.node.grpc.call.Throttle;
 import io.flotilla.node.grpc.read.EventChunk;
 import io.flotilla.node.grpc.read.TopicReader;
@@ -24,10 +23,8 @@ import io.flotilla.proto.v1.ConsumeResponse;
 import io.flotilla.proto.v1.GoAway;
 import io.flotilla.proto.v1.JoinGroup;
 import io.flotilla.proto.v1.TopicPartition;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,18 +34,14 @@ import org.jspecify.annotations.Nullable;
  * delivering, and ends once all delivered events are acknowledged or the grace period ends. Runs
  * entirely on its serial executor; it has no thread of its own.
  */
-final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartitions.Listener {
+final class ConsumeCall extends StreamCall<ConsumeResponse>
+    implements StreamObserver<ConsumeRequest>, MemberPartitions.Listener {
 
   private static final int CHUNKS_A_TURN = 16;
 
   private final GroupContext context;
   private final String host;
-  private final Executor serial;
-  private final ServerCallStreamObserver<ConsumeResponse> observer;
-  private final StreamWriter<ConsumeResponse> writer;
   private final Throttle throttle;
-  private final CallScope scope = CallScope.current();
-  private final OpenStreams.Leaving leaving = this::goAway;
   private @Nullable JoinGroup join;
   private @Nullable MemberSession session;
   private @Nullable MemberPartitions partitions;
@@ -60,24 +53,16 @@ final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartiti
   private Alarm grace = () -> {};
   private @Nullable FlotillaException ending; // after GoAway: the error that ends the stream
 
-  ConsumeCall(
-      GroupContext context, String host, ServerCallStreamObserver<ConsumeResponse> observer) {
+  ConsumeCall(GroupContext context, String host, StreamObserver<ConsumeResponse> observer) {
+    super(context.threads(), context.streams(), observer);
     this.context = context;
     this.host = host;
-    this.serial = context.threads().serial(this::fail);
-    this.observer = observer;
-    this.writer = new StreamWriter<>(observer);
     this.throttle = new Throttle(serial, this::pump);
   }
 
   StreamObserver<ConsumeRequest> begin() {
-    observer.setOnReadyHandler(() -> serial.execute(this::pump));
-    observer.setOnCancelHandler(() -> serial.execute(this::cancelled));
-    context.streams().add(leaving);
-    serial.execute(
-        () ->
-            writer.fillSilence(
-                context.streams().silenceMax(), serial, ConsumeResponse::getDefaultInstance));
+    register();
+    serial.execute(() -> fillSilence(ConsumeResponse::getDefaultInstance));
     CallThreads.after(
         context.config().firstMessageMax().toMillis(),
         serial,
@@ -92,11 +77,6 @@ final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartiti
   @Override
   public void onNext(ConsumeRequest request) {
     serial.execute(() -> take(request));
-  }
-
-  @Override
-  public void onError(Throwable thrown) {
-    serial.execute(this::cancelled);
   }
 
   /** The member has half-closed the stream. It leaves the group unless it has an instance id. */
@@ -239,7 +219,8 @@ final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartiti
     }
   }
 
-  private void pump() {
+  @Override
+  protected void pump() {
     MemberPartitions mine = partitions;
     writer.drain();
     if (mine == null || writer.ended() || finishing) {
@@ -274,11 +255,8 @@ final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartiti
     writer.send(ConsumeAnswers.delivery(taken));
   }
 
-  private void goAway(GoAway goAway) {
-    serial.execute(() -> goAwayNow(goAway));
-  }
-
-  private void goAwayNow(GoAway goAway) {
+  @Override
+  protected void goAway(GoAway goAway) {
     MemberPartitions mine = partitions;
     if (writer.ended() || finishing || ending != null) {
       return;
@@ -357,14 +335,8 @@ final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartiti
     }
   }
 
-  private void fail(Throwable thrown) {
-    if (!writer.ended()) {
-      end();
-      writer.fail(thrown);
-    }
-  }
-
-  private void cancelled() {
+  @Override
+  protected void cancelled() {
     writer.cancelled();
     MemberSession open = session;
     if (leaves && open != null) {
@@ -375,7 +347,8 @@ final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartiti
     }
   }
 
-  private void end() {
+  @Override
+  protected void end() {
     grace.cancel();
     letGo();
     MemberSession open = session;
@@ -385,7 +358,7 @@ final class ConsumeCall implements StreamObserver<ConsumeRequest>, MemberPartiti
   }
 
   private void letGo() {
-    context.streams().remove(leaving);
+    unregister();
     MemberPartitions mine = partitions;
     if (mine != null) {
       mine.close();

@@ -15,7 +15,6 @@ import io.flotilla.proto.internal.v1.ProposeGroupResponse;
 import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.internal.v1.ReadGroupsResponse;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
 /**
@@ -37,12 +36,7 @@ public final class CoordinatorService extends CoordinatorServiceGrpc.Coordinator
   @Override
   public StreamObserver<OpenSessionRequest> openSession(
       StreamObserver<OpenSessionResponse> observer) {
-    return new SessionCall(
-            coordinators,
-            threads,
-            streams,
-            (ServerCallStreamObserver<OpenSessionResponse>) observer)
-        .begin();
+    return new SessionCall(coordinators, threads, streams, observer).begin();
   }
 
   @Override

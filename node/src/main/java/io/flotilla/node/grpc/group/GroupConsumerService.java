@@ -9,7 +9,6 @@ import io.flotilla.proto.v1.ConsumeResponse;
 import io.flotilla.proto.v1.FetchOffsetsRequest;
 import io.flotilla.proto.v1.FetchOffsetsResponse;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
 /**
@@ -29,9 +28,7 @@ public final class GroupConsumerService
 
   @Override
   public StreamObserver<ConsumeRequest> consume(StreamObserver<ConsumeResponse> observer) {
-    return new ConsumeCall(
-            context, CallScope.host(), (ServerCallStreamObserver<ConsumeResponse>) observer)
-        .begin();
+    return new ConsumeCall(context, CallScope.host(), observer).begin();
   }
 
   @Override

@@ -4,15 +4,13 @@ import io.flotilla.node.coordinator.CoordinatorSet;
 import io.flotilla.node.coordinator.MemberLink;
 import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.OpenStreams;
-import io.flotilla.node.grpc.call.StreamWriter;
+import io.flotilla.node.grpc.call.StreamCall;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.internal.v1.OpenSessionRequest;
 import io.flotilla.proto.internal.v1.OpenSessionResponse;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.GoAway;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,14 +18,10 @@ import org.jspecify.annotations.Nullable;
  * CoordinatorSet}. Buffers only the newest assignment, however slow that node is. Runs entirely on
  * its serial executor.
  */
-final class SessionCall implements StreamObserver<OpenSessionRequest>, MemberLink {
+final class SessionCall extends StreamCall<OpenSessionResponse>
+    implements StreamObserver<OpenSessionRequest>, MemberLink {
 
   private final CoordinatorSet coordinators;
-  private final OpenStreams streams;
-  private final OpenStreams.Leaving leaving = this::goAway;
-  private final Executor serial;
-  private final ServerCallStreamObserver<OpenSessionResponse> observer;
-  private final StreamWriter<OpenSessionResponse> writer;
   private CoordinatorSet.@Nullable OpenSession session;
   private @Nullable OpenSessionResponse assignment;
 
@@ -35,18 +29,13 @@ final class SessionCall implements StreamObserver<OpenSessionRequest>, MemberLin
       CoordinatorSet coordinators,
       CallThreads threads,
       OpenStreams streams,
-      ServerCallStreamObserver<OpenSessionResponse> observer) {
+      StreamObserver<OpenSessionResponse> observer) {
+    super(threads, streams, observer);
     this.coordinators = coordinators;
-    this.streams = streams;
-    this.serial = threads.serial(this::failed);
-    this.observer = observer;
-    this.writer = new StreamWriter<>(observer);
   }
 
   StreamObserver<OpenSessionRequest> begin() {
-    observer.setOnReadyHandler(() -> serial.execute(this::drain));
-    observer.setOnCancelHandler(() -> serial.execute(this::cancelled));
-    streams.add(leaving);
+    register();
     return this;
   }
 
@@ -67,42 +56,25 @@ final class SessionCall implements StreamObserver<OpenSessionRequest>, MemberLin
     } else if (request.hasLeave() && open != null) {
       open.leave();
     } else {
-      failed(FlotillaException.invalid("a session begins with join, and only with that"));
+      fail(FlotillaException.invalid("a session begins with join, and only with that"));
     }
   }
 
   @Override
-  public void onError(Throwable thrown) {
-    serial.execute(this::cancelled);
+  public void onCompleted() {
+    serial.execute(this::complete);
   }
 
   @Override
-  public void onCompleted() {
-    serial.execute(
-        () -> {
-          closed();
-          writer.complete();
-        });
-  }
-
-  private void cancelled() {
-    writer.cancelled();
-    closed();
-  }
-
-  private void failed(Throwable why) {
-    closed();
-    writer.fail(why);
-  }
-
-  private void goAway(GoAway goAway) {
-    end(
+  protected void goAway(GoAway goAway) {
+    fail(
         new FlotillaException(
             ErrorReason.ERROR_REASON_SHUTTING_DOWN, "go on elsewhere: " + goAway.getMessage()));
   }
 
-  private void closed() {
-    streams.remove(leaving);
+  @Override
+  protected void end() {
+    unregister();
     CoordinatorSet.OpenSession open = session;
     if (open != null) {
       open.close();
@@ -115,14 +87,15 @@ final class SessionCall implements StreamObserver<OpenSessionRequest>, MemberLin
         () -> {
           if (news.hasAssignment()) {
             assignment = news;
-            drain();
+            pump();
           } else {
             writer.send(news);
           }
         });
   }
 
-  private void drain() {
+  @Override
+  protected void pump() {
     writer.drain();
     OpenSessionResponse newest = assignment;
     if (newest != null && writer.ready()) {
@@ -133,10 +106,6 @@ final class SessionCall implements StreamObserver<OpenSessionRequest>, MemberLin
 
   @Override
   public void end(FlotillaException why) {
-    serial.execute(
-        () -> {
-          closed();
-          writer.fail(why);
-        });
+    serial.execute(() -> fail(why));
   }
 }

@@ -19,7 +19,6 @@ import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.PublishResponse;
 import io.flotilla.proto.v1.PublishStreamRequest;
 import io.flotilla.proto.v1.PublishStreamResponse;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 
 /**
@@ -85,18 +84,9 @@ public final class ProducerService extends ProducerServiceGrpc.ProducerServiceIm
   @Override
   public StreamObserver<PublishStreamRequest> publishStream(
       StreamObserver<PublishStreamResponse> observer) {
-    PublishStreamCall call =
-        new PublishStreamCall(
-            router,
-            onDemand,
-            limits,
-            config,
-            windows,
-            requests,
-            threads,
-            traces,
-            (ServerCallStreamObserver<PublishStreamResponse>) observer);
-    return call.begin(streams);
+    return new PublishStreamCall(
+            router, onDemand, limits, config, windows, requests, threads, traces, streams, observer)
+        .begin();
   }
 
   static void checkName(String producerName) {

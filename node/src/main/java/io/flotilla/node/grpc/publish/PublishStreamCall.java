@@ -3,13 +3,12 @@ package io.flotilla.node.grpc.publish;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.grpc.admin.TopicsOnDemand;
-import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.CallThreads.Alarm;
 import io.flotilla.node.grpc.call.ErrorCatalogue;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.StatusMapper;
-import io.flotilla.node.grpc.call.StreamWriter;
+import io.flotilla.node.grpc.call.StreamCall;
 import io.flotilla.node.grpc.call.Throttle;
 import io.flotilla.node.metrics.RequestMeters;
 import io.flotilla.node.model.FlotillaException;
@@ -26,12 +25,10 @@ import io.flotilla.proto.v1.PublishBatch;
 import io.flotilla.proto.v1.PublishStreamRequest;
 import io.flotilla.proto.v1.PublishStreamResponse;
 import io.flotilla.proto.v1.Reject;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +42,8 @@ import org.jspecify.annotations.Nullable;
  * batches and their responses. After the window shrinks, reading continues only below the new
  * limit. Batches that the client sent before it learned of the smaller window are not rejected.
  */
-final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
+final class PublishStreamCall extends StreamCall<PublishStreamResponse>
+    implements StreamObserver<PublishStreamRequest> {
 
   private static final int ASKED_MAX = 4;
   private static final Duration TELL_THROTTLED_EVERY = Duration.ofSeconds(1);
@@ -55,17 +53,11 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
   private final RequestMeters requests;
   private final BatchLimits limits;
   private final Router router;
-  private final CallScope scope = CallScope.current();
-  private final Executor serial;
-  private final ServerCallStreamObserver<PublishStreamResponse> observer;
-  private final StreamWriter<PublishStreamResponse> writer;
   private final Throttle throttle;
   private final OrderedAnswers answers;
   private final BatchRouting routing;
   private final Deque<PublishBatch> received = new ArrayDeque<>();
-  private final OpenStreams.Leaving leaving = this::goAway;
   private final Runnable windowChanged = this::windowChanged;
-  private Runnable unregister = () -> {};
   private Alarm alarm = () -> {};
   private @Nullable ProducerSession producer;
   private boolean opening;
@@ -82,40 +74,31 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
       RequestMeters requests,
       CallThreads threads,
       Traces traces,
-      ServerCallStreamObserver<PublishStreamResponse> observer) {
+      OpenStreams streams,
+      StreamObserver<PublishStreamResponse> observer) {
+    super(threads, streams, observer);
     this.config = config;
     this.windows = windows;
     this.requests = requests;
     this.limits = limits;
     this.router = router;
-    this.serial = threads.serial(this::fail);
-    this.observer = observer;
-    this.writer = new StreamWriter<>(observer);
-    this.throttle = new Throttle(serial, this::proceed);
+    this.throttle = new Throttle(serial, this::pump);
     this.answers =
         new OrderedAnswers(
             config.publishWindowBatches(), GrpcConfig.PUBLISH_WINDOW_BYTES, this::answer);
     this.routing =
-        new BatchRouting(router, onDemand, limits, traces, scope, serial, answers, this::proceed);
+        new BatchRouting(router, onDemand, limits, traces, scope, serial, answers, this::pump);
   }
 
-  StreamObserver<PublishStreamRequest> begin(OpenStreams streams) {
+  StreamObserver<PublishStreamRequest> begin() {
     observer.disableAutoRequest();
-    observer.setOnReadyHandler(() -> serial.execute(this::proceed));
-    observer.setOnCancelHandler(() -> serial.execute(this::cancelled));
     windows.join(windowChanged);
-    unregister =
-        () -> {
-          streams.remove(leaving);
-          windows.leave(windowChanged);
-        };
-    streams.add(leaving);
+    register();
     serial.execute(
         () -> {
           alarm =
               CallThreads.after(config.firstMessageMax().toMillis(), serial, this::refuseSilence);
-          writer.fillSilence(
-              streams.silenceMax(), serial, PublishStreamResponse::getDefaultInstance);
+          fillSilence(PublishStreamResponse::getDefaultInstance);
           ask(1);
         });
     return this;
@@ -127,13 +110,8 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
         () -> {
           asked--;
           receive(request);
-          proceed();
+          pump();
         });
-  }
-
-  @Override
-  public void onError(Throwable thrown) {
-    serial.execute(this::cancelled);
   }
 
   @Override
@@ -141,7 +119,7 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
     serial.execute(
         () -> {
           halfClosed = true;
-          proceed();
+          pump();
         });
   }
 
@@ -190,7 +168,7 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
                                     .setProducerId(identity.id())
                                     .setEpoch(identity.epoch())
                                     .build());
-                            proceed();
+                            pump();
                           }
                         }));
   }
@@ -212,7 +190,7 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
         () -> {
           if (producer != null && !writer.ended()) {
             writer.send(PublishStreamResponse.newBuilder().setWindow(windows.current()).build());
-            proceed();
+            pump();
           }
         });
   }
@@ -220,7 +198,8 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
   /**
    * Does all work that is possible now: writes responses, routes batches, requests more, or ends.
    */
-  private void proceed() {
+  @Override
+  protected void pump() {
     writer.drain();
     ProducerSession session = producer;
     while (session != null && !received.isEmpty() && !routing.holding() && !writer.ended()) {
@@ -230,8 +209,7 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
       return;
     }
     if (halfClosed && received.isEmpty() && answers.size() == 0 && !(opening && session == null)) {
-      end();
-      writer.complete();
+      complete();
     } else if (session != null && !halfClosed && mayAsk()) {
       if (throttle.allows()) {
         ask(ASKED_MAX - asked);
@@ -297,33 +275,20 @@ final class PublishStreamCall implements StreamObserver<PublishStreamRequest> {
     }
   }
 
-  private void goAway(GoAway goAway) {
-    serial.execute(
-        () -> {
-          writer.send(PublishStreamResponse.newBuilder().setGoAway(goAway).build());
-          alarm =
-              CallThreads.after(
-                  Math.max(1, goAway.getGraceMs()), serial, () -> fail(OpenStreams.end(goAway)));
-        });
+  @Override
+  protected void goAway(GoAway goAway) {
+    writer.send(PublishStreamResponse.newBuilder().setGoAway(goAway).build());
+    alarm =
+        CallThreads.after(
+            Math.max(1, goAway.getGraceMs()), serial, () -> fail(OpenStreams.end(goAway)));
   }
 
-  private void fail(Throwable thrown) {
-    if (!writer.ended()) {
-      received.clear();
-      end();
-      writer.fail(thrown);
-    }
-  }
-
-  private void cancelled() {
-    writer.cancelled();
+  @Override
+  protected void end() {
     received.clear();
-    end();
-  }
-
-  private void end() {
     alarm.cancel();
-    unregister.run();
+    unregister();
+    windows.leave(windowChanged);
     routing.end();
   }
 

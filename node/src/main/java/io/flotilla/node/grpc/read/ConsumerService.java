@@ -19,7 +19,6 @@ import io.flotilla.proto.v1.ListOffsetsResponse;
 import io.flotilla.proto.v1.ListedOffset;
 import io.flotilla.proto.v1.SubscribeRequest;
 import io.flotilla.proto.v1.SubscribeResponse;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Map;
@@ -59,14 +58,7 @@ public final class ConsumerService extends ConsumerServiceGrpc.ConsumerServiceIm
 
   @Override
   public void subscribe(SubscribeRequest request, StreamObserver<SubscribeResponse> observer) {
-    new SubscribeCall(
-            request,
-            router,
-            limits,
-            threads,
-            traces,
-            (ServerCallStreamObserver<SubscribeResponse>) observer)
-        .begin(positions, streams);
+    new SubscribeCall(request, router, limits, threads, traces, streams, observer).begin(positions);
   }
 
   @Override
@@ -78,13 +70,7 @@ public final class ConsumerService extends ConsumerServiceGrpc.ConsumerServiceIm
   @Override
   public StreamObserver<FetchStreamRequest> fetchStream(
       StreamObserver<FetchStreamResponse> observer) {
-    return new FetchStreamCall(
-            router,
-            positions,
-            config,
-            threads,
-            (ServerCallStreamObserver<FetchStreamResponse>) observer)
-        .begin(streams);
+    return new FetchStreamCall(router, positions, config, threads, streams, observer).begin();
   }
 
   @Override

@@ -3,12 +3,11 @@ package io.flotilla.node.grpc.read;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.TopicInfo;
-import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.CallThreads.Alarm;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.StatusMapper;
-import io.flotilla.node.grpc.call.StreamWriter;
+import io.flotilla.node.grpc.call.StreamCall;
 import io.flotilla.node.grpc.call.Throttle;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
@@ -20,9 +19,7 @@ import io.flotilla.proto.v1.FetchPartition;
 import io.flotilla.proto.v1.FetchStreamRequest;
 import io.flotilla.proto.v1.FetchStreamResponse;
 import io.flotilla.proto.v1.GoAway;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import java.util.concurrent.Executor;
 
 /**
  * One FetchStream call: reads requests, and writes the responses of {@link Fetches} while the
@@ -32,7 +29,8 @@ import java.util.concurrent.Executor;
  * wake it. Requests are read one at a time, and not while responses wait for the transport. No data
  * is read without credit or while the transport is not ready, so nothing accumulates here.
  */
-final class FetchStreamCall implements StreamObserver<FetchStreamRequest> {
+final class FetchStreamCall extends StreamCall<FetchStreamResponse>
+    implements StreamObserver<FetchStreamRequest> {
 
   private static final long CREDIT_A_REQUEST_MAX = 64L << 20;
 
@@ -50,15 +48,9 @@ final class FetchStreamCall implements StreamObserver<FetchStreamRequest> {
   private final Router router;
   private final StartPositions positions;
   private final GrpcConfig config;
-  private final CallScope scope = CallScope.current();
   private final int fetchesMax;
-  private final Executor serial;
-  private final ServerCallStreamObserver<FetchStreamResponse> observer;
-  private final StreamWriter<FetchStreamResponse> writer;
   private final Throttle throttle;
   private final Fetches fetches;
-  private final OpenStreams.Leaving leaving = this::goAway;
-  private Runnable unregister = () -> {};
   private Alarm silence = () -> {};
   private long credit;
   private boolean spoken;
@@ -70,7 +62,9 @@ final class FetchStreamCall implements StreamObserver<FetchStreamRequest> {
       StartPositions positions,
       GrpcConfig config,
       CallThreads threads,
-      ServerCallStreamObserver<FetchStreamResponse> observer) {
+      OpenStreams streams,
+      StreamObserver<FetchStreamResponse> observer) {
+    super(threads, streams, observer);
     this.router = router;
     this.positions = positions;
     this.config = config;
@@ -79,26 +73,20 @@ final class FetchStreamCall implements StreamObserver<FetchStreamRequest> {
         scope.direct()
             ? Math.max(FETCHES_MAX, MetadataLimits.PARTITIONS_PER_TOPIC_MAX)
             : FETCHES_MAX;
-    this.serial = threads.serial(this::fail);
-    this.observer = observer;
-    this.writer = new StreamWriter<>(observer);
     this.throttle = new Throttle(serial, this::pump);
     this.fetches =
         new Fetches(router, scope.direct(), Fetches.READ_BYTES, serial, this::pump, this::failed);
   }
 
-  StreamObserver<FetchStreamRequest> begin(OpenStreams streams) {
+  StreamObserver<FetchStreamRequest> begin() {
     observer.disableAutoRequest();
     observer.setOnReadyThreshold(READ_AHEAD_BYTES);
-    observer.setOnReadyHandler(() -> serial.execute(this::pump));
-    observer.setOnCancelHandler(() -> serial.execute(this::cancelled));
-    unregister = () -> streams.remove(leaving);
-    streams.add(leaving);
+    register();
     serial.execute(
         () -> {
           silence =
               CallThreads.after(config.firstMessageMax().toMillis(), serial, this::refuseSilence);
-          writer.fillSilence(streams.silenceMax(), serial, FetchStreamResponse::getDefaultInstance);
+          fillSilence(FetchStreamResponse::getDefaultInstance);
           pump();
         });
     return this;
@@ -119,17 +107,11 @@ final class FetchStreamCall implements StreamObserver<FetchStreamRequest> {
   }
 
   @Override
-  public void onError(Throwable thrown) {
-    serial.execute(this::cancelled);
-  }
-
-  @Override
   public void onCompleted() {
     serial.execute(
         () -> {
           halfClosed = true;
-          end();
-          writer.complete();
+          complete();
         });
   }
 
@@ -180,7 +162,8 @@ final class FetchStreamCall implements StreamObserver<FetchStreamRequest> {
     }
   }
 
-  private void pump() {
+  @Override
+  protected void pump() {
     writer.drain();
     for (int i = 0;
         i < RESPONSES_A_TURN && credit > 0 && writer.ready() && throttle.allows();
@@ -222,31 +205,17 @@ final class FetchStreamCall implements StreamObserver<FetchStreamRequest> {
     }
   }
 
-  private void goAway(GoAway goAway) {
-    serial.execute(() -> leave(goAway));
-  }
-
-  private void leave(GoAway goAway) {
+  @Override
+  protected void goAway(GoAway goAway) {
     end();
     writer.endWith(
         FetchStreamResponse.newBuilder().setGoAway(goAway).build(), OpenStreams.end(goAway));
   }
 
-  private void fail(Throwable thrown) {
-    if (!writer.ended()) {
-      end();
-      writer.fail(thrown);
-    }
-  }
-
-  private void cancelled() {
-    writer.cancelled();
-    end();
-  }
-
-  private void end() {
+  @Override
+  protected void end() {
     silence.cancel();
-    unregister.run();
+    unregister();
     fetches.close();
   }
 }

@@ -1,13 +1,14 @@
 package io.flotilla.node.grpc.read;
 
+import static io.flotilla.node.grpc.read.TopicReader.READ_BYTES;
+
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.core.metadata.TopicInfo;
-import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.EventTraces;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.StatusMapper;
-import io.flotilla.node.grpc.call.StreamWriter;
+import io.flotilla.node.grpc.call.StreamCall;
 import io.flotilla.node.grpc.call.Throttle;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.Router;
@@ -17,12 +18,11 @@ import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.v1.GoAway;
 import io.flotilla.proto.v1.SubscribeRequest;
 import io.flotilla.proto.v1.SubscribeResponse;
-import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,25 +33,18 @@ import org.jspecify.annotations.Nullable;
  * Nothing is read while the transport is not ready. So a stalled subscriber holds only the batches
  * of one read, plus one more read for each remote node. The call has no thread of its own.
  */
-final class SubscribeCall {
+final class SubscribeCall extends StreamCall<SubscribeResponse> {
 
   /** How many chunks are sent before the thread is yielded to other calls. */
   private static final int CHUNKS_A_TURN = 16;
 
   private final SubscribeRequest request;
   private final Router router;
-  private final Executor serial;
-  private final ServerCallStreamObserver<SubscribeResponse> observer;
-  private final StreamWriter<SubscribeResponse> writer;
   private final Throttle throttle;
-  private final CallScope scope = CallScope.current();
   private final TopicInfo topic;
   private final List<Integer> partitions;
   private final TopicReader reader;
-  private final int chunkBytes;
   private final Traces traces;
-  private final OpenStreams.Leaving leaving = this::goAway;
-  private Runnable unregister = () -> {};
   private int partitionCount; // how many of the topic's partitions this call covers
   private long sent;
   private boolean started;
@@ -64,7 +57,9 @@ final class SubscribeCall {
       BatchLimits limits,
       CallThreads threads,
       Traces traces,
-      ServerCallStreamObserver<SubscribeResponse> observer) {
+      OpenStreams streams,
+      StreamObserver<SubscribeResponse> observer) {
+    super(threads, streams, observer);
     this.request = request;
     this.router = router;
     this.traces = traces;
@@ -73,14 +68,10 @@ final class SubscribeCall {
     this.partitions = ReadChecks.partitions(request.getPartitionsList(), topic);
     partitions.forEach(partition -> router.partition(topic, partition));
     ReadChecks.subscribe(request, topic, partitions);
-    this.serial = threads.serial(this::fail);
-    this.observer = observer;
-    this.writer = new StreamWriter<>(observer);
     this.throttle = new Throttle(serial, this::pump);
-    this.chunkBytes = TopicReader.READ_BYTES;
     this.reader =
         new TopicReader(
-            router, topic, scope.direct(), limits, chunkBytes, serial, this::pump, this::fail);
+            router, topic, scope.direct(), limits, READ_BYTES, serial, this::pump, this::fail);
   }
 
   /** Looks up the topic. A resuming client may name partitions that are still unknown here. */
@@ -94,12 +85,9 @@ final class SubscribeCall {
     return topic;
   }
 
-  void begin(StartPositions positions, OpenStreams streams) {
-    observer.setOnReadyHandler(() -> serial.execute(this::pump));
-    observer.setOnCancelHandler(() -> serial.execute(this::cancelled));
-    unregister = () -> streams.remove(leaving);
-    streams.add(leaving);
-    serial.execute(() -> writer.fillSilence(streams.silenceMax(), serial, this::afterSilence));
+  void begin(StartPositions positions) {
+    register();
+    serial.execute(() -> fillSilence(this::afterSilence));
     CompletableFuture<Map<Integer, Long>> ends =
         request.getUntilEnd()
             ? positions.ends(topic, partitions, scope)
@@ -177,14 +165,15 @@ final class SubscribeCall {
     }
   }
 
-  private void pump() {
+  @Override
+  protected void pump() {
     if (!started || writer.ended()) {
       return;
     }
     writer.drain();
     readAdded();
     for (int i = 0; i < CHUNKS_A_TURN && writer.ready() && throttle.allows(); i++) {
-      EventChunk chunk = reader.next(chunkBytes, left());
+      EventChunk chunk = reader.next(READ_BYTES, left());
       if (chunk.isEmpty()) {
         break;
       }
@@ -236,35 +225,16 @@ final class SubscribeCall {
     return request.getMaxEvents() == 0 ? Long.MAX_VALUE : request.getMaxEvents() - sent;
   }
 
-  private void goAway(GoAway goAway) {
-    serial.execute(() -> leave(goAway));
-  }
-
-  private void leave(GoAway goAway) {
+  @Override
+  protected void goAway(GoAway goAway) {
     end();
     writer.endWith(response().setGoAway(goAway).build(), OpenStreams.end(goAway));
   }
 
-  private void complete() {
-    end();
-    writer.complete();
-  }
-
-  private void fail(Throwable thrown) {
-    if (!writer.ended()) {
-      end();
-      writer.fail(thrown);
-    }
-  }
-
-  private void cancelled() {
-    writer.cancelled();
-    end();
-  }
-
-  private void end() {
+  @Override
+  protected void end() {
     over = true;
-    unregister.run();
+    unregister();
     reader.close();
   }
 }

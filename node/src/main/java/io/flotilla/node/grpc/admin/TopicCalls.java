@@ -5,6 +5,7 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
+import io.flotilla.node.grpc.call.FieldChecks;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.TopicName;
@@ -115,14 +116,8 @@ final class TopicCalls {
               + ", were "
               + request.getPartitions());
     }
-    int replicas = request.getReplicationFactor();
-    if (replicas < 0 || replicas > Controller.REPLICATION_FACTOR_MAX) {
-      throw FlotillaException.invalid(
-          "replication_factor must be 0 to "
-              + Controller.REPLICATION_FACTOR_MAX
-              + ", was "
-              + replicas);
-    }
+    FieldChecks.zeroTo(
+        "replication_factor", request.getReplicationFactor(), Controller.REPLICATION_FACTOR_MAX);
     if (request.getRequestId().length() > REQUEST_ID_CHARS_MAX) {
       throw FlotillaException.invalid(
           "request_id must have at most " + REQUEST_ID_CHARS_MAX + " characters");

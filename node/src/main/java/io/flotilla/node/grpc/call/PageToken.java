@@ -18,11 +18,8 @@ public final class PageToken {
 
   /** The effective page size. A requested size of 0 means the default. */
   public static int size(int asked) {
-    int size = asked == 0 ? SIZE_DEFAULT : asked;
-    if (size < 1 || size > SIZE_MAX) {
-      throw FlotillaException.invalid("page_size must be 0 to " + SIZE_MAX + ", was " + asked);
-    }
-    return size;
+    FieldChecks.zeroTo("page_size", asked, SIZE_MAX);
+    return asked == 0 ? SIZE_DEFAULT : asked;
   }
 
   /** The token of the page that begins after a name. */

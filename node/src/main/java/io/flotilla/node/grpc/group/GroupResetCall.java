@@ -2,6 +2,7 @@ package io.flotilla.node.grpc.group;
 
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
+import io.flotilla.node.grpc.call.FieldChecks;
 import io.flotilla.node.grpc.read.ReadChecks;
 import io.flotilla.node.grpc.read.StartPositions;
 import io.flotilla.node.model.FlotillaException;
@@ -50,7 +51,7 @@ final class GroupResetCall {
 
   CompletableFuture<ResetGroupResponse> run(ResetGroupRequest request, CallScope scope) {
     JoinChecks.group(request.getGroup());
-    ReadChecks.topicId(request.getTopicId());
+    FieldChecks.topicId(request.getTopicId());
     ReadChecks.position(request.getTo());
     TopicInfo topic = router.topic(request.getTopic(), request.getTopicId());
     List<Integer> partitions = ReadChecks.partitions(request.getPartitionsList(), topic);

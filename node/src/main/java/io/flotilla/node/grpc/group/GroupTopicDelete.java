@@ -2,7 +2,7 @@ package io.flotilla.node.grpc.group;
 
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
-import io.flotilla.node.grpc.read.ReadChecks;
+import io.flotilla.node.grpc.call.FieldChecks;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.Router;
@@ -40,7 +40,7 @@ final class GroupTopicDelete {
   }
 
   CompletableFuture<?> run(DeleteGroupRequest request, CallScope scope) {
-    ReadChecks.topicId(request.getTopicId());
+    FieldChecks.topicId(request.getTopicId());
     TopicInfo topic = router.topic(request.getTopic(), request.getTopicId());
     CompletableFuture<GroupSnapshot> found = calls.read(request.getGroup(), false, scope);
     return request.getValidateOnly()

@@ -1,8 +1,9 @@
 package io.flotilla.node.grpc.group;
 
-import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.core.group.GroupLimits;
 import io.flotilla.node.core.group.TopicPattern;
+import io.flotilla.node.grpc.call.FieldChecks;
+import io.flotilla.node.grpc.read.ReadChecks;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.types.v1.Position;
@@ -49,13 +50,7 @@ final class JoinChecks {
     position(join.getFrom());
     range("session_timeout_ms", join.getSessionTimeoutMs(), SESSION_MS_MAX);
     range("revoke_timeout_ms", join.getRevokeTimeoutMs(), REVOKE_MS_MAX);
-    if (join.getMaxUnackedEvents() < 0 || join.getMaxUnackedEvents() > UNACKED_EVENTS_MAX) {
-      throw FlotillaException.invalid(
-          "max_unacked_events must be 0 to "
-              + UNACKED_EVENTS_MAX
-              + ", was "
-              + join.getMaxUnackedEvents());
-    }
+    FieldChecks.zeroTo("max_unacked_events", join.getMaxUnackedEvents(), UNACKED_EVENTS_MAX);
     text("instance_id", join.getInstanceId());
     text("rack", join.getRack());
     text("client_id", join.getClientId());
@@ -67,14 +62,7 @@ final class JoinChecks {
 
   private static void position(Position from) {
     switch (from.getFrom()) {
-      case START_FROM_EARLIEST, START_FROM_LATEST -> {}
-      case START_FROM_TIME -> {
-        long time = from.getTimeUnixMs();
-        if (time < 0 || time > BatchLimits.TIMESTAMP_MS_MAX) {
-          throw FlotillaException.invalid(
-              "time_unix_ms must be 0 to " + BatchLimits.TIMESTAMP_MS_MAX + ", was " + time);
-        }
-      }
+      case START_FROM_EARLIEST, START_FROM_LATEST, START_FROM_TIME -> ReadChecks.position(from);
       case START_FROM_OFFSET, START_FROM_UNSPECIFIED, UNRECOGNIZED ->
           throw FlotillaException.invalid(
               "from must say where to begin without a committed offset: START_FROM_EARLIEST,"

@@ -2,6 +2,7 @@ package io.flotilla.node.grpc.group;
 
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
+import io.flotilla.node.grpc.call.FieldChecks;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.grpc.read.ReadChecks;
 import io.flotilla.node.model.FlotillaException;
@@ -116,7 +117,7 @@ public final class OffsetCalls {
     }
     Set<String> named = new HashSet<>();
     for (OffsetCommit one : request.getOffsetsList()) {
-      ReadChecks.topicId(one.getTopicId());
+      FieldChecks.topicId(one.getTopicId());
       if (one.getOffset() < 0 || one.getGeneration() < 0 || one.getPartition() < 0) {
         throw FlotillaException.invalid(
             "offset, generation and partition must not be negative, were "
@@ -169,7 +170,7 @@ public final class OffsetCalls {
 
   CompletableFuture<FetchOffsetsResponse> fetch(FetchOffsetsRequest request, CallScope scope) {
     JoinChecks.group(request.getGroup());
-    ReadChecks.topicId(request.getTopicId());
+    FieldChecks.topicId(request.getTopicId());
     TopicInfo topic = router.topic(request.getTopic(), request.getTopicId());
     List<Integer> partitions = ReadChecks.partitions(request.getPartitionsList(), topic);
     List<PartitionId> ids =

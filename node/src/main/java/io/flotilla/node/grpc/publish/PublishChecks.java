@@ -3,6 +3,7 @@ package io.flotilla.node.grpc.publish;
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.grpc.call.FieldChecks;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Event;
@@ -28,9 +29,9 @@ final class PublishChecks {
       throw FlotillaException.invalid("first_sequence needs producer beside it");
     }
     if (request.hasFirstSequence()) {
-      sequence(request.getFirstSequence());
+      FieldChecks.notNegative("first_sequence", request.getFirstSequence());
     }
-    topicId(request.getTopicId());
+    FieldChecks.topicId(request.getTopicId());
   }
 
   /** Validates a batch. Encoded events are checked by {@link #content} instead. */
@@ -39,9 +40,9 @@ final class PublishChecks {
       throw FlotillaException.invalid("a batch needs events or an encoded batch");
     }
     if (batch.hasFirstSequence()) {
-      sequence(batch.getFirstSequence());
+      FieldChecks.notNegative("first_sequence", batch.getFirstSequence());
     }
-    topicId(batch.getTopicId());
+    FieldChecks.topicId(batch.getTopicId());
   }
 
   /**
@@ -82,22 +83,7 @@ final class PublishChecks {
       throw FlotillaException.invalid(
           "producer_id must be at least 1, was " + session.getProducerId());
     }
-    if (session.getEpoch() < 0) {
-      throw FlotillaException.invalid(
-          "the producer's epoch must not be negative, was " + session.getEpoch());
-    }
-  }
-
-  static void topicId(long topicId) {
-    if (topicId < 0) {
-      throw FlotillaException.invalid("topic_id must not be negative, was " + topicId);
-    }
-  }
-
-  private static void sequence(int sequence) {
-    if (sequence < 0) {
-      throw FlotillaException.invalid("first_sequence must not be negative, was " + sequence);
-    }
+    FieldChecks.notNegative("the producer's epoch", session.getEpoch());
   }
 
   private static void events(List<Event> events, BatchLimits limits) {

@@ -5,6 +5,7 @@ import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
+import io.flotilla.node.grpc.call.FieldChecks;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.UnaryAnswer;
 import io.flotilla.node.router.Router;
@@ -76,7 +77,7 @@ public final class ConsumerService extends ConsumerServiceGrpc.ConsumerServiceIm
   @Override
   public void listOffsets(
       ListOffsetsRequest request, StreamObserver<ListOffsetsResponse> observer) {
-    ReadChecks.topicId(request.getTopicId());
+    FieldChecks.topicId(request.getTopicId());
     ReadChecks.position(request.getPosition());
     TopicInfo topic = router.topic(request.getTopic(), request.getTopicId());
     List<Integer> partitions = ReadChecks.partitions(request.getPartitionsList(), topic);

@@ -5,6 +5,7 @@ import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.CallThreads.Alarm;
+import io.flotilla.node.grpc.call.FieldChecks;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.grpc.call.StreamCall;
@@ -117,10 +118,7 @@ final class FetchStreamCall extends StreamCall<FetchStreamResponse>
 
   private void receive(FetchStreamRequest request) {
     long more = request.getCreditBytes();
-    if (more < 0 || more > CREDIT_A_REQUEST_MAX) {
-      throw FlotillaException.invalid(
-          "credit_bytes must be 0 to " + CREDIT_A_REQUEST_MAX + ", was " + more);
-    }
+    FieldChecks.zeroTo("credit_bytes", more, CREDIT_A_REQUEST_MAX);
     if (credit + more > CREDIT_MAX) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_STREAM_LIMIT,
@@ -151,7 +149,7 @@ final class FetchStreamCall extends StreamCall<FetchStreamResponse>
             ErrorReason.ERROR_REASON_STREAM_LIMIT,
             "the stream reads " + fetches.size() + " partitions already, which is the most");
       }
-      ReadChecks.topicId(asked.getTopicId());
+      FieldChecks.topicId(asked.getTopicId());
       ReadChecks.position(asked.getFrom());
       scope.caller().demand(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, asked.getTopic());
       TopicInfo topic = router.topic(asked.getTopic(), asked.getTopicId());

@@ -2,6 +2,7 @@ package io.flotilla.node.grpc.read;
 
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.grpc.call.FieldChecks;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.PartitionOffset;
 import io.flotilla.proto.types.v1.Position;
@@ -20,22 +21,12 @@ public final class ReadChecks {
 
   private ReadChecks() {}
 
-  public static void topicId(long topicId) {
-    if (topicId < 0) {
-      throw FlotillaException.invalid("topic_id must not be negative, was " + topicId);
-    }
-  }
-
   public static void position(Position position) {
     switch (position.getFrom()) {
       case START_FROM_EARLIEST, START_FROM_LATEST, START_FROM_OFFSET -> {}
-      case START_FROM_TIME -> {
-        long time = position.getTimeUnixMs();
-        if (time < 0 || time > BatchLimits.TIMESTAMP_MS_MAX) {
-          throw FlotillaException.invalid(
-              "time_unix_ms must be 0 to " + BatchLimits.TIMESTAMP_MS_MAX + ", was " + time);
-        }
-      }
+      case START_FROM_TIME ->
+          FieldChecks.zeroTo(
+              "time_unix_ms", position.getTimeUnixMs(), BatchLimits.TIMESTAMP_MS_MAX);
       case START_FROM_UNSPECIFIED, UNRECOGNIZED ->
           throw FlotillaException.invalid(
               "the position must say from where: START_FROM_EARLIEST, START_FROM_LATEST,"
@@ -73,11 +64,8 @@ public final class ReadChecks {
   }
 
   static void subscribe(SubscribeRequest request, TopicInfo topic, List<Integer> partitions) {
-    topicId(request.getTopicId());
-    if (request.getMaxEvents() < 0) {
-      throw FlotillaException.invalid(
-          "max_events must not be negative, was " + request.getMaxEvents());
-    }
+    FieldChecks.topicId(request.getTopicId());
+    FieldChecks.notNegative("max_events", request.getMaxEvents());
     Set<Integer> resumed = new HashSet<>();
     for (PartitionOffset at : request.getResumeList()) {
       if (!partitions.contains(at.getPartition())) {
@@ -95,14 +83,8 @@ public final class ReadChecks {
   }
 
   static void fetch(FetchRequest request) {
-    topicId(request.getTopicId());
-    if (request.getMaxBytes() < 0 || request.getMaxBytes() > FETCH_BYTES_MAX) {
-      throw FlotillaException.invalid(
-          "max_bytes must be 0 to " + FETCH_BYTES_MAX + ", was " + request.getMaxBytes());
-    }
-    if (request.getMaxWaitMs() < 0 || request.getMaxWaitMs() > FETCH_WAIT_MS_MAX) {
-      throw FlotillaException.invalid(
-          "max_wait_ms must be 0 to " + FETCH_WAIT_MS_MAX + ", was " + request.getMaxWaitMs());
-    }
+    FieldChecks.topicId(request.getTopicId());
+    FieldChecks.zeroTo("max_bytes", request.getMaxBytes(), FETCH_BYTES_MAX);
+    FieldChecks.zeroTo("max_wait_ms", request.getMaxWaitMs(), FETCH_WAIT_MS_MAX);
   }
 }

@@ -1,5 +1,10 @@
 package io.flotilla.node.grpc.admin;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+import io.flotilla.node.grpc.call.Messages;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.v1.TopicSettings;
 
@@ -12,54 +17,15 @@ final class SettingDescriptions {
   private SettingDescriptions() {}
 
   static TopicSettings of(StoredTopicSettings kept) {
-    TopicSettings.Builder said = TopicSettings.newBuilder();
-    if (kept.hasRetentionMs()) {
-      said.setRetentionMs(kept.getRetentionMs());
-    }
-    if (kept.hasRetentionBytes()) {
-      said.setRetentionBytes(kept.getRetentionBytes());
-    }
-    if (kept.hasCleanup()) {
-      said.setCleanupValue(kept.getCleanupValue());
-    }
-    if (kept.hasCompactionLagMinMs()) {
-      said.setCompactionLagMinMs(kept.getCompactionLagMinMs());
-    }
-    if (kept.hasCompactionLagMaxMs()) {
-      said.setCompactionLagMaxMs(kept.getCompactionLagMaxMs());
-    }
-    if (kept.hasCompactionDirtyPercent()) {
-      said.setCompactionDirtyPercent(kept.getCompactionDirtyPercent());
-    }
-    if (kept.hasTombstoneRetentionMs()) {
-      said.setTombstoneRetentionMs(kept.getTombstoneRetentionMs());
-    }
-    return said.build();
+    return convert(kept.toByteString(), TopicSettings.parser());
   }
 
   static StoredTopicSettings kept(TopicSettings said) {
-    var kept = StoredTopicSettings.newBuilder();
-    if (said.hasRetentionMs()) {
-      kept.setRetentionMs(said.getRetentionMs());
-    }
-    if (said.hasRetentionBytes()) {
-      kept.setRetentionBytes(said.getRetentionBytes());
-    }
-    if (said.hasCleanup()) {
-      kept.setCleanupValue(said.getCleanupValue());
-    }
-    if (said.hasCompactionLagMinMs()) {
-      kept.setCompactionLagMinMs(said.getCompactionLagMinMs());
-    }
-    if (said.hasCompactionLagMaxMs()) {
-      kept.setCompactionLagMaxMs(said.getCompactionLagMaxMs());
-    }
-    if (said.hasCompactionDirtyPercent()) {
-      kept.setCompactionDirtyPercent(said.getCompactionDirtyPercent());
-    }
-    if (said.hasTombstoneRetentionMs()) {
-      kept.setTombstoneRetentionMs(said.getTombstoneRetentionMs());
-    }
-    return kept.build();
+    return convert(said.toByteString(), StoredTopicSettings.parser());
+  }
+
+  /** Drops unknown fields, so that a client cannot store a setting that nobody has checked. */
+  private static <M extends Message> M convert(ByteString settings, Parser<M> parser) {
+    return Messages.parse(DiscardUnknownFieldsParser.wrap(parser), settings, "topic settings");
   }
 }

@@ -1,8 +1,8 @@
 package io.flotilla.node.grpc.group;
 
 import com.google.common.util.concurrent.ListenableFuture;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.grpc.call.CallScope;
+import io.flotilla.node.grpc.call.Messages;
 import io.flotilla.node.grpc.call.PeerCalls;
 import io.flotilla.node.grpc.call.Retrying;
 import io.flotilla.node.model.Coordinators;
@@ -51,11 +51,7 @@ public final class GroupCalls {
   }
 
   private static ConsumerGroupOutcome outcome(ProposeGroupResponse response) {
-    try {
-      return ConsumerGroupOutcome.parseFrom(response.getOutcome());
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("unreadable outcome of a consumer group's command", e);
-    }
+    return Messages.parse(ConsumerGroupOutcome.parser(), response.getOutcome(), "an outcome");
   }
 
   /** Creates the consumer group if needed. Fails with GROUP_NOT_EMPTY while it has members. */

@@ -1,10 +1,9 @@
 package io.flotilla.node.grpc.group;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.Caller;
+import io.flotilla.node.grpc.call.Messages;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.Router;
@@ -127,7 +126,7 @@ final class GroupDescriber {
     ConsumerGroup.Builder group = builder(snapshot, state);
     Map<PartitionId, String> owners = new HashMap<>();
     for (int i = 0; i < snapshot.getMembersCount(); i++) {
-      MemberState member = parse(snapshot.getMembers(i));
+      MemberState member = Messages.parse(MemberState.parser(), snapshot.getMembers(i), "a member");
       group.addMembers(member(member, snapshot.getNodes(i), names));
       for (OwnedPartition owned : member.getOwnedList()) {
         owners.put(new PartitionId(owned.getTopicId(), owned.getPartition()), member.getMemberId());
@@ -205,18 +204,6 @@ final class GroupDescriber {
   }
 
   static ConsumerGroupState state(GroupSnapshot snapshot) {
-    try {
-      return ConsumerGroupState.parseFrom(snapshot.getState());
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a consumer group that was told cannot be read", e);
-    }
-  }
-
-  private static MemberState parse(ByteString member) {
-    try {
-      return MemberState.parseFrom(member);
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a member that was told cannot be read", e);
-    }
+    return Messages.parse(ConsumerGroupState.parser(), snapshot.getState(), "a consumer group");
   }
 }

@@ -1,6 +1,6 @@
 package io.flotilla.node.grpc.group;
 
-import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.node.grpc.call.Messages;
 import io.flotilla.proto.internal.v1.OffsetSnapshot;
 import io.flotilla.proto.state.v1.OffsetMark;
 import io.flotilla.proto.state.v1.OffsetState;
@@ -44,11 +44,7 @@ final class GroupLag {
   }
 
   static OffsetState state(OffsetSnapshot snapshot) {
-    try {
-      return OffsetState.parseFrom(snapshot.getCommittedOffset());
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a committed offset that was told cannot be read", e);
-    }
+    return Messages.parse(OffsetState.parser(), snapshot.getCommittedOffset(), "an offset");
   }
 
   private static void lag(

@@ -1,8 +1,8 @@
 package io.flotilla.node.grpc.group;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.ErrorCatalogue;
+import io.flotilla.node.grpc.call.Messages;
 import io.flotilla.node.grpc.call.PeerCalls;
 import io.flotilla.node.grpc.call.Retrying;
 import io.flotilla.node.grpc.call.StatusMapper;
@@ -136,11 +136,8 @@ public final class GroupOffsets {
     if (wire.hasFailure()) {
       return new Result(null, StatusMapper.fromFailure(wire.getFailure()));
     }
-    try {
-      return new Result(AppendOutcome.parseFrom(wire.getOutcome()), null);
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("unreadable outcome of a committed offset's command", e);
-    }
+    return new Result(
+        Messages.parse(AppendOutcome.parser(), wire.getOutcome(), "an outcome"), null);
   }
 
   /** A linearizable read of a group's committed offsets. An unreadable one has an error instead. */

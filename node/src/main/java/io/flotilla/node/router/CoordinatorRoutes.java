@@ -7,7 +7,6 @@ import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.raft.group.AddressBook;
-import io.flotilla.proto.types.v1.ErrorReason;
 import io.grpc.ManagedChannel;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -63,11 +62,7 @@ public final class CoordinatorRoutes {
 
   /** A connection to a node for a member's session. */
   public ManagedChannel sessionChannel(int node, String sessionToken) {
-    ClusterNode at = addresses.of(node);
-    if (at == null) {
-      throw new FlotillaException(
-          ErrorReason.ERROR_REASON_NODE_UNREACHABLE, "node " + node + " is not known here");
-    }
+    ClusterNode at = router.address(node);
     return channels.forSession(at.host(), at.grpcPort(), sessionToken);
   }
 

@@ -9,7 +9,6 @@ import com.google.common.util.concurrent.MoreExecutors;
 import com.google.protobuf.ByteString;
 import io.flotilla.node.controller.MetadataProposer;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.internal.v1.ProposeMetadataRequest;
 import io.flotilla.proto.internal.v1.ProposeMetadataResponse;
 import io.flotilla.proto.state.v1.MetadataCommand;
@@ -64,7 +63,8 @@ final class MetadataClient {
   private CompletableFuture<MetadataOutcome> remote(MetadataCommand command, int leader) {
     CompletableFuture<ByteString> result = new CompletableFuture<>();
     ListenableFuture<ProposeMetadataResponse> call =
-        PeerServiceGrpc.newFutureStub(router.channel(leader))
+        router
+            .peer(leader)
             .withDeadlineAfter(TRY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
             .proposeMetadata(
                 ProposeMetadataRequest.newBuilder().setCommand(command.toByteString()).build());

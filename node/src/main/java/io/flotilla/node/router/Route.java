@@ -14,6 +14,11 @@ public sealed interface Route {
   /** No responsible node is currently known. */
   record Nowhere(String why) implements Route {}
 
+  /** The id of the responsible node, given this node's id; 0 if there is none. */
+  default int nodeId(int self) {
+    return this instanceof Here ? self : this instanceof There there ? there.leader().nodeId() : 0;
+  }
+
   /**
    * The node to forward a call to. Throws NOT_LEADER, which names that node, if the call must not
    * be forwarded. Throws LEADER_UNKNOWN if there is no such node.

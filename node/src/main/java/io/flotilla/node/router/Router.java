@@ -19,6 +19,8 @@ import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.node.raft.group.RaftGroupStatus;
+import io.flotilla.proto.internal.v1.PeerServiceGrpc;
+import io.flotilla.proto.internal.v1.PeerServiceGrpc.PeerServiceFutureStub;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -279,11 +281,10 @@ public final class Router {
         : new Route.There(new Leader(node, at.host(), at.grpcPort(), term));
   }
 
-  private @Nullable RaftGroupInfo group(PartitionId id) {
-    TopicInfo topic = image().topicsById().get(id.topicId());
-    return topic == null || id.partition() >= topic.partitionCount()
-        ? null
-        : image().groups().get(topic.groups().get(id.partition()));
+  /** The Raft group that carries a partition; null if the partition is not known here. */
+  public @Nullable RaftGroupInfo group(PartitionId id) {
+    TopicInfo topic = image().topic(id.topicId());
+    return topic == null ? null : image().group(topic, id.partition());
   }
 
   /**
@@ -340,12 +341,22 @@ public final class Router {
 
   /** The shared connection to a node's client port. */
   public ManagedChannel channel(int node) {
+    ClusterNode at = address(node);
+    return channels.to(at.host(), at.grpcPort());
+  }
+
+  /** A stub for unary calls to a node's PeerService. */
+  public PeerServiceFutureStub peer(int node) {
+    return PeerServiceGrpc.newFutureStub(channel(node));
+  }
+
+  ClusterNode address(int node) {
     ClusterNode at = addresses.of(node);
     if (at == null) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_NODE_UNREACHABLE, "node " + node + " is not known here");
     }
-    return channels.to(at.host(), at.grpcPort());
+    return at;
   }
 
   /** Runs a metadata command on this node, which must lead the metadata. */

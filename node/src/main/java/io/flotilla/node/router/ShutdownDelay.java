@@ -1,18 +1,12 @@
 package io.flotilla.node.router;
 
-import com.google.common.util.concurrent.Futures;
-import com.google.common.util.concurrent.ListenableFuture;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
-import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.internal.v1.HelloRequest;
 import io.flotilla.proto.internal.v1.HelloResponse;
-import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -193,20 +187,6 @@ public final class ShutdownDelay {
   /** Queries the other nodes now, since their cached reports may predate a restart. */
   private List<HelloResponse> ask() {
     HelloRequest request = HelloRequest.getDefaultInstance(); // Works for a removed node, too.
-    List<ListenableFuture<HelloResponse>> asked = new ArrayList<>();
-    for (int node : router.image().nodes().keySet()) {
-      if (node != router.nodeId()) {
-        try {
-          asked.add(
-              PeerServiceGrpc.newFutureStub(router.channel(node))
-                  .withDeadlineAfter(ANSWER_MAX.toMillis(), TimeUnit.MILLISECONDS)
-                  .hello(request));
-        } catch (FlotillaException e) {
-          LOG.debug("could not get the status of node {}", node, e);
-        }
-      }
-    }
-    List<HelloResponse> answers = Futures.getUnchecked(Futures.successfulAsList(asked));
-    return Objects.requireNonNull(answers).stream().filter(Objects::nonNull).toList();
+    return PeerPoll.askOthers(router, ANSWER_MAX, peer -> peer.hello(request));
   }
 }

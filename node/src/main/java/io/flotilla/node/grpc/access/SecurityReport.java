@@ -10,13 +10,11 @@ import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.security.Observations;
 import io.flotilla.proto.internal.v1.DescribeProtectionRequest;
 import io.flotilla.proto.internal.v1.DescribeProtectionResponse;
-import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.v1.DescribeSecurityResponse;
 import io.flotilla.proto.v1.NodeProtection;
 import io.flotilla.proto.v1.ObservedRefusal;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,14 +54,10 @@ public record SecurityReport(NodeSecurity security, Router router, OpenStreams s
 
   /** The reports of all nodes. A node that does not respond is listed with only its id. */
   CompletableFuture<DescribeSecurityResponse> all(CallScope scope) {
-    CompletableFuture<DescribeSecurityResponse.Builder> all =
-        CompletableFuture.completedFuture(DescribeSecurityResponse.newBuilder());
-    for (int node : new TreeSet<>(router.image().nodes().keySet())) {
-      all =
-          all.thenCombine(
-              ask(node, scope.asking(ASKING_MAX)), (known, next) -> known.addNodes(next));
-    }
-    return all.thenApply(DescribeSecurityResponse.Builder::build);
+    CallScope asking = scope.asking(ASKING_MAX);
+    return PeerCalls.all(
+            router.image().nodes().keySet().stream().sorted().map(id -> ask(id, asking)).toList())
+        .thenApply(nodes -> DescribeSecurityResponse.newBuilder().addAllNodes(nodes).build());
   }
 
   private CompletableFuture<NodeProtection> ask(int node, CallScope scope) {
@@ -71,7 +65,7 @@ public record SecurityReport(NodeSecurity security, Router router, OpenStreams s
       return CompletableFuture.completedFuture(here());
     }
     return CompletableFuture.completedFuture(node)
-        .thenApply(id -> scope.toPeer(PeerServiceGrpc.newFutureStub(router.channel(id))))
+        .thenApply(id -> scope.toPeer(router.peer(id)))
         .thenCompose(
             stub ->
                 PeerCalls.future(

@@ -13,7 +13,6 @@ import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.UnaryAnswer;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.router.Recovery;
-import io.flotilla.node.router.Route;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.v1.BalanceReplicasRequest;
@@ -291,15 +290,10 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
   }
 
   private DescribeClusterResponse.Builder description(MetadataImage image) {
-    Route route = router.metadataLeader();
-    int leader =
-        route instanceof Route.Here
-            ? router.nodeId()
-            : route instanceof Route.There there ? there.leader().nodeId() : 0;
     return DescribeClusterResponse.newBuilder()
         .setClusterId(identity.get().clusterId())
         .setRevision(image.revision())
-        .setMetadataLeader(leader)
+        .setMetadataLeader(router.metadataLeader().nodeId(router.nodeId()))
         .setMetadataTerm(router.metadataGroup().term())
         .addAllMetadataVoters(router.metadataGroup().voters())
         .setTopicCount(image.topics().size())

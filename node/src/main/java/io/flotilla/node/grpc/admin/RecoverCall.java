@@ -16,7 +16,6 @@ import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.DescribeGroupsRequest;
 import io.flotilla.proto.internal.v1.DescribeGroupsResponse;
 import io.flotilla.proto.internal.v1.PartitionCopy;
-import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.internal.v1.RecoverMetadataRequest;
 import io.flotilla.proto.state.v1.GroupRecovery;
 import io.flotilla.proto.state.v1.MetadataCommand;
@@ -82,14 +81,13 @@ record RecoverCall(
     for (int node : image.nodes().keySet()) {
       asked.add(node == router.nodeId() ? done(Optional.of(recovery.copies())) : ask(node, asking));
     }
-    return CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new))
-        .thenApply(all -> asked.stream().flatMap(answer -> answer.join().stream()).toList());
+    return PeerCalls.all(asked).thenApply(all -> all.stream().flatMap(Optional::stream).toList());
   }
 
   private CompletableFuture<Optional<DescribeGroupsResponse>> ask(int node, CallScope asking) {
     return PeerCalls.future(
             asking
-                .toPeer(PeerServiceGrpc.newFutureStub(router.channel(node)))
+                .toPeer(router.peer(node))
                 .describeGroups(DescribeGroupsRequest.getDefaultInstance()))
         .handle(
             (told, thrown) -> {
@@ -133,7 +131,7 @@ record RecoverCall(
     }
     return PeerCalls.future(
         scope
-            .toPeer(PeerServiceGrpc.newFutureStub(router.channel(best.node())))
+            .toPeer(router.peer(best.node()))
             .recoverMetadata(
                 RecoverMetadataRequest.newBuilder().setRecoveries(loss.recoveries()).build()));
   }

@@ -6,10 +6,9 @@ import io.flotilla.node.grpc.call.PeerCalls;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.DescribeReplicasRequest;
 import io.flotilla.proto.internal.v1.DescribeReplicasResponse;
-import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -49,8 +48,7 @@ final class ReplicaCollector {
     for (int node : image.nodes().keySet()) {
       asked.put(node, ask(node, asking));
     }
-    return CompletableFuture.allOf(
-            new ArrayList<>(asked.values()).toArray(CompletableFuture<?>[]::new))
+    return PeerCalls.all(List.copyOf(asked.values()))
         .thenApply(
             done -> {
               Map<Integer, Told> told = new HashMap<>();
@@ -67,11 +65,8 @@ final class ReplicaCollector {
     long sentMs = self.clockMs();
     CompletableFuture<DescribeReplicasResponse> answer;
     try {
-      answer =
-          PeerCalls.future(
-              asking
-                  .toPeer(PeerServiceGrpc.newFutureStub(router.channel(node)))
-                  .describeReplicas(DescribeReplicasRequest.getDefaultInstance()));
+      var request = DescribeReplicasRequest.getDefaultInstance();
+      answer = PeerCalls.future(asking.toPeer(router.peer(node)).describeReplicas(request));
     } catch (RuntimeException e) {
       answer = CompletableFuture.failedFuture(e);
     }

@@ -6,6 +6,7 @@ import static io.flotilla.proto.types.v1.Resource.RESOURCE_GROUP;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.PageToken;
+import io.flotilla.node.grpc.call.PeerCalls;
 import io.flotilla.node.grpc.call.UnaryAnswer;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
@@ -84,8 +85,7 @@ public final class GroupAdminService extends GroupAdminServiceGrpc.GroupAdminSer
 
   private CompletableFuture<List<ConsumerGroup>> next(
       String prefix, String after, int count, CallScope scope) {
-    List<ConsumerGroup> found = new ArrayList<>();
-    CompletableFuture<Void> all = CompletableFuture.completedFuture(null);
+    List<CompletableFuture<List<GroupSnapshot>>> asked = new ArrayList<>();
     for (long i = 0; i < Coordinators.COUNT; i++) {
       ReadGroupsRequest read =
           ReadGroupsRequest.newBuilder()
@@ -94,19 +94,17 @@ public final class GroupAdminService extends GroupAdminServiceGrpc.GroupAdminSer
               .setPrefix(prefix)
               .setLimit(count)
               .build();
-      all = all.thenCombine(calls.read(read, scope), (done, groups) -> add(found, groups));
+      asked.add(calls.read(read, scope));
     }
-    return all.thenApply(
-        done ->
-            found.stream()
-                .sorted(Comparator.comparing(ConsumerGroup::getName))
-                .limit(count)
-                .toList());
-  }
-
-  private Void add(List<ConsumerGroup> found, List<GroupSnapshot> groups) {
-    groups.forEach(snapshot -> found.add(describer.brief(snapshot)));
-    return null;
+    return PeerCalls.all(asked)
+        .thenApply(
+            found ->
+                found.stream()
+                    .flatMap(List::stream)
+                    .map(describer::brief)
+                    .sorted(Comparator.comparing(ConsumerGroup::getName))
+                    .limit(count)
+                    .toList());
   }
 
   private static ListGroupsResponse page(List<ConsumerGroup> found, int size) {

@@ -8,7 +8,6 @@ import io.flotilla.node.grpc.call.Retrying;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.CoordinatorRoutes;
-import io.flotilla.node.router.Route;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc;
 import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc.CoordinatorServiceFutureStub;
@@ -106,11 +105,7 @@ public final class GroupCalls {
 
   /** The last known leader of a coordinator; 0 if unknown. */
   int leaderOf(long coordinator) {
-    Route route = routes.leaderOf(coordinator);
-    if (route instanceof Route.Here) {
-      return router.nodeId();
-    }
-    return route instanceof Route.There there ? there.leader().nodeId() : 0;
+    return routes.leaderOf(coordinator).nodeId(router.nodeId());
   }
 
   private <T> CompletableFuture<T> ask(

@@ -14,8 +14,8 @@ import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.OffsetChange;
 import io.flotilla.proto.internal.v1.OffsetResult;
 import io.flotilla.proto.internal.v1.OffsetSnapshot;
-import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.internal.v1.ReadOffsetsRequest;
+import io.flotilla.proto.internal.v1.ReadOffsetsResponse;
 import io.flotilla.proto.internal.v1.UpdateOffsetsRequest;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.OffsetCommand;
@@ -99,12 +99,12 @@ public final class GroupOffsets {
               ? CompletableFuture.failedFuture(new IllegalStateException("not asked for " + id))
               : local.update(partition, update).handle(Result::of);
         },
-        node -> ids -> there(node, ids.stream().map(byId::get).toList(), scope),
+        (node, ids) -> there(node, ids.stream().map(byId::get).toList(), scope),
         Result::isFinal,
         fault -> Result.of(null, fault));
   }
 
-  private CompletableFuture<Map<PartitionId, Result>> there(
+  private CompletableFuture<List<Result>> there(
       int node, List<OffsetUpdate> updates, CallScope scope) {
     UpdateOffsetsRequest.Builder request = UpdateOffsetsRequest.newBuilder();
     for (OffsetUpdate update : updates) {
@@ -117,19 +117,9 @@ public final class GroupOffsets {
       }
       request.addUpdates(wire);
     }
-    return PeerCalls.future(
-            scope
-                .asking(ATTEMPT_MAX)
-                .toPeer(PeerServiceGrpc.newFutureStub(router.channel(node)))
-                .updateOffsets(request.build()))
-        .thenApply(
-            response -> {
-              Map<PartitionId, Result> results = new HashMap<>();
-              for (int i = 0; i < updates.size(); i++) {
-                results.put(updates.get(i).id(), result(response.getResults(i)));
-              }
-              return results;
-            });
+    var peer = scope.asking(ATTEMPT_MAX).toPeer(router.peer(node));
+    return PeerCalls.future(peer.updateOffsets(request.build()))
+        .thenApply(all -> all.getResultsList().stream().map(GroupOffsets::result).toList());
   }
 
   private static Result result(OffsetResult wire) {
@@ -169,49 +159,36 @@ public final class GroupOffsets {
         scope,
         new ConcurrentHashMap<>(),
         (id, partition) -> local.read(partition, request),
-        node -> some -> there(node, some, request, scope),
+        (node, some) -> there(node, some, request, scope),
         snapshot -> !snapshot.hasFailure() || isDefinite(snapshot),
-        fault ->
-            OffsetSnapshot.newBuilder()
-                .setFailure(StatusMapper.toFailure(StatusMapper.refusal(fault)))
-                .build());
+        LocalOffsets::unreadable);
   }
 
   private static boolean isDefinite(OffsetSnapshot snapshot) {
     return ErrorCatalogue.retry(snapshot.getFailure().getReason()) == Retry.RETRY_NEVER;
   }
 
-  private CompletableFuture<Map<PartitionId, OffsetSnapshot>> there(
+  private CompletableFuture<List<OffsetSnapshot>> there(
       int node, List<PartitionId> ids, ReadOffsetsRequest request, CallScope scope) {
     ReadOffsetsRequest.Builder some = request.toBuilder();
     ids.forEach(id -> some.addPartitionIds(id.toLong()));
-    return PeerCalls.future(
-            scope
-                .asking(ATTEMPT_MAX)
-                .toPeer(PeerServiceGrpc.newFutureStub(router.channel(node)))
-                .readOffsets(some.build()))
-        .thenApply(
-            response -> {
-              Map<PartitionId, OffsetSnapshot> snapshots = new HashMap<>();
-              for (int i = 0; i < ids.size(); i++) {
-                snapshots.put(ids.get(i), response.getCommittedOffsets(i));
-              }
-              return snapshots;
-            });
+    var peer = scope.asking(ATTEMPT_MAX).toPeer(router.peer(node));
+    return PeerCalls.future(peer.readOffsets(some.build()))
+        .thenApply(ReadOffsetsResponse::getCommittedOffsetsList);
   }
 
   /**
    * Retries each partition until its result is final or the deadline has passed.
    *
    * @param here the request for a partition that this node leads
-   * @param there the request to another node for several partitions
+   * @param there the request to another node for several partitions; answers in their order
    */
   private <T> CompletableFuture<Map<PartitionId, T>> ask(
       Collection<PartitionId> ids,
       CallScope scope,
       Map<PartitionId, T> found,
       BiFunction<PartitionId, Partition, CompletableFuture<T>> here,
-      Function<Integer, Function<List<PartitionId>, CompletableFuture<Map<PartitionId, T>>>> there,
+      BiFunction<Integer, List<PartitionId>, CompletableFuture<List<T>>> there,
       Function<T, Boolean> isFinal,
       Function<Throwable, T> failure) {
     List<PartitionId> all = List.copyOf(ids);
@@ -236,7 +213,7 @@ public final class GroupOffsets {
       boolean direct,
       Map<PartitionId, T> found,
       BiFunction<PartitionId, Partition, CompletableFuture<T>> here,
-      Function<Integer, Function<List<PartitionId>, CompletableFuture<Map<PartitionId, T>>>> there,
+      BiFunction<Integer, List<PartitionId>, CompletableFuture<List<T>>> there,
       Function<Throwable, T> failure) {
     List<CompletableFuture<?>> asked = new ArrayList<>();
     Map<Integer, List<PartitionId>> elsewhere = new HashMap<>();
@@ -261,22 +238,21 @@ public final class GroupOffsets {
         (node, some) ->
             asked.add(
                 there
-                    .apply(node)
-                    .apply(some)
-                    .handle(
-                        (answers, fault) -> {
-                          some.forEach(
-                              id -> {
-                                T answer = answers == null ? null : answers.get(id);
-                                found.put(id, answer == null ? failure.apply(fault) : answer);
-                              });
+                    .apply(node, some)
+                    .thenAccept(answers -> putAll(found, some, answers))
+                    .exceptionally(
+                        fault -> {
+                          some.forEach(id -> found.put(id, failure.apply(fault)));
                           return null;
                         })));
     return CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new));
   }
 
-  private FlotillaException unknown(PartitionId id) {
-    return FlotillaException.notLeader(name(id) + " has no leader at the moment", null);
+  private static <T> void putAll(
+      Map<PartitionId, T> found, List<PartitionId> ids, List<T> answers) {
+    for (int i = 0; i < ids.size(); i++) {
+      found.put(ids.get(i), answers.get(i));
+    }
   }
 
   private String name(PartitionId id) {
@@ -288,7 +264,7 @@ public final class GroupOffsets {
     for (PartitionId id : asked) {
       T answer = found.get(id);
       if (answer == null || !isFinal.apply(answer)) {
-        throw unknown(id);
+        throw FlotillaException.notLeader(name(id) + " has no leader at the moment", null);
       }
     }
   }

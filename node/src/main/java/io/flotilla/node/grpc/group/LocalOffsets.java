@@ -2,6 +2,7 @@ package io.flotilla.node.grpc.group;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.core.log.TimeHit;
+import io.flotilla.node.grpc.call.PeerCalls;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
@@ -92,13 +93,8 @@ public final class LocalOffsets {
     for (var wire : request.getUpdatesList()) {
       results.add(update(wire).handle(LocalOffsets::result));
     }
-    return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            done -> {
-              UpdateOffsetsResponse.Builder response = UpdateOffsetsResponse.newBuilder();
-              results.forEach(result -> response.addResults(result.join()));
-              return response.build();
-            });
+    return PeerCalls.all(results)
+        .thenApply(all -> UpdateOffsetsResponse.newBuilder().addAllResults(all).build());
   }
 
   private CompletableFuture<AppendOutcome> update(OffsetChange wire) {
@@ -155,20 +151,16 @@ public final class LocalOffsets {
       } catch (FlotillaException e) {
         snapshot = CompletableFuture.failedFuture(e);
       }
-      snapshots.add(
-          snapshot.exceptionally(
-              fault ->
-                  OffsetSnapshot.newBuilder()
-                      .setFailure(StatusMapper.toFailure(StatusMapper.refusal(fault)))
-                      .build()));
+      snapshots.add(snapshot.exceptionally(LocalOffsets::unreadable));
     }
-    return CompletableFuture.allOf(snapshots.toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            done -> {
-              ReadOffsetsResponse.Builder response = ReadOffsetsResponse.newBuilder();
-              snapshots.forEach(snapshot -> response.addCommittedOffsets(snapshot.join()));
-              return response.build();
-            });
+    return PeerCalls.all(snapshots)
+        .thenApply(all -> ReadOffsetsResponse.newBuilder().addAllCommittedOffsets(all).build());
+  }
+
+  static OffsetSnapshot unreadable(Throwable fault) {
+    return OffsetSnapshot.newBuilder()
+        .setFailure(StatusMapper.toFailure(StatusMapper.refusal(fault)))
+        .build();
   }
 
   CompletableFuture<OffsetSnapshot> read(Partition partition, ReadOffsetsRequest request) {

@@ -7,7 +7,6 @@ import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.CoordinatorRoutes;
-import io.flotilla.node.router.Route;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc;
 import io.flotilla.proto.internal.v1.OpenSessionRequest;
@@ -93,11 +92,9 @@ final class MemberSession {
     if (closed) {
       return;
     }
-    Route route = routes.leaderOf(Coordinators.of(group));
-    if (route instanceof Route.Here) {
-      open(router.nodeId());
-    } else if (route instanceof Route.There there) {
-      open(there.leader().nodeId());
+    int leader = routes.leaderOf(Coordinators.of(group)).nodeId(router.nodeId());
+    if (leader != 0) {
+      open(leader);
     } else {
       var unused =
           routes

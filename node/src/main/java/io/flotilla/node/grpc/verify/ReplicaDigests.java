@@ -10,7 +10,6 @@ import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.internal.v1.DigestReplicaResponse;
-import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.internal.v1.RebuildReplicaRequest;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -81,7 +80,7 @@ public final class ReplicaDigests {
 
   /** Requests another node to rebuild its replica. Waits until it has received the request. */
   void tell(int node, RebuildReplicaRequest request, CallScope scope) {
-    var stub = PeerServiceGrpc.newFutureStub(router.channel(node));
+    var stub = router.peer(node);
     var unused = answered(PeerCalls.future(scope.toPeer(stub).rebuildReplica(request)));
   }
 
@@ -93,10 +92,7 @@ public final class ReplicaDigests {
     }
     try {
       return PeerCalls.future(
-          scope
-              .asking(ASKING_MAX)
-              .toPeer(PeerServiceGrpc.newFutureStub(router.channel(node)))
-              .digestReplica(request));
+          scope.asking(ASKING_MAX).toPeer(router.peer(node)).digestReplica(request));
     } catch (FlotillaException e) {
       return CompletableFuture.failedFuture(e);
     }

@@ -2,7 +2,6 @@ package io.flotilla.node.grpc.verify;
 
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
-import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.verify.ReplicaSource.Told;
 import io.flotilla.node.model.FlotillaException;
@@ -154,9 +153,7 @@ public final class Scrubber implements AutoCloseable {
    */
   private boolean scrub(PartitionId partition, ReplicaSource source) {
     try {
-      TopicInfo topic = router.image().topic(partition.topicId());
-      RaftGroupInfo group =
-          topic == null ? null : router.image().group(topic, partition.partition());
+      RaftGroupInfo group = router.group(partition);
       if (group == null) {
         return true;
       }

@@ -15,7 +15,6 @@ import io.flotilla.proto.internal.v1.FetchMetadataResponse;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Runs on a voter and serves FetchMetadata calls from {@link MetadataObserver}. It responds only
@@ -50,29 +49,15 @@ public final class MetadataFeed {
     if (replica == null) {
       throw FlotillaException.notLeader("this node does not vote on the metadata", null);
     }
-    return newerThan(request.getWait() ? request.getRevision() : -1)
+    long known = request.getWait() ? request.getRevision() : -1;
+    return new ImageWait(images, Runnable::run)
+        .until(image -> image.revision() > known, WAIT_MAX)
         .thenComposeAsync(newer -> replica.readBarrier(), executor)
         .exceptionally(
             fault -> {
               throw FlotillaException.notLeader("the metadata's leader does not answer", null);
             })
         .thenApplyAsync(confirmed -> answer(request, replica.status()), executor);
-  }
-
-  /** Completes when there is a newer revision, or after the maximum wait. */
-  private CompletableFuture<Boolean> newerThan(long revision) {
-    CompletableFuture<Boolean> newer = new CompletableFuture<>();
-    Runnable look =
-        () -> {
-          if (images.get().revision() > revision) {
-            newer.complete(true);
-          }
-        };
-    Runnable forget = images.listen(look);
-    look.run();
-    return newer
-        .completeOnTimeout(false, WAIT_MAX.toMillis(), TimeUnit.MILLISECONDS)
-        .whenComplete((done, fault) -> forget.run());
   }
 
   private synchronized FetchMetadataResponse answer( // guards the copy

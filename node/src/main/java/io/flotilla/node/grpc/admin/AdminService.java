@@ -10,6 +10,7 @@ import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.UnaryAnswer;
 import io.flotilla.node.grpc.verify.VerifyCall;
 import io.flotilla.node.model.TopicName;
+import io.flotilla.node.router.ImageWait;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.state.v1.AlterTopic;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
@@ -75,7 +76,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     this.threads = threads;
     this.streams = streams;
     this.leader = new MetadataLeaderCalls(router, threads);
-    this.images = new ImageWait(router, threads);
+    this.images = new ImageWait(router.metadataGroup().images(), threads);
     this.verifications = VerifyCall.threads();
     this.topics = new TopicCalls(router, controller, defaults, leader, images, threads);
     this.onDemand = new TopicsOnDemand(router, topics, autoCreate);

@@ -6,6 +6,7 @@ import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.router.ImageWait;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.state.v1.PreferLeader;
 import io.flotilla.proto.v1.MoveLeaderRequest;

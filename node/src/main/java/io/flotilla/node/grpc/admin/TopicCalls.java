@@ -9,6 +9,7 @@ import io.flotilla.node.grpc.call.FieldChecks;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.TopicName;
+import io.flotilla.node.router.ImageWait;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.state.v1.CreateTopic;
 import io.flotilla.proto.state.v1.DeleteTopic;

@@ -1,7 +1,6 @@
-package io.flotilla.node.grpc.admin;
+package io.flotilla.node.router;
 
 import io.flotilla.node.core.metadata.MetadataImage;
-import io.flotilla.node.router.Router;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -11,26 +10,26 @@ import java.util.function.Predicate;
 /**
  * Waits until this node's metadata image meets a condition, without blocking a thread. Thread-safe.
  */
-final class ImageWait {
+public final class ImageWait {
 
-  private final Router router;
+  private final MetadataImages images;
   private final Executor executor;
 
-  ImageWait(Router router, Executor executor) {
-    this.router = router;
+  public ImageWait(MetadataImages images, Executor executor) {
+    this.images = images;
     this.executor = executor;
   }
 
   /** Completes with true once the image meets the condition, or with false on a timeout. */
-  CompletableFuture<Boolean> until(Predicate<MetadataImage> shows, Duration atMost) {
+  public CompletableFuture<Boolean> until(Predicate<MetadataImage> shows, Duration atMost) {
     CompletableFuture<Boolean> seen = new CompletableFuture<>();
     Runnable look =
         () -> {
-          if (!seen.isDone() && shows.test(router.image())) {
+          if (!seen.isDone() && shows.test(images.get())) {
             seen.complete(true);
           }
         };
-    Runnable unregister = router.onImage(() -> executor.execute(look));
+    Runnable unregister = images.listen(() -> executor.execute(look));
     look.run();
     return seen.completeOnTimeout(false, Math.max(1, atMost.toMillis()), TimeUnit.MILLISECONDS)
         .whenComplete((found, thrown) -> unregister.run());

@@ -78,15 +78,8 @@ public final class Parsing {
     return ServerMethodDefinition.create(after, handler);
   }
 
-  private static final class Requests<Q> implements Marshaller<@Nullable Q> {
-
-    private final Marshaller<Q> marshaller;
-    private final UnaryOperator<InputStream> limit;
-
-    Requests(Marshaller<Q> marshaller, UnaryOperator<InputStream> limit) {
-      this.marshaller = marshaller;
-      this.limit = limit;
-    }
+  private record Requests<Q>(Marshaller<Q> marshaller, UnaryOperator<InputStream> limit)
+      implements Marshaller<@Nullable Q> {
 
     @Override
     public InputStream stream(@Nullable Q request) {

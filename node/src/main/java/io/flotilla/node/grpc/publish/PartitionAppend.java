@@ -28,37 +28,18 @@ import java.util.concurrent.Executor;
  * partition to the leader's node. Retriable errors that wrote nothing are retried until the call's
  * deadline. An unknown outcome is retried only when producer id and sequence make that safe.
  * Immutable.
+ *
+ * @param events the events, for forwarding to another node
+ * @param batch the same events, encoded, for appending on this node
  */
-final class PartitionAppend {
-
-  private final Router router;
-  private final TopicInfo topic;
-  private final PartitionId id;
-  private final List<Event> events;
-  private final AppendBatch batch;
-  private final CallScope scope;
-  private final Traces traces;
-
-  /**
-   * @param events the events, for forwarding to another node
-   * @param batch the same events, encoded, for appending on this node
-   */
-  PartitionAppend(
-      Router router,
-      TopicInfo topic,
-      PartitionId id,
-      List<Event> events,
-      AppendBatch batch,
-      CallScope scope,
-      Traces traces) {
-    this.router = router;
-    this.topic = topic;
-    this.id = id;
-    this.events = events;
-    this.batch = batch;
-    this.scope = scope;
-    this.traces = traces;
-  }
+record PartitionAppend(
+    Router router,
+    TopicInfo topic,
+    PartitionId id,
+    List<Event> events,
+    AppendBatch batch,
+    CallScope scope,
+    Traces traces) {
 
   /**
    * @param publish the call's trace span

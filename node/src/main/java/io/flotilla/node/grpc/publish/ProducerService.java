@@ -59,8 +59,9 @@ public final class ProducerService extends ProducerServiceGrpc.ProducerServiceIm
 
   @Override
   public void publish(PublishRequest request, StreamObserver<PublishResponse> observer) {
-    var answer = new PublishCall(router, onDemand, limits, threads, traces).run(request);
-    UnaryAnswer.answer(observer, answer, CallScope.current(), threads);
+    CallScope scope = CallScope.current();
+    var answer = new PublishCall(router, onDemand, limits, scope, threads, traces).run(request);
+    UnaryAnswer.answer(observer, answer, scope, threads);
   }
 
   @Override

@@ -30,33 +30,19 @@ import java.util.concurrent.ThreadLocalRandom;
  * appends each part on its leader. Returns the positions in the order of the request. Nothing is
  * appended unless all parts could be encoded. One instance per call.
  */
-final class PublishCall {
+record PublishCall(
+    Router router,
+    TopicsOnDemand onDemand,
+    BatchLimits limits,
+    CallScope scope,
+    Executor executor,
+    Traces traces) {
 
   /**
    * Fibonacci hashing: even requests with exactly as many events as there are partitions are spread
    * over all partitions.
    */
   private static final long SPREAD = 0x9E3779B97F4A7C15L;
-
-  private final Router router;
-  private final TopicsOnDemand onDemand;
-  private final BatchLimits limits;
-  private final Executor executor;
-  private final Traces traces;
-  private final CallScope scope = CallScope.current();
-
-  PublishCall(
-      Router router,
-      TopicsOnDemand onDemand,
-      BatchLimits limits,
-      Executor executor,
-      Traces traces) {
-    this.router = router;
-    this.onDemand = onDemand;
-    this.limits = limits;
-    this.executor = executor;
-    this.traces = traces;
-  }
 
   CompletableFuture<PublishResponse> run(PublishRequest request) {
     PublishChecks.check(request, limits);

@@ -64,8 +64,9 @@ public final class ConsumerService extends ConsumerServiceGrpc.ConsumerServiceIm
 
   @Override
   public void fetch(FetchRequest request, StreamObserver<FetchResponse> observer) {
-    var answer = new FetchCall(router, limits, positions, threads, traces).run(request);
-    UnaryAnswer.answer(observer, answer, CallScope.current(), threads);
+    CallScope scope = CallScope.current();
+    var answer = new FetchCall(router, limits, positions, scope, threads, traces).run(request);
+    UnaryAnswer.answer(observer, answer, scope, threads);
   }
 
   @Override

@@ -29,27 +29,13 @@ import java.util.concurrent.TimeUnit;
  * the log it waits for new events (long poll), without blocking a thread. The requested wait time
  * and the deadline limit the wait.
  */
-final class FetchCall {
-
-  private final Router router;
-  private final BatchLimits limits;
-  private final StartPositions positions;
-  private final Executor executor;
-  private final Traces traces;
-  private final CallScope scope = CallScope.current();
-
-  FetchCall(
-      Router router,
-      BatchLimits limits,
-      StartPositions positions,
-      Executor executor,
-      Traces traces) {
-    this.router = router;
-    this.limits = limits;
-    this.positions = positions;
-    this.executor = executor;
-    this.traces = traces;
-  }
+record FetchCall(
+    Router router,
+    BatchLimits limits,
+    StartPositions positions,
+    CallScope scope,
+    Executor executor,
+    Traces traces) {
 
   CompletableFuture<FetchResponse> run(FetchRequest request) {
     ReadChecks.fetch(request);

@@ -6,18 +6,15 @@ import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
 import io.flotilla.certs.NodeTls;
 import io.flotilla.node.config.HttpConfig;
-import io.flotilla.work.TaskThread;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.security.GeneralSecurityException;
 import java.util.Arrays;
-import java.util.concurrent.ExecutorService;
 import java.util.regex.Pattern;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,8 +31,7 @@ public final class ConsoleEndpoint implements AutoCloseable {
   private final HttpConfig config;
   private final HttpHandler console;
   private final NodeTls tls;
-  private final ExecutorService threads = RequestThreads.named("flotilla-https");
-  private @Nullable HttpsServer server;
+  private final HttpPort server = new HttpPort("flotilla-https");
 
   public ConsoleEndpoint(HttpConfig config, HttpHandler console, NodeTls tls) {
     this.config = config;
@@ -50,10 +46,7 @@ public final class ConsoleEndpoint implements AutoCloseable {
       context.init(new KeyManager[] {tls.keys()}, null, null);
       HttpsServer open = HttpsServer.create(new InetSocketAddress(config.host(), port), BACKLOG);
       open.setHttpsConfigurator(new StrongCiphers(context));
-      open.createContext("/", console);
-      open.setExecutor(threads);
-      open.start();
-      server = open;
+      server.serve(open, console);
     } catch (IOException e) {
       throw new UncheckedIOException(
           "cannot listen on http.host " + config.host() + ", http.console.port " + port, e);
@@ -65,12 +58,7 @@ public final class ConsoleEndpoint implements AutoCloseable {
 
   @Override
   public void close() {
-    HttpsServer open = server;
-    if (open != null) {
-      open.stop(0);
-    }
-    threads.shutdownNow();
-    TaskThread.end(threads, "flotilla-https");
+    server.close();
   }
 
   /**

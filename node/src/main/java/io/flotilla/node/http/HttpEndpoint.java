@@ -5,14 +5,12 @@ import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import io.flotilla.node.config.HttpConfig;
 import io.flotilla.node.security.NodeSecurity;
-import io.flotilla.work.TaskThread;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -56,8 +54,7 @@ public final class HttpEndpoint implements AutoCloseable {
   private final @Nullable HttpHandler console;
   private final NodeSecurity security;
   private final Semaphore scrapes = new Semaphore(SCRAPES_MAX);
-  private final ExecutorService threads = RequestThreads.named("flotilla-http");
-  private @Nullable HttpServer server;
+  private final HttpPort server = new HttpPort("flotilla-http");
 
   /**
    * @param notReady why the node is not ready; empty if it is ready
@@ -89,10 +86,7 @@ public final class HttpEndpoint implements AutoCloseable {
     try {
       HttpServer open =
           HttpServer.create(new InetSocketAddress(config.host(), config.port()), BACKLOG);
-      open.createContext("/", this::answer);
-      open.setExecutor(threads);
-      open.start();
-      server = open;
+      server.serve(open, this::answer);
     } catch (IOException e) {
       throw new UncheckedIOException(
           "cannot listen on http.host " + config.host() + ", http.port " + config.port(), e);
@@ -184,11 +178,6 @@ public final class HttpEndpoint implements AutoCloseable {
 
   @Override
   public void close() {
-    HttpServer open = server;
-    if (open != null) {
-      open.stop(0);
-    }
-    threads.shutdownNow();
-    TaskThread.end(threads, "flotilla-http");
+    server.close();
   }
 }

@@ -1,9 +1,8 @@
 package io.flotilla.node.grpc.access;
 
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.regex.Matcher;
@@ -65,10 +64,6 @@ final class JoinTokens {
   }
 
   static ByteString hash(ByteString secret) {
-    try {
-      return ByteString.copyFrom(MessageDigest.getInstance("SHA-256").digest(secret.toByteArray()));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-256", e);
-    }
+    return ByteString.copyFrom(Hashing.sha256().hashBytes(secret.toByteArray()).asBytes());
   }
 }

@@ -126,9 +126,7 @@ final class Permissions {
     operate(ClusterServiceGrpc.getDrainNodesMethod());
     operate(ClusterServiceGrpc.getRemoveNodeMethod());
     operate(ClusterServiceGrpc.getBalanceReplicasMethod());
-    need(
-        ClusterServiceGrpc.getListOperationsMethod(),
-        (caller, r) -> caller.demand(OPERATION_DESCRIBE, RESOURCE_CLUSTER, ""));
+    inspect(ClusterServiceGrpc.getListOperationsMethod());
     operate(ClusterServiceGrpc.getCancelOperationMethod());
     operate(ClusterServiceGrpc.getUpgradeClusterMethod());
 
@@ -136,16 +134,10 @@ final class Permissions {
     change(AccessServiceGrpc.getCreateUserMethod(), (caller, r) -> demandAccess(caller));
     change(AccessServiceGrpc.getAlterUserMethod(), Permissions::demandAlter);
     change(AccessServiceGrpc.getDeleteUserMethod(), (caller, r) -> demandAccess(caller));
-    need(
-        AccessServiceGrpc.getListUsersMethod(),
-        (caller, r) -> caller.demand(OPERATION_DESCRIBE, RESOURCE_CLUSTER, ""));
-    need(
-        AccessServiceGrpc.getCheckAccessMethod(),
-        (caller, r) -> caller.demand(OPERATION_DESCRIBE, RESOURCE_CLUSTER, ""));
+    inspect(AccessServiceGrpc.getListUsersMethod());
+    inspect(AccessServiceGrpc.getCheckAccessMethod());
 
-    need(
-        AccessServiceGrpc.getDescribeSecurityMethod(),
-        (caller, r) -> caller.demand(OPERATION_DESCRIBE, RESOURCE_CLUSTER, ""));
+    inspect(AccessServiceGrpc.getDescribeSecurityMethod());
 
     // JoinService checks join tokens, and writes the audit lines of both methods.
     need(JoinServiceGrpc.getCreateJoinTokenMethod(), (caller, r) -> caller.demandAdministrator());
@@ -217,6 +209,11 @@ final class Permissions {
   /** Registers a method that loads or changes all nodes. It needs CONFIGURE on the cluster. */
   private static <Q> void operate(MethodDescriptor<Q, ?> method) {
     change(method, (caller, r) -> caller.demand(OPERATION_CONFIGURE, RESOURCE_CLUSTER, ""));
+  }
+
+  /** Registers a method that needs DESCRIBE on the cluster. */
+  private static <Q> void inspect(MethodDescriptor<Q, ?> method) {
+    need(method, (caller, r) -> caller.demand(OPERATION_DESCRIBE, RESOURCE_CLUSTER, ""));
   }
 
   /** Registers a method that any authenticated caller may use. */

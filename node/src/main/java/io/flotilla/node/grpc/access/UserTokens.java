@@ -1,11 +1,11 @@
 package io.flotilla.node.grpc.access;
 
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.flotilla.proto.state.v1.AccessToken;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -92,10 +92,6 @@ final class UserTokens {
   }
 
   private static byte[] hash(String token) {
-    try {
-      return MessageDigest.getInstance("SHA-256").digest(token.getBytes(StandardCharsets.US_ASCII));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-256", e);
-    }
+    return Hashing.sha256().hashString(token, StandardCharsets.US_ASCII).asBytes();
   }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.node.grpc.admin;
 
+import com.google.common.collect.Comparators;
 import io.flotilla.node.controller.Controller;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
@@ -64,8 +65,7 @@ record MoveLeaderCall(
   }
 
   private Duration patience() {
-    Duration half = scope.left().dividedBy(2);
-    return half.compareTo(LEADS_WAIT_MAX) < 0 ? half : LEADS_WAIT_MAX;
+    return Comparators.min(scope.left().dividedBy(2), LEADS_WAIT_MAX);
   }
 
   private MoveLeaderResponse answer(PartitionId id, int node) {

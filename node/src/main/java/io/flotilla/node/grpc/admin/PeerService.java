@@ -200,10 +200,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
 
   /** Converts a permanent rejection to a normal outcome. Rethrows all other errors. */
   private static MetadataOutcome refusal(Throwable thrown) {
-    Throwable cause =
-        thrown instanceof CompletionException && thrown.getCause() != null
-            ? thrown.getCause()
-            : thrown;
+    Throwable cause = FlotillaException.unwrap(thrown);
     if (cause instanceof FlotillaException e
         && ErrorCatalogue.retry(e.reason()) == Retry.RETRY_NEVER) {
       return MetadataOutcome.newBuilder()

@@ -1,5 +1,6 @@
 package io.flotilla.node.grpc.admin;
 
+import com.google.common.collect.Comparators;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.Caller;
@@ -28,7 +29,7 @@ final class TopicPages {
     String prefix = request.getPrefix();
     String after = PageToken.name(request.getPageToken());
     // The smallest name that sorts after a given name is that name followed by a NUL.
-    String from = after.isEmpty() ? prefix : max(prefix, after + "\0");
+    String from = after.isEmpty() ? prefix : Comparators.max(prefix, after + "\0");
     SortedMap<String, TopicInfo> rest = image.topics().tailMap(from);
     ListTopicsResponse.Builder page = ListTopicsResponse.newBuilder();
     for (TopicInfo topic : rest.values()) {
@@ -45,9 +46,5 @@ final class TopicPages {
       page.addTopics(Descriptions.brief(topic, defaults));
     }
     return page.build();
-  }
-
-  private static String max(String one, String other) {
-    return one.compareTo(other) >= 0 ? one : other;
   }
 }

@@ -22,7 +22,7 @@ public final class ErrorCatalogue {
   /** The options of a reason. Unknown reasons are treated as INTERNAL. */
   public static ErrorSpec spec(ErrorReason reason) {
     ErrorSpec spec = SPECS.get(reason);
-    return spec != null ? spec : SPECS.getOrDefault(internal(), ErrorSpec.getDefaultInstance());
+    return spec != null ? spec : spec(ErrorReason.ERROR_REASON_INTERNAL);
   }
 
   public static Retry retry(ErrorReason reason) {
@@ -44,10 +44,6 @@ public final class ErrorCatalogue {
       }
     }
     return null;
-  }
-
-  private static ErrorReason internal() {
-    return ErrorReason.ERROR_REASON_INTERNAL;
   }
 
   private static Map<ErrorReason, ErrorSpec> read() {

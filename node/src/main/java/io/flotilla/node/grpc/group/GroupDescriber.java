@@ -11,7 +11,6 @@ import io.flotilla.proto.internal.v1.GroupSnapshot;
 import io.flotilla.proto.internal.v1.OffsetSnapshot;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.GroupEvent;
-import io.flotilla.proto.state.v1.GroupTopic;
 import io.flotilla.proto.state.v1.MemberState;
 import io.flotilla.proto.state.v1.OwnedPartition;
 import io.flotilla.proto.state.v1.PartitionRef;
@@ -157,13 +156,9 @@ final class GroupDescriber {
 
   private Map<Integer, String> names(ConsumerGroupState state) {
     Map<Integer, String> names = new HashMap<>();
-    state.getTopicsList().stream().forEach(topic -> put(names, topic));
+    state.getTopicsList().forEach(topic -> names.put(topic.getTopicId(), topic.getName()));
     router.image().topicsById().forEach((id, topic) -> names.put(id, topic.name()));
     return names;
-  }
-
-  private static void put(Map<Integer, String> names, GroupTopic topic) {
-    names.put(topic.getTopicId(), topic.getName());
   }
 
   private static GroupMember member(MemberState member, int node, Map<Integer, String> names) {

@@ -54,7 +54,7 @@ public final class ConsumerService extends ConsumerServiceGrpc.ConsumerServiceIm
     this.streams = streams;
     this.traces = traces;
     this.offsets = new Offsets(router, threads);
-    this.positions = new StartPositions(router, offsets);
+    this.positions = new StartPositions(router, threads);
   }
 
   @Override

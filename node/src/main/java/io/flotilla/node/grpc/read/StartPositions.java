@@ -31,12 +31,8 @@ public final class StartPositions {
   private final Offsets offsets;
 
   public StartPositions(Router router, Executor executor) {
-    this(router, new Offsets(router, executor));
-  }
-
-  StartPositions(Router router, Offsets offsets) {
     this.router = router;
-    this.offsets = offsets;
+    this.offsets = new Offsets(router, executor);
   }
 
   /** The position of an offset. */
@@ -47,9 +43,7 @@ public final class StartPositions {
   /** The ends of partitions, linearizable. */
   CompletableFuture<Map<Integer, Long>> ends(
       TopicInfo topic, List<Integer> partitions, CallScope scope) {
-    return offsets
-        .list(topic, partitions, LATEST, scope.asking(ASKING_MAX))
-        .thenApply(StartPositions::numbers);
+    return exact(topic, partitions, LATEST, scope);
   }
 
   /** The offset of each partition's position. */
@@ -95,9 +89,7 @@ public final class StartPositions {
       return offsets.list(topic, partitions, position, asking).thenApply(StartPositions::numbers);
     }
     // Get the end first, then look up the time. Events appended in between are at or after it.
-    return offsets
-        .list(topic, partitions, LATEST, asking)
-        .thenApply(StartPositions::numbers)
+    return ask(topic, LATEST, partitions, asking)
         .thenCompose(
             ends ->
                 offsets

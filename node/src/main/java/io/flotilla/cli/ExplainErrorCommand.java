@@ -110,7 +110,7 @@ final class ExplainErrorCommand extends Action {
         .text("REASON", Row::reason)
         .number("EXIT", Row::exitCode)
         .text("BECAUSE", Row::because)
-        .wideText("STATUS", row -> String.valueOf(row.status()))
+        .wideText("STATUS", Row::status)
         .wideText("DO", Row::hint)
         .wideText("RETRY", Row::retry);
   }

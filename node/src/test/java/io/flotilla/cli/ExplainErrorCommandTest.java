@@ -62,4 +62,12 @@ final class ExplainErrorCommandTest {
     assertThat(CommandLineRun.of("explain", "partition", "orders").err())
         .contains("\"orders\" is not TOPIC-PARTITION");
   }
+
+  @Test
+  void aReasonWithoutGrpcStatusShowsADashInTheWideTable() {
+    assertThat(CommandLineRun.of("explain", "error", "-o", "wide").out())
+        .containsPattern("(?m)^USAGE .* {2}- {2,}see its help")
+        .containsPattern("(?m)^TOPIC_NOT_FOUND .* {2}NOT_FOUND {2}")
+        .doesNotContain("  null  ");
+  }
 }

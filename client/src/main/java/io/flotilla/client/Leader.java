@@ -1,5 +1,7 @@
 package io.flotilla.client;
 
+import io.flotilla.client.internal.connection.Address;
+
 /**
  * The leader of a partition.
  *
@@ -12,6 +14,6 @@ public record Leader(int nodeId, String host, int port, long term) {
 
   /** {@code host:port}. */
   public String address() {
-    return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+    return new Address(host, port).toString();
   }
 }

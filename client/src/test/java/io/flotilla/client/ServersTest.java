@@ -171,4 +171,10 @@ class ServersTest {
       assertThat(subscriber.poll(LONG)).hasSize(1);
     }
   }
+
+  @Test
+  void anIpv6LeaderHasExactlyOnePairOfBrackets() {
+    assertThat(new Leader(1, "fd00::1", 9095, 1).address()).isEqualTo("[fd00::1]:9095");
+    assertThat(new Leader(1, "[fd00::1]", 9095, 1).address()).isEqualTo("[fd00::1]:9095");
+  }
 }

@@ -12,6 +12,7 @@ import io.flotilla.node.FlotillaNode;
 import io.flotilla.node.config.ConfigLoader;
 import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.NodeConfig;
+import io.flotilla.words.DisplayFormat;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -63,7 +64,7 @@ public final class ArchiveRun {
         FlotillaNode second = new FlotillaNode(configure(folder, 2, members), ArchiveRun::fail);
         FlotillaNode third = new FlotillaNode(configure(folder, 3, members), ArchiveRun::fail)) {
       startTogether(List.of(first, second, third));
-      String server = config.self().host() + ":" + config.self().grpcPort();
+      String server = DisplayFormat.address(config.self().host(), config.self().grpcPort());
       useOnce(server, cluster);
 
       askOnce(config.http().port());

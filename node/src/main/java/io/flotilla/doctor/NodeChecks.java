@@ -39,7 +39,7 @@ public final class NodeChecks {
   public static Finding down(ClusterDescription cluster, Map<String, @Nullable String> reached) {
     Finding.Collector found = new Finding.Collector(Check.NODE_DOWN).shownBy(DESCRIBE);
     for (NodeDescription node : cluster.nodes()) {
-      String at = node.host() + ":" + node.port();
+      String at = DisplayFormat.address(node.host(), node.port());
       if (node.state() == State.UNREACHABLE) {
         found.fail(name(node) + " at " + at + " does not answer the others");
       } else if (reached.get(at) != null) {

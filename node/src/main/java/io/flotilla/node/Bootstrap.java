@@ -14,6 +14,7 @@ import io.flotilla.proto.internal.v1.HelloResponse;
 import io.flotilla.proto.internal.v1.NodeAddress;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.retry.GrowingPause;
+import io.flotilla.words.DisplayFormat;
 import io.grpc.Status;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -171,11 +172,10 @@ final class Bootstrap {
     }
     if (isTimeToSay()) {
       LOG.warn(
-          "node {} runs already, at {}:{}: this process waits until the other one exits. Each"
+          "node {} runs already, at {}: this process waits until the other one exits. Each"
               + " node needs its own id and its own data folder",
           self.nodeId(),
-          other.getHost(),
-          other.getGrpcPort());
+          DisplayFormat.address(other.getHost(), other.getGrpcPort()));
     }
     return true;
   }
@@ -321,9 +321,7 @@ final class Bootstrap {
     if (answer.getNodeId() != node.id()) {
       throw new IllegalStateException(
           "cluster.nodes: at "
-              + node.host()
-              + ":"
-              + node.grpcPort()
+              + DisplayFormat.address(node.host(), node.grpcPort())
               + " is node "
               + answer.getNodeId()
               + ", expected node "

@@ -12,6 +12,7 @@ import io.flotilla.node.grpc.admin.NodeFacts;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.observe.LeaderChanges;
 import io.flotilla.node.raft.ratis.RatisMetrics;
+import io.flotilla.words.DisplayFormat;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
@@ -41,7 +42,7 @@ final class Consoles {
         new ConsoleOptions(
             config.id(),
             Version.get(),
-            () -> self + ":" + grpc.port(),
+            () -> DisplayFormat.address(self, grpc.port()),
             names,
             config.security().secured() // If secured, the user's permissions decide.
                 || http.console().actions()
@@ -87,8 +88,7 @@ final class Consoles {
       return "";
     }
     boolean every = http.host().equals(EVERY_ADDRESS) || http.host().equals("::");
-    String host = every ? self : http.host();
-    return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
+    return DisplayFormat.address(every ? self : http.host(), port);
   }
 
   /** Whether the host is a loopback address. */

@@ -62,6 +62,7 @@ import io.flotilla.node.store.Store;
 import io.flotilla.node.store.rocks.RocksSettings;
 import io.flotilla.node.trace.Traces;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
+import io.flotilla.words.DisplayFormat;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -295,10 +296,9 @@ public final class FlotillaNode implements AutoCloseable {
     grpc.ready(true);
     stage = Stage.SERVING;
     LOG.info(
-        "node serves node={} grpc={}:{} cluster={} ms={}",
+        "node serves node={} grpc={} cluster={} ms={}",
         config.id(),
-        config.self().host(),
-        grpc.port(),
+        DisplayFormat.address(config.self().host(), grpc.port()),
         identity.clusterId(),
         (System.nanoTime() - started) / 1_000_000);
   }

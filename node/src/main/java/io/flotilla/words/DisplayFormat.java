@@ -3,7 +3,7 @@ package io.flotilla.words;
 import java.time.Duration;
 import java.util.Locale;
 
-/** Formats numbers, times and untrusted text for display. Stateless. */
+/** Formats numbers, times, addresses and untrusted text for display. Stateless. */
 public final class DisplayFormat {
 
   private DisplayFormat() {}
@@ -35,6 +35,12 @@ public final class DisplayFormat {
       unit++;
     }
     return String.format(Locale.ROOT, "%.1f %ciB", value, "KMGT".charAt(unit));
+  }
+
+  /** {@code host:9095}, {@code [::1]:9095}. An IPv6 host may come with or without brackets. */
+  public static String address(String host, int port) {
+    boolean bareIpv6 = host.contains(":") && !host.startsWith("[");
+    return (bareIpv6 ? "[" + host + "]" : host) + ":" + port;
   }
 
   /** {@code 850 ms}, {@code 4.2 s}. */

@@ -24,6 +24,7 @@ class ConsolesTest {
     assertThat(address("0.0.0.0", 9096, true)).isEqualTo("node-1.example:9096");
     assertThat(address("::", 9096, true)).isEqualTo("node-1.example:9096");
     assertThat(address("::1", 9096, true)).isEqualTo("[::1]:9096");
+    assertThat(address("[::1]", 9096, true)).isEqualTo("[::1]:9096");
   }
 
   @Test

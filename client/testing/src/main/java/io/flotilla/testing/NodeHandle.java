@@ -3,6 +3,7 @@ package io.flotilla.testing;
 import io.flotilla.node.FlotillaNode;
 import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.NodeConfig;
+import io.flotilla.words.DisplayFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +30,7 @@ public final class NodeHandle {
   /** Its address, {@code host:port}. */
   public String server() {
     ClusterNode self = config.self();
-    return self.host() + ":" + self.grpcPort();
+    return DisplayFormat.address(self.host(), self.grpcPort());
   }
 
   /** Whether it was started, and neither stopped nor killed since. */

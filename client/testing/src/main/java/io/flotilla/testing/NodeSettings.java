@@ -15,6 +15,7 @@ import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.config.SecurityConfig;
 import io.flotilla.node.config.TopicConfig;
 import io.flotilla.node.config.TracingConfig;
+import io.flotilla.words.DisplayFormat;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,7 +35,7 @@ final class NodeSettings {
   /** One without a saved login: the clients of the program under test would use that. */
   private static int clientPort() {
     int port = FreePorts.take();
-    return SavedLogin.find(System.getenv(), List.of(HOST + ":" + port)) == null
+    return SavedLogin.find(System.getenv(), List.of(DisplayFormat.address(HOST, port))) == null
         ? port
         : clientPort();
   }

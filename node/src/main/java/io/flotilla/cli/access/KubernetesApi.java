@@ -2,6 +2,7 @@ package io.flotilla.cli.access;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.flotilla.words.DisplayFormat;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -35,8 +36,8 @@ record KubernetesApi(String server, Path account) {
     if (host.isEmpty()) {
       throw new IOException("this is no pod: KUBERNETES_SERVICE_HOST is not set");
     }
-    String port = environment.getOrDefault("KUBERNETES_SERVICE_PORT", "443");
-    return new KubernetesApi((host.contains(":") ? "[" + host + "]" : host) + ":" + port, account);
+    int port = Integer.parseInt(environment.getOrDefault("KUBERNETES_SERVICE_PORT", "443"));
+    return new KubernetesApi(DisplayFormat.address(host, port), account);
   }
 
   /** Returns false if a secret with this name exists. Only one concurrent caller succeeds. */

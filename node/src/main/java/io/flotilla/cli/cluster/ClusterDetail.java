@@ -6,6 +6,7 @@ import io.flotilla.client.NodeDescription;
 import io.flotilla.client.NodeDescription.DiskState;
 import io.flotilla.client.ReplicaDescription;
 import io.flotilla.client.ReplicaDescription.Role;
+import io.flotilla.words.DisplayFormat;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -79,11 +80,10 @@ record ClusterDetail(
   }
 
   private static NodeRow node(NodeDescription node) {
-    String host = node.host().indexOf(':') >= 0 ? "[" + node.host() + "]" : node.host();
     boolean silent = node.diskState() == DiskState.UNKNOWN;
     return new NodeRow(
         node.nodeId(),
-        host + ":" + node.port(),
+        DisplayFormat.address(node.host(), node.port()),
         node.state().name().toLowerCase(Locale.ROOT),
         node.draining(),
         node.observer(),

@@ -7,6 +7,7 @@ import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.words.DisplayFormat;
 import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -44,7 +45,7 @@ final class NodeTokenCommand extends ClusterAction {
     // Use a node's advertised address, because the one given to this command is often localhost.
     String join =
         client.admin().describeCluster(false).nodes().stream()
-            .map(node -> node.host() + ":" + node.port())
+            .map(node -> DisplayFormat.address(node.host(), node.port()))
             .collect(Collectors.joining(","));
     printer.one(new Answer(client.access().createJoinToken(), join), NodeTokenCommand::text);
     return ExitCode.DONE;

@@ -10,6 +10,7 @@ import io.flotilla.client.ServerAttempt;
 import io.flotilla.client.ServerAttempt.Reached;
 import io.flotilla.doctor.Evidence;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.words.DisplayFormat;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -57,7 +58,7 @@ final class Examination {
     Map<String, @Nullable String> nodes = new LinkedHashMap<>();
     if (withAddresses) {
       for (NodeDescription node : cluster.nodes()) {
-        String at = node.host() + ":" + node.port();
+        String at = DisplayFormat.address(node.host(), node.port());
         nodes.put(at, servers.containsKey(at) ? servers.get(at) : problem(at));
       }
     }

@@ -17,6 +17,7 @@ import io.flotilla.doctor.Finding;
 import io.flotilla.doctor.NodeChecks;
 import io.flotilla.doctor.ReplicaChecks;
 import io.flotilla.doctor.Verdict;
+import io.flotilla.words.DisplayFormat;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -243,9 +244,7 @@ final class PartitionDiagnoser {
     return "node "
         + node.nodeId()
         + " at "
-        + node.host()
-        + ":"
-        + node.port()
+        + DisplayFormat.address(node.host(), node.port())
         + (silent == null ? "" : " for " + GroupText.span(silent));
   }
 
@@ -300,7 +299,7 @@ final class PartitionDiagnoser {
     Duration silent = holder == null ? null : holder.silent();
     return new ReplicaRow(
         node,
-        holder == null ? Text.NONE : holder.host() + ":" + holder.port(),
+        holder == null ? Text.NONE : DisplayFormat.address(holder.host(), holder.port()),
         role.name().toLowerCase(Locale.ROOT),
         silent == null ? null : (Long) silent.toMillis(),
         said == null ? null : (Long) said.highWatermark(),

@@ -1,6 +1,7 @@
 package io.flotilla.cli.local;
 
 import io.flotilla.cli.output.Doc;
+import io.flotilla.words.DisplayFormat;
 
 /** Where a node of a local cluster listens. */
 @Doc("A node of a local cluster.")
@@ -16,13 +17,14 @@ public record NodeAddresses(
 
   /** {@code host:port} for clients. */
   public String address() {
-    return host + ":" + grpcPort;
+    return DisplayFormat.address(host, grpcPort);
   }
 
   /** The URL of the node's console; empty if it has none. */
   String console(boolean secured) {
     int port = secured ? consolePort : httpPort;
-    return port == 0 ? "" : (secured ? "https://" : "http://") + host + ":" + port + "/";
+    String scheme = secured ? "https://" : "http://";
+    return port == 0 ? "" : scheme + DisplayFormat.address(host, port) + "/";
   }
 
   /** The node as a member in a node's configuration. */

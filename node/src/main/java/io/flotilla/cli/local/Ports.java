@@ -1,6 +1,7 @@
 package io.flotilla.cli.local;
 
 import io.flotilla.cli.error.CliException;
+import io.flotilla.words.DisplayFormat;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -81,7 +82,7 @@ final class Ports {
     } catch (IOException taken) {
       throw CliException.local(
           "cannot start node " + place.id() + ": port " + port + " is taken",
-          "another process listens at " + place.host() + ":" + port,
+          "another process listens at " + DisplayFormat.address(place.host(), port),
           remedy);
     }
   }

@@ -10,6 +10,7 @@ import io.flotilla.sampler.GroupSample;
 import io.flotilla.sampler.GroupSampler;
 import io.flotilla.sampler.PartitionSample;
 import io.flotilla.sampler.TopicSample;
+import io.flotilla.words.DisplayFormat;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -104,10 +105,9 @@ record TopSample(
   }
 
   private static NodeRow node(NodeDescription node, ClusterSample sample) {
-    String host = node.host().indexOf(':') >= 0 ? "[" + node.host() + "]" : node.host();
     return new NodeRow(
         node.nodeId(),
-        host + ":" + node.port(),
+        DisplayFormat.address(node.host(), node.port()),
         node.state().name().toLowerCase(Locale.ROOT),
         node.leaderCount(),
         node.replicaCount(),

@@ -2,6 +2,7 @@ package io.flotilla.console.page;
 
 import io.flotilla.client.NodeDescription;
 import io.flotilla.sampler.ClusterSample;
+import io.flotilla.words.DisplayFormat;
 import java.util.List;
 import java.util.Locale;
 
@@ -28,7 +29,7 @@ record NodeRow(
   private static NodeRow of(NodeDescription node, ClusterSample sample) {
     return new NodeRow(
         node.nodeId(),
-        node.host() + ":" + node.port(),
+        DisplayFormat.address(node.host(), node.port()),
         ClusterSample.up(node),
         node.draining(),
         node.observer(),

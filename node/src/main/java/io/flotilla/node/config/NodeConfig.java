@@ -1,5 +1,6 @@
 package io.flotilla.node.config;
 
+import io.flotilla.words.DisplayFormat;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -104,8 +105,8 @@ public record NodeConfig(
       if (!seen.add(node.id())) {
         faults.add("cluster.nodes: id " + node.id() + " occurs twice");
       }
-      if (!seen.add(node.host() + ":" + node.grpcPort())
-          || !seen.add(node.host() + ":" + node.raftPort())) {
+      if (!seen.add(DisplayFormat.address(node.host(), node.grpcPort()))
+          || !seen.add(DisplayFormat.address(node.host(), node.raftPort()))) {
         faults.add("cluster.nodes: node " + node.id() + " uses an address that is taken");
       }
     }

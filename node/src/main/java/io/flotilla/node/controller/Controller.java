@@ -30,6 +30,7 @@ import io.flotilla.proto.state.v1.RaiseFeatureLevel;
 import io.flotilla.proto.state.v1.RegisterNode;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.words.DisplayFormat;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -204,9 +205,7 @@ public final class Controller {
           "node "
               + known.nodeId()
               + " runs already, at "
-              + known.host()
-              + ":"
-              + known.grpcPort()
+              + DisplayFormat.address(known.host(), known.grpcPort())
               + ": leave out node.id, and the cluster gives one");
     }
   }

@@ -6,6 +6,7 @@ import com.sun.net.httpserver.HttpsParameters;
 import com.sun.net.httpserver.HttpsServer;
 import io.flotilla.certs.NodeTls;
 import io.flotilla.node.config.HttpConfig;
+import io.flotilla.words.DisplayFormat;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -53,7 +54,8 @@ public final class ConsoleEndpoint implements AutoCloseable {
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this Java has no TLS", e);
     }
-    LOG.info("listening for HTTPS (console) address={}:{}", config.host(), port);
+    LOG.info(
+        "listening for HTTPS (console) address={}", DisplayFormat.address(config.host(), port));
   }
 
   @Override

@@ -5,6 +5,7 @@ import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
 import io.flotilla.node.config.HttpConfig;
 import io.flotilla.node.security.NodeSecurity;
+import io.flotilla.words.DisplayFormat;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
@@ -91,7 +92,7 @@ public final class HttpEndpoint implements AutoCloseable {
       throw new UncheckedIOException(
           "cannot listen on http.host " + config.host() + ", http.port " + config.port(), e);
     }
-    LOG.info("listening for HTTP address={}:{}", config.host(), config.port());
+    LOG.info("listening for HTTP address={}", DisplayFormat.address(config.host(), config.port()));
   }
 
   private void answer(HttpExchange exchange) throws IOException {

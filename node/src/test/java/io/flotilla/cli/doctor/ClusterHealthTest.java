@@ -100,4 +100,30 @@ final class ClusterHealthTest {
     assertThat(health.message()).contains("h:9001: nobody accepts a connection");
     assertThat(Health.failed("too late").problems()).hasSize(1);
   }
+
+  @Test
+  void anIpv6NodeIsNamedWithBrackets() {
+    for (String host : List.of("fd00::2", "[fd00::2]")) {
+      NodeDescription down =
+          new NodeDescription(
+              2,
+              host,
+              9002,
+              State.UNREACHABLE,
+              "i",
+              "1",
+              "",
+              1,
+              1,
+              DiskState.UNKNOWN,
+              0,
+              0,
+              null,
+              null,
+              false,
+              false);
+      assertThat(health(List.of(ONE, down), Role.FOLLOWER, null).text())
+          .anyMatch(line -> line.contains("[fd00::2]:9002"));
+    }
+  }
 }

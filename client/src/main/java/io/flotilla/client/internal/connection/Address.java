@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * Host and port of a server. Immutable.
  *
- * @param host a name or an IP address, IPv6 without brackets
+ * @param host a name or an IP address; a node may advertise an IPv6 address with brackets
  * @param port 1 to 65535
  */
 public record Address(String host, int port) {
@@ -49,6 +49,7 @@ public record Address(String host, int port) {
 
   @Override
   public String toString() {
-    return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+    boolean bareIpv6 = host.contains(":") && !host.startsWith("[");
+    return (bareIpv6 ? "[" + host + "]" : host) + ":" + port;
   }
 }

@@ -6,14 +6,12 @@ import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
 import io.flotilla.client.FlotillaClient;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
  * {@code flotilla bench end-to-end}: publishes at a fixed rate (open loop) while a reader follows
  * the topic.
  */
-@Command
 @Examples(
     value = {
       "flotilla bench end-to-end",

@@ -29,14 +29,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
  * {@code flotilla bench failover}: kills nodes of its own temporary cluster, never of the user's
  * cluster.
  */
-@Command
 @Examples(
     value = {"flotilla bench failover", "flotilla bench failover --kills 20 --nodes 5 -o json"},
     seeAlso = {"flotilla demo", "flotilla bench end-to-end"})

@@ -5,10 +5,8 @@ import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
 import io.flotilla.client.FlotillaClient;
-import picocli.CommandLine.Command;
 
 /** {@code flotilla bench latency}: one producer, one event in flight. */
-@Command
 @Examples(
     value = {"flotilla bench latency", "flotilla bench latency --size 100 --duration 30s -o json"},
     seeAlso = {"flotilla bench publish", "flotilla bench end-to-end"})

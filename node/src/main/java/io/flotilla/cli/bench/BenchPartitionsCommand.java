@@ -18,11 +18,9 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code flotilla bench partitions}: creates its own topics, and deletes them afterwards. */
-@Command
 @Examples(
     value = {
       "flotilla bench partitions --count 20",

@@ -6,11 +6,9 @@ import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
 import io.flotilla.client.FlotillaClient;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code flotilla bench publish}. */
-@Command
 @Examples(
     value = {
       "flotilla bench publish --linger 5ms",

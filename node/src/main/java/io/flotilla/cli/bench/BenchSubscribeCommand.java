@@ -22,11 +22,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code flotilla bench subscribe}: reads the stored events of a topic. */
-@Command
 @Examples(
     value = {"flotilla bench subscribe", "flotilla bench subscribe --readers 3 --rounds 5 -o json"},
     seeAlso = {"flotilla bench publish", "flotilla bench end-to-end"})

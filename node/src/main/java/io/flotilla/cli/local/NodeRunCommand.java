@@ -15,14 +15,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
  * {@code flotilla node run}: runs one node in this process, or only checks its configuration. The
  * node's class is loaded by name, so that other commands never load node classes.
  */
-@Command
 @Examples(
     value = {
       "FLOTILLA_JAVA_OPTS=-Xmx4g flotilla node --config /etc/flotilla/node.yaml",

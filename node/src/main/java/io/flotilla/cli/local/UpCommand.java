@@ -18,11 +18,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code flotilla up}: runs a cluster on this machine until Ctrl-C. */
-@Command
 @Examples(
     value = {"flotilla up --dev", "flotilla up", "flotilla up --dir ./flotilla-data --node 4"},
     seeAlso = {"flotilla cluster describe", "flotilla node", "flotilla demo"})

@@ -1,9 +1,7 @@
 package io.flotilla.cli.local;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Text;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -39,18 +37,6 @@ record NodeAnswer(
       @Doc("How many Raft groups the node may hold.") int groupsMax,
       @Doc("Files that the store keeps open.") int openFilesMax) {
 
-    private static Memory of(JsonNode plan) {
-      return new Memory(
-          plan.path("totalBytes").asLong(),
-          plan.path("heapBytes").asLong(),
-          plan.path("directBytes").asLong(),
-          plan.path("storeBytes").asLong(),
-          plan.path("writeBufferBytes").asLong(),
-          plan.path("raftCacheBytes").asLong(),
-          plan.path("groupsMax").asInt(),
-          plan.path("openFilesMax").asInt());
-    }
-
     private String text() {
       return "%s: heap %s (Raft's entries %s), direct %s for %d groups"
               .formatted(
@@ -62,34 +48,6 @@ record NodeAnswer(
           + ", store %s (unflushed %s, %d files)"
               .formatted(Text.bytes(storeBytes), Text.bytes(writeBufferBytes), openFilesMax);
     }
-  }
-
-  static NodeAnswer of(Path config, JsonNode found) {
-    List<Given> settings = new ArrayList<>();
-    found
-        .path("settings")
-        .forEach(
-            one ->
-                settings.add(
-                    new Given(
-                        one.path("key").asText(),
-                        one.path("value").asText(),
-                        one.path("origin").asText())));
-    return new NodeAnswer(
-        config.toString(),
-        found.path("node").asInt(),
-        found.path("dir").asText(),
-        found.path("rack").asText(),
-        texts(found.path("nodes")),
-        settings,
-        Memory.of(found.path("memory")),
-        texts(found.path("warnings")));
-  }
-
-  private static List<String> texts(JsonNode list) {
-    List<String> texts = new ArrayList<>();
-    list.forEach(one -> texts.add(one.asText()));
-    return texts;
   }
 
   /** Omits settings that have their default value. */

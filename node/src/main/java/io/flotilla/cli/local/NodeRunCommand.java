@@ -1,7 +1,7 @@
 package io.flotilla.cli.local;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.CliException;
@@ -116,7 +116,8 @@ public final class NodeRunCommand extends Action {
             new Class<?>[] {Path.class, Map.class},
             file,
             printer.terminal().environment());
-    JsonNode json = new ObjectMapper().readTree(String.valueOf(found));
+    ObjectMapper mapper = new ObjectMapper();
+    ObjectNode json = mapper.readValue(String.valueOf(found), ObjectNode.class);
     if (json.has("faults")) {
       List<String> faults = new ArrayList<>();
       json.get("faults").forEach(fault -> faults.add(fault.asText()));
@@ -125,7 +126,8 @@ public final class NodeRunCommand extends Action {
           String.join("; ", faults),
           "correct what is named there, then check it again; nothing was started");
     }
-    printer.one(NodeAnswer.of(file, json), NodeAnswer::text);
+    json.put("config", file.toString());
+    printer.one(mapper.treeToValue(json, NodeAnswer.class), NodeAnswer::text);
     return ExitCode.DONE;
   }
 

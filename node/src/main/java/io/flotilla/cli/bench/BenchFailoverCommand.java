@@ -1,5 +1,6 @@
 package io.flotilla.cli.bench;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.command.LibraryLogs;
@@ -141,13 +142,13 @@ public final class BenchFailoverCommand extends Action {
             new LoadGenerator(
                 client::producer, plan, (n, due) -> LatencyReader.stamped(TICK, due))) {
       load.start();
-      Await.pass(BEFORE);
+      Uninterruptibles.sleepUninterruptibly(BEFORE);
       leader = leader(client);
       load.times();
       load.longestGapNanos();
       reader.longestGapNanos();
       cluster.process(leader).kill();
-      Await.pass(AFTER);
+      Uninterruptibles.sleepUninterruptibly(AFTER);
       reader.demandReading();
       figures =
           new KillFigures(

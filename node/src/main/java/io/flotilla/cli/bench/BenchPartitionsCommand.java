@@ -1,5 +1,6 @@
 package io.flotilla.cli.bench;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.command.DurationConverter;
 import io.flotilla.cli.command.Examples;
@@ -138,7 +139,7 @@ public final class BenchPartitionsCommand extends ClusterAction {
       return null;
     }
     Processes.Meter meter = nodes.meter();
-    Await.pass(rest);
+    Uninterruptibles.sleepUninterruptibly(rest);
     return meter.cost(0);
   }
 

@@ -1,6 +1,6 @@
 package io.flotilla.cli.bench;
 
-import io.flotilla.cli.local.Await;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClientException;
@@ -88,7 +88,7 @@ public final class Measurement {
       long events = load.acknowledged();
       long bytes = load.bytes();
       long begun = System.nanoTime();
-      Await.pass(Duration.ofNanos(Math.min(left, SECOND.toNanos())));
+      Uninterruptibles.sleepUninterruptibly(Duration.ofNanos(Math.min(left, SECOND.toNanos())));
       double seconds = (System.nanoTime() - begun) / 1e9;
       if (terminal.errIsLive()) {
         terminal.progress(

@@ -1,5 +1,6 @@
 package io.flotilla.cli.demo;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.flotilla.cli.local.Await;
 import io.flotilla.cli.local.ClusterFolder;
 import io.flotilla.cli.local.LocalCluster;
@@ -113,7 +114,7 @@ final class DemoSteps {
     toTell.set(EVENTS_TOLD_AT_ONCE);
     say("publishing 200 notifications a second; a subscriber follows:");
     int partition = publisher.start().get(ELECTION_LIMIT.toSeconds(), TimeUnit.SECONDS).partition();
-    Await.pass(ACT);
+    Uninterruptibles.sleepUninterruptibly(ACT);
     Leader before = leaderOf(partition);
     NodeAddresses victim = folder.node(before.nodeId());
     long acknowledgedBefore = ledger.acknowledgedEvents();
@@ -127,7 +128,7 @@ final class DemoSteps {
     cluster.process(victim.id()).kill();
     awaitNewLeader(partition, before);
     toTell.set(EVENTS_TOLD_AT_ONCE);
-    Await.pass(ACT);
+    Uninterruptibles.sleepUninterruptibly(ACT);
     say(
         "two of three nodes went on: "
             + Text.count(ledger.acknowledgedEvents() - acknowledgedBefore)
@@ -137,7 +138,7 @@ final class DemoSteps {
     say("started node " + victim.id() + " again, pid " + again.pid() + "; publishing goes on");
     awaitCaughtUp(victim);
     toTell.set(EVENTS_TOLD_AT_ONCE);
-    Await.pass(ACT);
+    Uninterruptibles.sleepUninterruptibly(ACT);
     if (publisher.failed() > 0) {
       say("note: " + Text.count(publisher.failed(), "event") + " could not be published");
     }

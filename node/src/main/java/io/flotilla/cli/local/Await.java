@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** Waits for a condition of a local cluster, with a timeout, or for a duration. Stateless. */
+/** Waits for a condition of a local cluster, with a timeout. Stateless. */
 public final class Await {
 
   private static final long LOOK_AGAIN_NANOS = 100_000_000L;
@@ -31,13 +31,5 @@ public final class Await {
         "waited in vain until " + what,
         "it did not come to pass within " + limit.toSeconds() + " s" + last,
         "look at the logs of the nodes in the folder named above");
-  }
-
-  /** Sleeps for the duration. */
-  public static void pass(Duration time) {
-    long deadline = System.nanoTime() + time.toNanos();
-    for (long left = time.toNanos(); left > 0; left = deadline - System.nanoTime()) {
-      LockSupport.parkNanos(left);
-    }
   }
 }

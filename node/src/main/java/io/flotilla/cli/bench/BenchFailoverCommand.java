@@ -87,12 +87,7 @@ public final class BenchFailoverCommand extends Action {
     ClusterFolder folder = ClusterFolder.create(temporary, nodes, 0);
     List<KillFigures> figures;
     try (LocalCluster cluster = new LocalCluster(folder, printer.terminal().environment());
-        FlotillaClient client =
-            FlotillaClient.builder(folder.servers())
-                .useSavedLogin(false)
-                .requestTimeout(ASK_TIMEOUT)
-                .connectTimeout(Duration.ZERO)
-                .build()) {
+        FlotillaClient client = folder.client(ASK_TIMEOUT)) {
       figures = measure(cluster, folder, client, printer);
     } catch (FlotillaClientException e) {
       printer.terminal().note(KEPT + temporary);

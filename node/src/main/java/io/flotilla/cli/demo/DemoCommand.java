@@ -53,12 +53,7 @@ public final class DemoCommand extends Action {
 
   private static DemoAnswer play(ClusterFolder folder, Printer printer) throws Exception {
     try (LocalCluster cluster = new LocalCluster(folder, printer.terminal().environment());
-        FlotillaClient client =
-            FlotillaClient.builder(folder.servers())
-                .useSavedLogin(false)
-                .requestTimeout(ASK_TIMEOUT)
-                .connectTimeout(Duration.ZERO)
-                .build()) {
+        FlotillaClient client = folder.client(ASK_TIMEOUT)) {
       return new DemoSteps(folder, cluster, client, printer).run();
     }
   }

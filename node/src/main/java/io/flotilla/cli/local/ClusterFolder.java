@@ -10,12 +10,14 @@ import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Json;
 import io.flotilla.cli.settings.Logins;
+import io.flotilla.client.FlotillaClient;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -243,6 +245,15 @@ public final class ClusterFolder {
   /** All client addresses, for {@code --server}. */
   public String servers() {
     return nodes.stream().map(NodeAddresses::address).collect(Collectors.joining(","));
+  }
+
+  /** A client of an unsecured cluster. Its calls fail at once while no node can be reached. */
+  public FlotillaClient client(Duration requestTimeout) {
+    return FlotillaClient.builder(servers())
+        .useSavedLogin(false)
+        .requestTimeout(requestTimeout)
+        .connectTimeout(Duration.ZERO)
+        .build();
   }
 
   /** The folder of a node. */

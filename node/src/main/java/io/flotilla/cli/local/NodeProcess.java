@@ -23,13 +23,11 @@ public final class NodeProcess {
   private static final int LOG_TAIL_LINES = 12;
 
   private final NodeAddresses place;
-  private final Path folder;
   private final Path log;
   private final Process process;
 
-  private NodeProcess(NodeAddresses place, Path folder, Path log, Process process) {
+  private NodeProcess(NodeAddresses place, Path log, Process process) {
     this.place = place;
-    this.folder = folder;
     this.log = log;
     this.process = process;
   }
@@ -54,7 +52,7 @@ public final class NodeProcess {
     Logins.NODE_FILES.forEach(builder.environment()::remove);
     Process process = builder.start();
     process.getOutputStream().close();
-    NodeProcess node = new NodeProcess(place, cluster.folder(place), log, process);
+    NodeProcess node = new NodeProcess(place, log, process);
     Files.writeString(cluster.pid(place), process.pid() + " " + started(process.toHandle()) + "\n");
     return node;
   }
@@ -90,10 +88,6 @@ public final class NodeProcess {
 
   public NodeAddresses place() {
     return place;
-  }
-
-  public Path folder() {
-    return folder;
   }
 
   public long pid() {

@@ -32,7 +32,7 @@ final class Ports {
   /** Assigns ports to nodes, starting at a base port. Base 0 uses any free ports. */
   static List<NodeAddresses> choose(int nodes, int base) {
     if (base == 0) {
-      return free(nodes);
+      return free(1, nodes);
     }
     List<NodeAddresses> places = new ArrayList<>();
     for (int id = 1; id <= nodes; id++) {
@@ -51,9 +51,7 @@ final class Ports {
       demandFree(place, "");
       return place;
     } catch (CliException taken) {
-      NodeAddresses free = free(1).get(0);
-      return new NodeAddresses(
-          id, free.host(), free.grpcPort(), free.httpPort(), free.raftPort(), free.consolePort());
+      return free(id, id).get(0);
     }
   }
 
@@ -75,10 +73,8 @@ final class Ports {
   }
 
   private static void demandFree(NodeAddresses place, int port, String remedy) {
-    try (ServerSocket socket = bind(port)) {
-      if (!socket.isBound()) {
-        throw new IOException("not bound");
-      }
+    try {
+      bind(port).close();
     } catch (IOException taken) {
       throw CliException.local(
           "cannot start node " + place.id() + ": port " + port + " is taken",
@@ -88,18 +84,15 @@ final class Ports {
   }
 
   /** Finds free ports. Holds all of them open at the same time, so that none is returned twice. */
-  private static List<NodeAddresses> free(int nodes) {
+  private static List<NodeAddresses> free(int firstId, int lastId) {
     List<ServerSocket> held = new ArrayList<>();
     try {
-      for (int i = 0; i < 4 * nodes; i++) {
-        held.add(bind(0));
-      }
       List<NodeAddresses> places = new ArrayList<>();
-      for (int id = 1; id <= nodes; id++) {
-        int grpc = held.get(4 * id - 4).getLocalPort();
-        int http = held.get(4 * id - 3).getLocalPort();
-        int raft = held.get(4 * id - 2).getLocalPort();
-        int console = held.get(4 * id - 1).getLocalPort();
+      for (int id = firstId; id <= lastId; id++) {
+        int grpc = hold(held);
+        int http = hold(held);
+        int raft = hold(held);
+        int console = hold(held);
         places.add(new NodeAddresses(id, NodeAddresses.LOOPBACK, grpc, http, raft, console));
       }
       return places;
@@ -109,6 +102,12 @@ final class Ports {
     } finally {
       held.forEach(Ports::close);
     }
+  }
+
+  private static int hold(List<ServerSocket> held) throws IOException {
+    ServerSocket socket = bind(0);
+    held.add(socket);
+    return socket.getLocalPort();
   }
 
   private static ServerSocket bind(int port) throws IOException {

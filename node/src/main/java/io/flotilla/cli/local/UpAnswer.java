@@ -26,7 +26,7 @@ record UpAnswer(
           node.pid(),
           node.place().address(),
           node.place().console(cluster.isSecured()),
-          node.folder().toString());
+          cluster.folder(node.place()).toString());
     }
 
     /** How to log in to the console of a secured cluster, since {@code up} creates no user. */

@@ -60,7 +60,8 @@ public final class Measurement {
     long bytesBefore = load.bytes();
     List<Throughput.Window> windows = new ArrayList<>();
     for (int i = 0; i < WINDOWS; i++) {
-      windows.add(window(time.dividedBy(WINDOWS), i));
+      String name = "window " + (i + 1) + " of " + WINDOWS;
+      windows.add(window(() -> pass(name, time.dividedBy(WINDOWS))));
     }
     long bytes = load.bytes() - bytesBefore;
     terminal.progress("");
@@ -72,11 +73,12 @@ public final class Measurement {
         ofSelf == null ? null : ofSelf.cost(bytes));
   }
 
-  private Throughput.Window window(Duration time, int number) {
+  /** What is acknowledged while {@code wait} runs. */
+  private Throughput.Window window(Runnable wait) {
     long events = load.acknowledged();
     long bytes = load.bytes();
     long begun = System.nanoTime();
-    pass("window " + (number + 1) + " of " + WINDOWS, time);
+    wait.run();
     double seconds = (System.nanoTime() - begun) / 1e9;
     return new Throughput.Window(seconds, load.acknowledged() - events, load.bytes() - bytes);
   }
@@ -85,19 +87,16 @@ public final class Measurement {
   private void pass(String what, Duration time) {
     long until = System.nanoTime() + time.toNanos();
     for (long left = time.toNanos(); left > 0; left = until - System.nanoTime()) {
-      long events = load.acknowledged();
-      long bytes = load.bytes();
-      long begun = System.nanoTime();
-      Uninterruptibles.sleepUninterruptibly(Duration.ofNanos(Math.min(left, SECOND.toNanos())));
-      double seconds = (System.nanoTime() - begun) / 1e9;
+      Duration step = Duration.ofNanos(Math.min(left, SECOND.toNanos()));
+      Throughput.Window last = window(() -> Uninterruptibles.sleepUninterruptibly(step));
       if (terminal.errIsLive()) {
         terminal.progress(
             String.format(
                 Locale.ROOT,
                 "%s: %,.0f events/s, %.1f MB/s, %s failed",
                 what,
-                (load.acknowledged() - events) / seconds,
-                (load.bytes() - bytes) / 1e6 / seconds,
+                last.events1s(),
+                last.mb1s(),
                 Text.count(load.failed())));
       }
     }

@@ -7,6 +7,7 @@ import io.flotilla.certs.TlsKeys;
 import io.flotilla.client.internal.ClientParts;
 import io.flotilla.client.internal.common.Arguments;
 import io.flotilla.client.internal.connection.Address;
+import io.flotilla.client.internal.connection.ClusterConnection;
 import io.flotilla.client.internal.connection.Credentials;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,16 +32,14 @@ public final class FlotillaClient implements AutoCloseable {
   private FlotillaClient(Builder builder) {
     this.servers = builder.servers.stream().map(Address::toString).toList();
     this.credentials = credentials(builder, servers);
-    this.parts =
-        new ClientParts(
+    ClusterConnection cluster =
+        ClusterConnection.open(
             builder.servers,
-            new ClientParts.Settings(
-                builder.clientName,
-                credentials,
-                builder.requestTimeout,
-                builder.connectTimeout,
-                builder.routeToLeaders,
-                builder.onSkipped));
+            builder.clientName,
+            credentials,
+            builder.connectTimeout,
+            builder.routeToLeaders);
+    this.parts = new ClientParts(cluster, builder.requestTimeout, builder.onSkipped);
   }
 
   private static Credentials credentials(Builder builder, List<String> servers) {

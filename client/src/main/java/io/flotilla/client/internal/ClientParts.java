@@ -11,9 +11,7 @@ import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
 import io.flotilla.client.internal.admin.AccessCalls;
 import io.flotilla.client.internal.admin.AdminCalls;
-import io.flotilla.client.internal.connection.Address;
 import io.flotilla.client.internal.connection.ClusterConnection;
-import io.flotilla.client.internal.connection.Credentials;
 import io.flotilla.client.internal.group.FetchGroupConsumer;
 import io.flotilla.client.internal.publish.BatchingProducer;
 import io.flotilla.client.internal.publish.Callbacks;
@@ -21,7 +19,6 @@ import io.flotilla.client.internal.publish.ExitHook;
 import io.flotilla.client.internal.read.FetchSubscriber;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -38,25 +35,12 @@ public final class ClientParts implements AutoCloseable {
   private final Set<AutoCloseable> parts = ConcurrentHashMap.newKeySet();
   private final ExitHook exitHook = new ExitHook(parts);
 
-  /** The settings of a client; see {@link io.flotilla.client.FlotillaClient.Builder}. */
-  public record Settings(
-      String clientName,
-      Credentials credentials,
-      Duration requestTimeout,
-      Duration connectTimeout,
-      boolean routeToLeaders,
-      Consumer<SkippedEvents> onSkipped) {}
-
-  public ClientParts(List<Address> given, Settings settings) {
-    this.cluster =
-        ClusterConnection.open(
-            given,
-            settings.clientName(),
-            settings.credentials(),
-            settings.connectTimeout(),
-            settings.routeToLeaders());
-    this.admin = new AdminCalls(cluster, settings.requestTimeout());
-    this.onSkipped = settings.onSkipped();
+  /** Takes over the connection, and closes it in the end. */
+  public ClientParts(
+      ClusterConnection cluster, Duration requestTimeout, Consumer<SkippedEvents> onSkipped) {
+    this.cluster = cluster;
+    this.admin = new AdminCalls(cluster, requestTimeout);
+    this.onSkipped = onSkipped;
   }
 
   public Admin admin() {

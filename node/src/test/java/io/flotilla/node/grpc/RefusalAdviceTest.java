@@ -10,6 +10,7 @@ import io.flotilla.cli.settings.Logins;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.internal.ClientParts;
 import io.flotilla.client.internal.connection.Address;
+import io.flotilla.client.internal.connection.ClusterConnection;
 import io.flotilla.client.internal.connection.Credentials;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -80,10 +81,10 @@ class RefusalAdviceTest {
 
   /** Without a FlotillaClient, which would look in the home of this process. */
   private static void refused(SecuredNodes nodes, SavedLogin saved, String why) {
-    var settings =
-        new ClientParts.Settings(
-            "", Credentials.of(saved), Duration.ofSeconds(30), Duration.ZERO, true, what -> {});
-    try (var client = new ClientParts(Address.parseAll(nodes.servers()), settings)) {
+    var cluster =
+        ClusterConnection.open(
+            Address.parseAll(nodes.servers()), "", Credentials.of(saved), Duration.ZERO, true);
+    try (var client = new ClientParts(cluster, Duration.ofSeconds(30), what -> {})) {
       assertThatThrownBy(() -> client.admin().describeTopic("orders"))
           .hasMessageContainingAll(why, "the login saved in " + saved.folder());
     }

@@ -22,16 +22,9 @@ final class ErrorSpecs {
     return value == null ? ErrorReason.ERROR_REASON_UNSPECIFIED : ErrorReason.valueOf(value);
   }
 
-  static String shortName(ErrorReason reason) {
-    return reason == ErrorReason.UNRECOGNIZED
-        ? "UNRECOGNIZED"
-        : reason.name().substring(PREFIX.length());
-  }
-
   /** The status code that belongs to a reason. */
   static Status.Code codeOf(ErrorReason reason) {
-    ErrorSpec spec = reason.getValueDescriptor().getOptions().getExtension(Options.error);
-    return Status.fromCodeValue(spec.getCode()).getCode();
+    return Status.fromCodeValue(spec(reason).getCode()).getCode();
   }
 
   /** The retry policy for a reason. For an unknown reason, the status code decides. */
@@ -39,8 +32,7 @@ final class ErrorSpecs {
     if (reason == ErrorReason.UNRECOGNIZED || reason == ErrorReason.ERROR_REASON_UNSPECIFIED) {
       return retryOf(code);
     }
-    ErrorSpec spec = reason.getValueDescriptor().getOptions().getExtension(Options.error);
-    return spec.getRetry();
+    return spec(reason).getRetry();
   }
 
   /** The retry policy for a status without a reason, which comes from the transport or a proxy. */
@@ -51,5 +43,9 @@ final class ErrorSpecs {
       case RESOURCE_EXHAUSTED -> Retry.RETRY_LATER;
       default -> Retry.RETRY_NEVER;
     };
+  }
+
+  private static ErrorSpec spec(ErrorReason reason) {
+    return reason.getValueDescriptor().getOptions().getExtension(Options.error);
   }
 }

@@ -273,7 +273,7 @@ final class PartitionQueue {
 
   /** The stream to use; null if it must change but responses are still outstanding. */
   private @Nullable PublishConnection connection(PublishSession as) {
-    ServerRoute best = context.route(topic, partition);
+    ServerRoute best = context.topology().route(topic, partition);
     PublishConnection now = connection;
     boolean leave = now == null || now.gone() || (best.direct() && !best.equals(now.route()));
     if (unacked.inFlight() > 0) {
@@ -346,7 +346,7 @@ final class PartitionQueue {
   private void refusedForGood(Batch batch, CallError error) {
     if (error.code() == Status.Code.NOT_FOUND
         || error.is(ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION)) {
-      context.forget(topic);
+      context.topology().forget(topic);
     }
     draining = true;
     if (batch.uncertain || error.outcomeUnknown()) {

@@ -176,18 +176,6 @@ final class ProducerContext implements AutoCloseable {
     return closeFailure;
   }
 
-  ServerRoute route(String topic, int partition) {
-    return topology.route(topic, partition);
-  }
-
-  void avoid(ServerRoute route) {
-    topology.avoid(route);
-  }
-
-  void forget(String topic) {
-    topology.forget(topic);
-  }
-
   void correct(String topic, int partition, ServerRoute asked, CallError error) {
     if (error.code() == io.grpc.Status.Code.UNAVAILABLE) {
       topology.correct(topic, partition, asked, error.leader());
@@ -313,11 +301,7 @@ final class ProducerContext implements AutoCloseable {
   private void tick() {
     long now = System.nanoTime();
     queues().forEach(queue -> queue.expire(now));
-    List<PublishConnection> all;
-    synchronized (this) {
-      all = new ArrayList<>(connections.values());
-    }
-    all.forEach(this::checkStalled);
+    connections().forEach(this::checkStalled);
   }
 
   /**
@@ -335,7 +319,7 @@ final class ProducerContext implements AutoCloseable {
             && queue != null
             && topology.ledElsewhere(queue.topic, queue.partition, connection.route());
     if (deposed || oldest.nanos() > STALLED_NANOS) {
-      avoid(connection.route());
+      topology.avoid(connection.route());
       connection.cancel("no answer within " + oldest.nanos() / 1_000_000 + " ms");
     }
   }
@@ -343,10 +327,10 @@ final class ProducerContext implements AutoCloseable {
   @Override
   public void close() {
     stopTicks.run();
-    List<PublishConnection> all;
-    synchronized (this) {
-      all = new ArrayList<>(connections.values());
-    }
-    all.forEach(connection -> connection.cancel("the producer is closed"));
+    connections().forEach(connection -> connection.cancel("the producer is closed"));
+  }
+
+  private synchronized List<PublishConnection> connections() {
+    return new ArrayList<>(connections.values());
   }
 }

@@ -165,7 +165,7 @@ final class PublishConnection
         synchronized (this) {
           leaving = true;
         }
-        context.avoid(route);
+        context.topology().avoid(route);
       }
       case RESPONSE_NOT_SET -> {
         // A message type that is newer than this client. It is safe to ignore.
@@ -234,7 +234,7 @@ final class PublishConnection
     CallError error = CallErrors.read(thrown);
     // A stream that this client has cancelled says nothing about its node.
     if (!gone() && error.retryable() && !error.is(ErrorReason.ERROR_REASON_QUOTA)) {
-      context.avoid(route);
+      context.topology().avoid(route);
     }
     lost(error);
   }

@@ -15,7 +15,8 @@ class ErrorSpecsTest {
       if (reason != ErrorReason.UNRECOGNIZED && reason.getNumber() != 0) {
         assertThat(ErrorSpecs.retryOf(reason, Status.Code.OK))
             .isNotEqualTo(Retry.RETRY_UNSPECIFIED);
-        assertThat(ErrorSpecs.byShortName(ErrorSpecs.shortName(reason))).isEqualTo(reason);
+        String shortName = reason.name().replace("ERROR_REASON_", "");
+      assertThat(ErrorSpecs.byShortName(shortName)).isEqualTo(reason);
       }
     }
     assertThat(ErrorSpecs.retryOf(ErrorReason.ERROR_REASON_NOT_LEADER, Status.Code.UNAVAILABLE))

@@ -157,21 +157,20 @@ public final class Topology implements AutoCloseable {
 
   /** The best known route to a partition. */
   public ServerRoute route(String topic, int partition) {
-    Known known = routeToLeaders ? topics.get(topic) : null;
-    Leader leader = known == null ? null : known.leaders().get(partition);
-    if (leader != null && !servers.avoided(address(leader))) {
-      return new ServerRoute(address(leader), true);
-    }
-    return anyServer();
+    Address leader = callableLeader(topic, partition);
+    return leader == null ? anyServer() : new ServerRoute(leader, true);
   }
 
   /** Whether the cached leader of the partition is a different node that can be called. */
   public boolean ledElsewhere(String topic, int partition, ServerRoute than) {
+    Address leader = callableLeader(topic, partition);
+    return leader != null && !leader.equals(than.address());
+  }
+
+  private @Nullable Address callableLeader(String topic, int partition) {
     Known known = routeToLeaders ? topics.get(topic) : null;
     Leader leader = known == null ? null : known.leaders().get(partition);
-    return leader != null
-        && !address(leader).equals(than.address())
-        && !servers.avoided(address(leader));
+    return leader == null || servers.avoided(address(leader)) ? null : address(leader);
   }
 
   /**

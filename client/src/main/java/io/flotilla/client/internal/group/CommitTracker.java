@@ -105,11 +105,7 @@ final class CommitTracker {
   void commitAndWait(Collection<OwnedPartition> some, Duration within) {
     List<OffsetCommitClient.Item> items;
     synchronized (monitor) {
-      items =
-          some.stream()
-              .filter(each -> assignment.has(each) && each.position() > each.committed)
-              .map(each -> each.commit(each.position()))
-              .toList();
+      items = uncommitted(some);
     }
     try {
       OffsetCommitClient.await(commit(items, within), within);
@@ -122,17 +118,20 @@ final class CommitTracker {
 
   /** Commits all delivered events. */
   CompletableFuture<Void> commitAll() {
-    List<OffsetCommitClient.Item> items = new ArrayList<>();
+    List<OffsetCommitClient.Item> items;
     List<TopicPartition> lost;
     synchronized (monitor) {
       lost = assignment.unannouncedLosses();
-      for (OwnedPartition each : assignment.all()) {
-        if (each.position() > each.committed) {
-          items.add(each.commit(each.position()));
-        }
-      }
+      items = uncommitted(assignment.all());
     }
     return failingFor(commit(items, timeout), lost);
+  }
+
+  private List<OffsetCommitClient.Item> uncommitted(Collection<OwnedPartition> some) {
+    return some.stream()
+        .filter(each -> assignment.has(each) && each.position() > each.committed)
+        .map(each -> each.commit(each.position()))
+        .toList();
   }
 
   CompletableFuture<Void> commitOffsets(Map<TopicPartition, Long> offsets) {

@@ -95,16 +95,14 @@ public final class FetchGroupConsumer implements GroupConsumer, Fetcher.Owner {
   @Override
   public List<ReceivedEvent> poll(Duration timeout, int eventsMax) {
     long deadline = Deadlines.deadline(timeout);
-    if (eventsMax < 1) {
-      throw new IllegalArgumentException("eventsMax is at least 1, found " + eventsMax);
-    }
+    int most = Fetcher.pollLimit(eventsMax);
     if (commitOnNextPoll) {
       commits.commitProcessed();
     }
-    return fetch(deadline, eventsMax, commitOnNextPoll);
+    return fetch(deadline, most, commitOnNextPoll);
   }
 
-  private List<ReceivedEvent> fetch(long deadline, int eventsMax, boolean committing) {
+  private List<ReceivedEvent> fetch(long deadline, int most, boolean committing) {
     List<ReceivedEvent> events = new ArrayList<>();
     boolean waited;
     do {
@@ -115,7 +113,6 @@ public final class FetchGroupConsumer implements GroupConsumer, Fetcher.Owner {
         }
         waited = true;
         if (!assignment.hasChanges()) {
-          int most = Math.min(Fetcher.POLL_EVENTS, eventsMax);
           fetcher.fill(
               events,
               () -> events.size() < most,
@@ -148,7 +145,7 @@ public final class FetchGroupConsumer implements GroupConsumer, Fetcher.Owner {
     }
     try {
       while (isRunning()) {
-        process(fetch(Deadlines.deadline(POLL), Integer.MAX_VALUE, true), handler);
+        process(fetch(Deadlines.deadline(POLL), Fetcher.POLL_EVENTS, true), handler);
         commits.commitProcessed();
       }
     } finally {

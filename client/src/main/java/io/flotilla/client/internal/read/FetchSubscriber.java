@@ -70,12 +70,11 @@ public final class FetchSubscriber implements Subscriber, Fetcher.Owner {
       }
     }
     try {
-      Subscription subscription = Subscription.begin(options, admin, within);
+      List<PartitionReader> resolved = Subscription.readers(options, admin, within);
       synchronized (fetcher) {
         begun = true;
         failure = null;
-        subscription.readers().forEach(reader -> readers.put(reader.partition, reader));
-        fetcher.add(subscription.readers());
+        read(resolved);
         readAdded();
       }
     } catch (FlotillaClientException e) {
@@ -84,6 +83,11 @@ public final class FetchSubscriber implements Subscriber, Fetcher.Owner {
         failure = e;
       }
     }
+  }
+
+  private void read(List<PartitionReader> more) {
+    more.forEach(reader -> readers.put(reader.partition, reader));
+    fetcher.add(more);
   }
 
   private boolean readsAdded() {
@@ -104,8 +108,7 @@ public final class FetchSubscriber implements Subscriber, Fetcher.Owner {
                 any.topic, any.topicId, i, StartPosition.earliest(), PartitionReader.NO_END));
       }
       if (!added.isEmpty()) {
-        added.forEach(reader -> readers.put(reader.partition, reader));
-        fetcher.add(added);
+        read(added);
       }
     }
   }
@@ -133,11 +136,8 @@ public final class FetchSubscriber implements Subscriber, Fetcher.Owner {
   @Override
   public List<ReceivedEvent> poll(Duration timeout, int eventsMax) {
     long deadline = Deadlines.deadline(timeout);
-    if (eventsMax < 1) {
-      throw new IllegalArgumentException("eventsMax is at least 1, found " + eventsMax);
-    }
+    int most = Fetcher.pollLimit(eventsMax);
     begin(timeout);
-    int most = Math.min(Fetcher.POLL_EVENTS, eventsMax);
     List<ReceivedEvent> events = new ArrayList<>();
     synchronized (fetcher) {
       while (!closed && !atEnd()) {

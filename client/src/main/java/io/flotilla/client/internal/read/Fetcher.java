@@ -76,6 +76,14 @@ public final class Fetcher {
     this.unsubscribe = cluster.topology().onChange(this::followLeaders);
   }
 
+  /** How many events a poll may return if its caller asks for at most {@code eventsMax}. */
+  public static int pollLimit(int eventsMax) {
+    if (eventsMax < 1) {
+      throw new IllegalArgumentException("eventsMax is at least 1, found " + eventsMax);
+    }
+    return Math.min(POLL_EVENTS, eventsMax);
+  }
+
   /** Moves readers to new leaders, because their current node may hang or be cut off. */
   private synchronized void followLeaders() {
     boolean moved = false;

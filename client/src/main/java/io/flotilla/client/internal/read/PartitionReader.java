@@ -11,7 +11,6 @@ import io.flotilla.client.internal.connection.CallError;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.types.v1.StoredBatch;
-import io.flotilla.proto.v1.Topic;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,10 +45,6 @@ public final class PartitionReader {
 
   @Nullable FetchStream on;
   int fetchId;
-
-  PartitionReader(Topic topic, int partition, StartPosition start, long end) {
-    this(topic.getName(), topic.getTopicId(), partition, start, end);
-  }
 
   public PartitionReader(String topic, long topicId, int partition, StartPosition start, long end) {
     this.topic = topic;

@@ -18,12 +18,14 @@ import java.util.stream.IntStream;
  * The partitions that a subscriber reads, and their start offsets. They are resolved once at the
  * start, in the caller's thread. For the latest position, each leader is queried for the end of its
  * log. So every event that is published after the subscriber was created is delivered.
- *
- * @param readers one for each partition, at its start position
  */
-record Subscription(List<PartitionReader> readers) {
+final class Subscription {
 
-  static Subscription begin(SubscribeOptions options, AdminCalls admin, Duration within) {
+  private Subscription() {}
+
+  /** One reader for each partition, at its start position. */
+  static List<PartitionReader> readers(
+      SubscribeOptions options, AdminCalls admin, Duration within) {
     Topic topic = admin.describe(options.topic(), within);
     if (options.topicId() != 0 && options.topicId() != topic.getTopicId()) {
       throw CallError.byClient(
@@ -50,8 +52,9 @@ record Subscription(List<PartitionReader> readers) {
       }
     }
     Map<Integer, Long> ends = ends(options, topic, partitions, admin, within);
-    return new Subscription(
-        partitions.stream().map(p -> reader(options, topic, p, ends.getOrDefault(p, 0L))).toList());
+    return partitions.stream()
+        .map(p -> reader(options, topic, p, ends.getOrDefault(p, 0L)))
+        .toList();
   }
 
   private static Map<Integer, Long> ends(
@@ -73,7 +76,8 @@ record Subscription(List<PartitionReader> readers) {
   private static PartitionReader reader(
       SubscribeOptions options, Topic topic, int partition, long end) {
     return new PartitionReader(
-        topic,
+        topic.getName(),
+        topic.getTopicId(),
         partition,
         start(options, topic, partition, end),
         options.untilEnd() ? end : PartitionReader.NO_END);

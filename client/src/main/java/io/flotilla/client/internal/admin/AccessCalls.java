@@ -162,11 +162,10 @@ public record AccessCalls(UnaryCalls unary, Duration timeout) implements Access 
   }
 
   private static SecurityDescription security(NodeProtection node) {
-    long until = node.getCertificateUntilUnixMs();
     return new SecurityDescription(
         node.getNodeId(),
         node.getMode(),
-        until == 0 ? null : Instant.ofEpochMilli(until),
+        Wire.time(node.getCertificateUntilUnixMs()),
         node.getAuthoritiesList(),
         node.getWarningsList(),
         node.getRefusalsList().stream()

@@ -7,6 +7,7 @@ import io.flotilla.client.FeatureLevels;
 import io.flotilla.client.NodeDrain;
 import io.flotilla.client.ReplicaMove;
 import io.flotilla.client.internal.connection.UnaryCalls;
+import io.flotilla.client.internal.connection.UnaryCalls.Repeat;
 import io.flotilla.proto.v1.BalanceReplicasRequest;
 import io.flotilla.proto.v1.CancelOperationRequest;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
@@ -29,12 +30,7 @@ record ClusterAdminCalls(UnaryCalls unary, Duration timeout) {
   ClusterDescription describe(boolean includeReplicas) {
     DescribeClusterRequest request =
         DescribeClusterRequest.newBuilder().setIncludeReplicas(includeReplicas).build();
-    return Wire.cluster(
-        unary.call(
-            ClusterServiceGrpc::newBlockingStub,
-            stub -> stub.describeCluster(request),
-            UnaryCalls.Repeat.READ,
-            timeout));
+    return Wire.cluster(read(stub -> stub.describeCluster(request)));
   }
 
   ClusterRecovery recover(List<Integer> lostNodes, boolean dryRun) {
@@ -83,14 +79,7 @@ record ClusterAdminCalls(UnaryCalls unary, Duration timeout) {
 
   List<ClusterOperation> operations() {
     ListOperationsRequest request = ListOperationsRequest.getDefaultInstance();
-    return unary
-        .call(
-            ClusterServiceGrpc::newBlockingStub,
-            stub -> stub.listOperations(request),
-            UnaryCalls.Repeat.READ,
-            timeout)
-        .getOperationsList()
-        .stream()
+    return read(stub -> stub.listOperations(request)).getOperationsList().stream()
         .map(
             operation ->
                 new ClusterOperation(
@@ -115,10 +104,13 @@ record ClusterAdminCalls(UnaryCalls unary, Duration timeout) {
     return new FeatureLevels(levels.getFeatureLevel(), levels.getKnownFeatureLevel());
   }
 
+  private <T> T read(Function<ClusterServiceBlockingStub, T> request) {
+    return unary.call(ClusterServiceGrpc::newBlockingStub, request, Repeat.READ, timeout);
+  }
+
   /** Makes an idempotent call that changes the cluster. */
   private <T> T cluster(Function<ClusterServiceBlockingStub, T> request) {
-    return unary.call(
-        ClusterServiceGrpc::newBlockingStub, request, UnaryCalls.Repeat.IDEMPOTENT, timeout);
+    return unary.call(ClusterServiceGrpc::newBlockingStub, request, Repeat.IDEMPOTENT, timeout);
   }
 
   private NodeDrain drain(DrainNodesRequest request) {

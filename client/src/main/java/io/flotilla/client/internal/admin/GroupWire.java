@@ -18,7 +18,6 @@ import io.flotilla.proto.v1.ResetPartition;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** Converts between the protocol's messages about consumer groups and the public records. Pure. */
 final class GroupWire {
@@ -41,14 +40,10 @@ final class GroupWire {
         assignor(group.getAssignor()),
         group.getMemberCount(),
         Instant.ofEpochMilli(group.getCreatedUnixMs()),
-        node(group.getCoordinatorNode()),
+        Wire.nodeId(group.getCoordinatorNode()),
         group.getMembersList().stream().map(GroupWire::member).toList(),
         group.getPartitionsList().stream().map(GroupWire::partition).toList(),
         group.getChangesList().stream().map(GroupWire::change).toList());
-  }
-
-  private static @Nullable Integer node(int id) {
-    return id == 0 ? null : (Integer) id;
   }
 
   private static State state(GroupState state) {
@@ -67,7 +62,7 @@ final class GroupWire {
         member.getClientId(),
         member.getHost(),
         member.getRack(),
-        node(member.getNode()),
+        Wire.nodeId(member.getNode()),
         member.getTopicsList(),
         Instant.ofEpochMilli(member.getJoinedUnixMs()),
         partitions(member.getPartitionsList()),
@@ -87,7 +82,7 @@ final class GroupWire {
         new TopicPartition(partition.getTopic(), partition.getPartition()),
         partition.getMemberId(),
         partition.hasCommittedOffset() ? (Long) partition.getCommittedOffset() : null,
-        partition.hasCommittedOffset() ? time(partition.getCommittedUnixMs()) : null,
+        partition.hasCommittedOffset() ? Wire.time(partition.getCommittedUnixMs()) : null,
         partition.hasFailure() ? null : progress(partition),
         partition.hasFailure() ? partition.getFailure().getMessage() : null,
         partition.getUnread());
@@ -100,15 +95,11 @@ final class GroupWire {
         partition.getEndOffset(),
         partition.getLagEvents(),
         Duration.ofMillis(partition.getLagMs()),
-        time(partition.getOldestUnprocessedUnixMs()),
+        Wire.time(partition.getOldestUnprocessedUnixMs()),
         partition.getConsumedPerSecond(),
         partition.getPublishedPerSecond(),
         partition.hasCatchUpMs() && catchUp >= 0 ? Duration.ofMillis(catchUp) : null,
         partition.getLagEvents() > 0 && partition.hasCatchUpMs() && catchUp < 0);
-  }
-
-  private static @Nullable Instant time(long unixMs) {
-    return unixMs == 0 ? null : Instant.ofEpochMilli(unixMs);
   }
 
   private static GroupChange change(io.flotilla.proto.v1.GroupChange change) {
@@ -127,6 +118,6 @@ final class GroupWire {
     return new CommittedOffset(
         offset.getPartition(),
         offset.hasOffset() ? (Long) offset.getOffset() : null,
-        offset.hasOffset() ? time(offset.getCommittedUnixMs()) : null);
+        offset.hasOffset() ? Wire.time(offset.getCommittedUnixMs()) : null);
   }
 }

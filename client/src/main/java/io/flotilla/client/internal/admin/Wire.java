@@ -128,7 +128,7 @@ public final class Wire {
         answer.getAnsweredBy(),
         answer.getTopicAutoCreate(),
         answer.getMetadataVotersList(),
-        answer.getClockUnixMs() == 0 ? null : Instant.ofEpochMilli(answer.getClockUnixMs()),
+        time(answer.getClockUnixMs()),
         new FeatureLevels(answer.getFeatureLevel(), answer.getKnownFeatureLevel()),
         answer.getRunningMovesList(),
         answer.getStuckMovesList(),
@@ -139,18 +139,17 @@ public final class Wire {
     return new ClusterRecovery(
         answer.getPartitionsList().stream().map(Wire::copy).toList(),
         answer.getLostNodesList(),
-        answer.getMetadataNode() == 0 ? null : answer.getMetadataNode(),
+        nodeId(answer.getMetadataNode()),
         answer.getForgottenTopicsList());
   }
 
   private static ClusterRecovery.Copy copy(RecoveredPartition partition) {
-    long newest = partition.getNewestEventUnixMs();
     return new ClusterRecovery.Copy(
         partition.getTopic(),
         partition.getPartition(),
-        partition.getNodeId() == 0 ? null : partition.getNodeId(),
+        nodeId(partition.getNodeId()),
         partition.getNextOffset(),
-        newest == 0 ? null : Instant.ofEpochMilli(newest));
+        time(partition.getNewestEventUnixMs()));
   }
 
   private static NodeDescription.DiskState diskState(Node node) {
@@ -224,5 +223,14 @@ public final class Wire {
         replica.getHighWatermark(),
         replica.getLagEvents(),
         replica.getAppliedIndex());
+  }
+
+  /** Null for 0, which means "none" in the protocol. */
+  static @Nullable Instant time(long unixMs) {
+    return unixMs == 0 ? null : Instant.ofEpochMilli(unixMs);
+  }
+
+  static @Nullable Integer nodeId(int id) {
+    return id == 0 ? null : (Integer) id;
   }
 }

@@ -98,7 +98,8 @@ public final class FlotillaExtension
     if (asks || store.get(FlotillaCluster.class) == null) { // Or it has that of the outer class.
       begin(context, store);
     }
-    store.put(TestScope.class, new TestScope(cluster(store), TestNames.of(context)));
+    FlotillaCluster cluster = stored(context, FlotillaCluster.class);
+    store.put(TestScope.class, new TestScope(cluster, TestNames.of(context)));
   }
 
   private void begin(ExtensionContext context, Store store) {
@@ -129,18 +130,18 @@ public final class FlotillaExtension
     }
   }
 
-  private static FlotillaCluster cluster(Store store) {
-    FlotillaCluster cluster = store.get(FlotillaCluster.class, FlotillaCluster.class);
-    if (cluster == null) {
+  private static <T> T stored(ExtensionContext context, Class<T> type) {
+    T found = context.getStore(NAMESPACE).get(type, type);
+    if (found == null) {
       throw new IllegalStateException("FlotillaExtension is registered in a static field");
     }
-    return cluster;
+    return found;
   }
 
   @Override
   public void beforeEach(ExtensionContext context) {
     Store store = context.getStore(NAMESPACE);
-    FlotillaCluster cluster = cluster(store);
+    FlotillaCluster cluster = stored(context, FlotillaCluster.class);
     cluster.check();
     store.put(TestScope.class, new TestScope(cluster, TestNames.of(context)));
   }
@@ -166,7 +167,7 @@ public final class FlotillaExtension
   }
 
   private static void end(ExtensionContext context) {
-    TestScope scope = scope(context);
+    TestScope scope = stored(context, TestScope.class);
     FlotillaCluster cluster = scope.cluster();
     context
         .getExecutionException()
@@ -191,14 +192,6 @@ public final class FlotillaExtension
             .formatted(cluster.folder()));
   }
 
-  private static TestScope scope(ExtensionContext context) {
-    TestScope scope = context.getStore(NAMESPACE).get(TestScope.class, TestScope.class);
-    if (scope == null) {
-      throw new IllegalStateException("FlotillaExtension is registered in a static field");
-    }
-    return scope;
-  }
-
   @Override
   public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
     Class<?> type = parameter.getParameter().getType();
@@ -211,7 +204,7 @@ public final class FlotillaExtension
 
   @Override
   public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
-    TestScope scope = scope(context);
+    TestScope scope = stored(context, TestScope.class);
     Class<?> type = parameter.getParameter().getType();
     Function<TestScope, Object> byType = BY_TYPE.get(type);
     if (byType != null) {

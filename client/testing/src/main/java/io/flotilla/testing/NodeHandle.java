@@ -4,6 +4,7 @@ import io.flotilla.node.FlotillaNode;
 import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.words.DisplayFormat;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,12 +42,8 @@ public final class NodeHandle {
   /**
    * Stops the node gracefully: it transfers its leaderships first. Does nothing if it is stopped.
    */
-  public synchronized void stop() {
-    FlotillaNode node = running;
-    running = null;
-    if (node != null) {
-      node.close();
-    }
+  public void stop() {
+    end(FlotillaNode::close);
   }
 
   /**
@@ -60,11 +57,15 @@ public final class NodeHandle {
    * stored afterwards. The project's cluster tests cover killed processes, network partitions and
    * disk failures.
    */
-  public synchronized void kill() {
+  public void kill() {
+    end(FlotillaNode::kill);
+  }
+
+  private synchronized void end(Consumer<FlotillaNode> how) {
     FlotillaNode node = running;
     running = null;
     if (node != null) {
-      node.kill();
+      how.accept(node);
     }
   }
 

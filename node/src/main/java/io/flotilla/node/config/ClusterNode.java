@@ -2,6 +2,7 @@ package io.flotilla.node.config;
 
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.util.regex.Pattern;
 
 /**
  * A node as the configuration names it: {@code id@host:grpcPort:raftPort}.
@@ -15,6 +16,9 @@ import java.net.URISyntaxException;
 public record ClusterNode(int id, String host, int grpcPort, int raftPort) {
 
   static final String ANY_HOST = "0.0.0.0";
+
+  private static final Pattern LOOPBACK =
+      Pattern.compile("(localhost|127(\\.\\d{1,3}){3}|\\[::1])(:\\d+)?|::1");
 
   /**
    * Parses the configuration syntax. Throws an IllegalArgumentException that describes any error.
@@ -57,11 +61,9 @@ public record ClusterNode(int id, String host, int grpcPort, int raftPort) {
     return isLoopback(host) ? host : ANY_HOST;
   }
 
-  /** Whether a host, or an address that starts with a host, is a loopback address. */
+  /** Whether a host, with or without a port, is a loopback address. Names are not looked up. */
   static boolean isLoopback(String address) {
-    return address.startsWith("localhost")
-        || address.startsWith("127.")
-        || address.startsWith("[::1]");
+    return LOOPBACK.matcher(address).matches();
   }
 
   /** The node in configuration syntax. */

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -303,6 +304,22 @@ class ConfigLoaderTest {
         .hasMessageContaining("needs security.cluster-file");
     assertThatThrownBy(() -> ConfigLoader.load(alone, Map.of("FLOTILLA_SECURITY_MODE", "on")))
         .hasMessageContaining("security.mode must be enforce, observe or none");
+  }
+
+  @Test
+  void aHostNameThatOnlyBeginsLikeALoopbackAddressNeedsASecurityMode() throws IOException {
+    Path file = Files.writeString(folder.resolve("node.yaml"), "node: {id: 1, dir: d}\n");
+    for (String host : List.of("localhost-1", "localhost.example.com", "127.nodes.example.com")) {
+      Map<String, String> nodes = Map.of("FLOTILLA_CLUSTER_NODES", "1@" + host + ":9095:9097");
+      assertThatThrownBy(() -> ConfigLoader.load(file, nodes), host)
+          .hasMessageContaining("security.mode must be set");
+    }
+    for (String host : List.of("localhost", "127.0.0.2", "[::1]", "::1")) {
+      Map<String, String> nodes = Map.of("FLOTILLA_CLUSTER_NODES", "1@" + host + ":9095:9097");
+      assertThat(ConfigLoader.load(file, nodes).security().mode())
+          .as(host)
+          .isEqualTo(SecurityConfig.Mode.NONE);
+    }
   }
 
   @Test

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.flotilla.client.FlotillaClientException.Kind;
 import io.flotilla.client.toy.ToyCluster;
+import io.flotilla.client.internal.connection.Address;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -176,5 +177,6 @@ class ServersTest {
   void anIpv6LeaderHasExactlyOnePairOfBrackets() {
     assertThat(new Leader(1, "fd00::1", 9095, 1).address()).isEqualTo("[fd00::1]:9095");
     assertThat(new Leader(1, "[fd00::1]", 9095, 1).address()).isEqualTo("[fd00::1]:9095");
+    assertThat(Address.parseAll("[fd00::1]:9095")).containsExactly(new Address("[fd00::1]", 9095));
   }
 }

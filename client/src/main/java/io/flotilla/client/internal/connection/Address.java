@@ -7,10 +7,16 @@ import java.util.List;
 /**
  * Host and port of a server. Immutable.
  *
- * @param host a name or an IP address; a node may advertise an IPv6 address with brackets
+ * @param host a name or an IP address; the brackets of an IPv6 address are removed
  * @param port 1 to 65535
  */
 public record Address(String host, int port) {
+
+  public Address {
+    if (host.startsWith("[") && host.endsWith("]")) {
+      host = host.substring(1, host.length() - 1);
+    }
+  }
 
   /** Parses a comma-separated list of {@code host:port} or {@code [v6]:port}. */
   public static List<Address> parseAll(String servers) {
@@ -27,9 +33,8 @@ public record Address(String host, int port) {
       throw new IllegalArgumentException("a server is host:port, found \"" + server + "\"");
     }
     String host = server.substring(0, colon);
-    if (host.startsWith("[") && host.endsWith("]")) {
-      host = host.substring(1, host.length() - 1);
-    } else if (host.indexOf(':') >= 0 || host.indexOf('/') >= 0) {
+    boolean bracketed = host.startsWith("[") && host.endsWith("]");
+    if (!bracketed && (host.indexOf(':') >= 0 || host.indexOf('/') >= 0)) {
       throw new IllegalArgumentException(
           "a server is host:port (IPv6 in brackets, no scheme), found \"" + server + "\"");
     }
@@ -40,7 +45,7 @@ public record Address(String host, int port) {
       throw new IllegalArgumentException(
           "a server is host:port, found \"" + server + "\" without a numeric port", e);
     }
-    if (port < 1 || port > 65_535 || host.isEmpty()) {
+    if (port < 1 || port > 65_535 || host.equals("[]")) {
       throw new IllegalArgumentException(
           "a server is host:port with a port from 1 to 65535, found \"" + server + "\"");
     }
@@ -49,7 +54,6 @@ public record Address(String host, int port) {
 
   @Override
   public String toString() {
-    boolean bareIpv6 = host.contains(":") && !host.startsWith("[");
-    return (bareIpv6 ? "[" + host + "]" : host) + ":" + port;
+    return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
   }
 }

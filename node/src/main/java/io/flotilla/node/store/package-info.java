@@ -1,6 +1,6 @@
 /**
  * The interface of the ordered key-value store. Layer 0, pure. Table lists the column families. The
- * two implementations are store.MemoryStore and store.rocks.
+ * implementation is store.rocks. Tests also have a MemoryStore.
  */
 @NullMarked
 package io.flotilla.node.store;

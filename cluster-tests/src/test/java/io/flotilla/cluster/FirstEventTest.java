@@ -75,6 +75,7 @@ class FirstEventTest {
     assertThat(ready)
         .startsWith("ready: localhost:" + port)
         .contains("console: http://localhost:" + (port + 1), "Ctrl-C stops");
+    assertThat(up.awaitLine("next: ", STEP_MAX)).contains("./flotilla publish notifications");
 
     Typed publish = type(commands.get(1));
     String published = publish.awaitLine("published 1 event to notifications at ", STEP_MAX);

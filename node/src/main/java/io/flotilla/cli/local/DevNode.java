@@ -163,7 +163,8 @@ final class DevNode {
     }
     String page = console.isEmpty() ? "" : "   console: " + console;
     terminal.line("ready: " + address + page + "   Ctrl-C stops");
-    terminal.line("next:  flotilla publish notifications" + server + " --key 1 --value hello");
+    String publish = System.getProperty("flotilla.script", "flotilla") + " publish notifications";
+    terminal.line("next:  " + publish + server + " --key 1 --value hello");
     if (folder.isSecured() && !console.isEmpty()) {
       terminal.line(node.login());
     }

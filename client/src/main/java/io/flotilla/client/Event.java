@@ -25,9 +25,17 @@ public record Event(
     List<Header> headers,
     @Nullable Instant timestamp) {
 
-  public Event {
+  // Not a compact constructor: javac would leave @Nullable of the arrays out of the class file.
+  public Event(
+      byte @Nullable [] key,
+      byte @Nullable [] value,
+      List<Header> headers,
+      @Nullable Instant timestamp) {
     Arguments.notNull("headers", headers);
-    headers = List.copyOf(headers);
+    this.key = key;
+    this.value = value;
+    this.headers = List.copyOf(headers);
+    this.timestamp = timestamp;
   }
 
   /** An event without key, its value in UTF-8; null: a tombstone. */

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.flotilla.client.FlotillaClientException.Kind;
-import io.flotilla.client.toy.ToyCluster;
 import io.flotilla.client.internal.connection.Address;
+import io.flotilla.client.toy.ToyCluster;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

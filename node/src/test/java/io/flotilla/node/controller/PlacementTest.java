@@ -228,7 +228,8 @@ class PlacementTest {
             3,
             0,
             Collections.nCopies(from, 1000L),
-            StoredTopicSettings.getDefaultInstance(), List.of());
+            StoredTopicSettings.getDefaultInstance(),
+            List.of());
     return placement.grow(topic, to, false);
   }
 

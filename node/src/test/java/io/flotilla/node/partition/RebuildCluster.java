@@ -186,8 +186,10 @@ final class RebuildCluster implements AutoCloseable {
   private MetadataImage image() {
     TreeMap<Integer, NodeInfo> infos = new TreeMap<>();
     addresses.forEach(
-        a -> infos.put(a.id(), new NodeInfo(
-            a.id(), "aa", a.host(), 1, a.raftPort(), "", "", false, 1, false)));
+        a ->
+            infos.put(
+                a.id(),
+                new NodeInfo(a.id(), "aa", a.host(), 1, a.raftPort(), "", "", false, 1, false)));
     TopicInfo orders =
         new TopicInfo(
             1, "orders", 1, 0, List.of(GROUP), StoredTopicSettings.getDefaultInstance(), List.of());

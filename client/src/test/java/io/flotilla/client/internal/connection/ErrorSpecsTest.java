@@ -16,7 +16,7 @@ class ErrorSpecsTest {
         assertThat(ErrorSpecs.retryOf(reason, Status.Code.OK))
             .isNotEqualTo(Retry.RETRY_UNSPECIFIED);
         String shortName = reason.name().replace("ERROR_REASON_", "");
-      assertThat(ErrorSpecs.byShortName(shortName)).isEqualTo(reason);
+        assertThat(ErrorSpecs.byShortName(shortName)).isEqualTo(reason);
       }
     }
     assertThat(ErrorSpecs.retryOf(ErrorReason.ERROR_REASON_NOT_LEADER, Status.Code.UNAVAILABLE))

@@ -166,7 +166,8 @@ class MetadataMachineTest {
                 3,
                 Metadata.TIME_MS,
                 List.of(1000L, 1001L),
-                StoredTopicSettings.getDefaultInstance(), List.of()));
+                StoredTopicSettings.getDefaultInstance(),
+                List.of()));
     assertThat(metadata.image().topic(2)).isEqualTo(metadata.image().topic("b"));
     assertThat(metadata.image().group(1001))
         .isEqualTo(

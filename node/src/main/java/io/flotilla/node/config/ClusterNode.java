@@ -56,9 +56,12 @@ public record ClusterNode(int id, String host, int grpcPort, int raftPort) {
     }
   }
 
-  /** The default listen address: all interfaces, or loopback if the advertised host is loopback. */
+  /**
+   * The default listen address: all interfaces, unless the advertised host is a loopback address or
+   * a name such as {@code localhost.localdomain}.
+   */
   String listens() {
-    return isLoopback(host) ? host : ANY_HOST;
+    return isLoopback(host) || host.startsWith("localhost") ? host : ANY_HOST;
   }
 
   /** Whether a host, with or without a port, is a loopback address. Names are not looked up. */

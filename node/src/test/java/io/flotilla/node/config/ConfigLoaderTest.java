@@ -314,6 +314,8 @@ class ConfigLoaderTest {
       assertThatThrownBy(() -> ConfigLoader.load(file, nodes), host)
           .hasMessageContaining("security.mode must be set");
     }
+    assertThat(new ClusterNode(1, "localhost.localdomain", 9095, 9097).listens())
+        .isEqualTo("localhost.localdomain");
     for (String host : List.of("localhost", "127.0.0.2", "[::1]", "::1")) {
       Map<String, String> nodes = Map.of("FLOTILLA_CLUSTER_NODES", "1@" + host + ":9095:9097");
       assertThat(ConfigLoader.load(file, nodes).security().mode())

@@ -65,11 +65,14 @@ final class TopologyWatch extends StreamCall<WatchTopologyResponse> {
   }
 
   void begin() {
-    unlisten = router.onImage(() -> serial.execute(this::pump));
-    unlost = connectivity.whenLost(() -> serial.execute(() -> fail(alone())));
     register();
     serial.execute(
         () -> {
+          if (writer.ended()) {
+            return;
+          }
+          unlisten = router.onImage(() -> serial.execute(this::pump));
+          unlost = connectivity.whenLost(() -> serial.execute(() -> fail(alone())));
           fillSilence(() -> difference(told));
           pump();
         });
@@ -147,7 +150,7 @@ final class TopologyWatch extends StreamCall<WatchTopologyResponse> {
   }
 
   @Override
-  protected void end() {
+  protected void cleanUp() {
     unlisten.run();
     unlost.run();
     unregister();

@@ -36,7 +36,7 @@ public abstract class StreamCall<T> {
   protected abstract void goAway(GoAway goAway);
 
   /** Frees what the call holds, and calls {@link #unregister}. May be called more than once. */
-  protected abstract void end();
+  protected abstract void cleanUp();
 
   /** Starts listening to the transport and for GoAway. Must be called by the RPC's handler. */
   protected final void register() {
@@ -62,14 +62,14 @@ public abstract class StreamCall<T> {
 
   /** Ends the call normally, after the queued responses. */
   protected final void complete() {
-    end();
+    cleanUp();
     writer.complete();
   }
 
   /** Ends the call with an error, after the queued responses. */
   protected final void fail(Throwable thrown) {
     if (!writer.ended()) {
-      end();
+      cleanUp();
       writer.fail(thrown);
     }
   }
@@ -77,6 +77,6 @@ public abstract class StreamCall<T> {
   /** Ends the call, because the client has cancelled it. */
   protected void cancelled() {
     writer.cancelled();
-    end();
+    cleanUp();
   }
 }

@@ -295,7 +295,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
     finishing = true;
     leaves = leavesGroup;
     if (mine == null) {
-      end();
+      cleanUp();
       endStream();
       return;
     }
@@ -320,7 +320,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
       letGo();
       open.leave(this::endStream);
     } else {
-      end();
+      cleanUp();
       endStream();
     }
   }
@@ -343,12 +343,12 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
       letGo();
       open.leave(() -> {}); // The member still leaves, although it no longer waits.
     } else {
-      end();
+      cleanUp();
     }
   }
 
   @Override
-  protected void end() {
+  protected void cleanUp() {
     grace.cancel();
     letGo();
     MemberSession open = session;

@@ -73,7 +73,7 @@ final class SessionCall extends StreamCall<OpenSessionResponse>
   }
 
   @Override
-  protected void end() {
+  protected void cleanUp() {
     unregister();
     CoordinatorSet.OpenSession open = session;
     if (open != null) {

@@ -284,7 +284,7 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
   }
 
   @Override
-  protected void end() {
+  protected void cleanUp() {
     received.clear();
     alarm.cancel();
     unregister();

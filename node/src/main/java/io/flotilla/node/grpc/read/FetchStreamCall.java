@@ -205,13 +205,13 @@ final class FetchStreamCall extends StreamCall<FetchStreamResponse>
 
   @Override
   protected void goAway(GoAway goAway) {
-    end();
+    cleanUp();
     writer.endWith(
         FetchStreamResponse.newBuilder().setGoAway(goAway).build(), OpenStreams.end(goAway));
   }
 
   @Override
-  protected void end() {
+  protected void cleanUp() {
     silence.cancel();
     unregister();
     fetches.close();

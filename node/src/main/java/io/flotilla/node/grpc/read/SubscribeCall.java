@@ -227,12 +227,12 @@ final class SubscribeCall extends StreamCall<SubscribeResponse> {
 
   @Override
   protected void goAway(GoAway goAway) {
-    end();
+    cleanUp();
     writer.endWith(response().setGoAway(goAway).build(), OpenStreams.end(goAway));
   }
 
   @Override
-  protected void end() {
+  protected void cleanUp() {
     over = true;
     unregister();
     reader.close();

@@ -47,7 +47,7 @@ public final class GroupCheck {
   }
 
   /** Whether the group has no members. */
-  public static boolean alone(GroupDescription group) {
+  public static boolean hasNoMembers(GroupDescription group) {
     return group.memberCount() == 0 && group.members().isEmpty();
   }
 
@@ -56,7 +56,7 @@ public final class GroupCheck {
     String events = DisplayFormat.count(worst.progress().lagEvents(), "event");
     String where = DisplayFormat.printable(worst.partition().partition().toString());
     String lag = DisplayFormat.duration(worst.progress().lag());
-    return alone(group)
+    return hasNoMembers(group)
         ? name + " has no members: " + events + " in " + where + ", the oldest waits for " + lag
         : name
             + " is "
@@ -101,13 +101,13 @@ public final class GroupCheck {
   }
 
   private static @Nullable Worst worst(GroupDescription group) {
-    Duration most = alone(group) ? ALONE_WARN : LAG_WARN;
+    Duration most = hasNoMembers(group) ? ALONE_WARN : LAG_WARN;
     Worst worst = null;
     for (GroupPartitionDescription partition : group.partitions()) {
       Progress progress = partition.progress();
       if (progress != null
           && progress.lag().compareTo(most) > 0
-          && (alone(group) || progress.catchUp() == null)
+          && (hasNoMembers(group) || progress.catchUp() == null)
           && (worst == null || progress.lag().compareTo(worst.progress().lag()) > 0)) {
         worst = new Worst(partition, progress);
       }

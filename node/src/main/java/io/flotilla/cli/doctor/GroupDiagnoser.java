@@ -58,7 +58,7 @@ final class GroupDiagnoser {
 
   /** Whether a second sample is useful: the group has lag, and it has members. */
   static boolean wantsSecondLook(GroupDescription first) {
-    return !GroupCheck.alone(first)
+    return !GroupCheck.hasNoMembers(first)
         && first.partitions().stream()
             .anyMatch(
                 each ->

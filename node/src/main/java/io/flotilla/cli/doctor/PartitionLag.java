@@ -102,7 +102,7 @@ record PartitionLag(
     if (progress.lagEvents() == 0) {
       return LagStatus.CAUGHT_UP;
     }
-    if (GroupCheck.alone(group)) {
+    if (GroupCheck.hasNoMembers(group)) {
       return LagStatus.NO_MEMBERS;
     }
     if (owner == null) {

@@ -26,7 +26,7 @@ public final class GroupText {
     List<GroupPartitionDescription> known =
         group.partitions().stream().filter(each -> each.progress() != null).toList();
     StringBuilder text = new StringBuilder(group.name()).append(' ');
-    text.append(GroupCheck.alone(group) ? memberless(known) : lag(known));
+    text.append(GroupCheck.hasNoMembers(group) ? memberless(known) : lag(known));
     int unknown = group.partitions().size() - known.size();
     if (unknown > 0) {
       text.append("; ").append(Text.count(unknown, "partition")).append(" cannot be told now");

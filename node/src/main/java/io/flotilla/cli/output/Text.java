@@ -73,7 +73,7 @@ public final class Text {
     return text == null ? NONE : printable(text);
   }
 
-  /** The number of columns that the text takes. */
+  /** The number of code points. Wide characters, such as Chinese ones, also count as one column. */
   public static int width(String text) {
     return text.codePointCount(0, text.length());
   }

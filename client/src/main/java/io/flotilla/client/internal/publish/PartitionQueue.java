@@ -102,7 +102,7 @@ final class PartitionQueue {
     return pending.backlog();
   }
 
-  /** Sends immediately. Returns futures that complete when all events so far have a result. */
+  /** Skips linger. Returns futures that complete when all events so far have a result. */
   List<CompletableFuture<Void>> flush() {
     List<CompletableFuture<Void>> done = new ArrayList<>();
     locked(

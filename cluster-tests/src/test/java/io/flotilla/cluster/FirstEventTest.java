@@ -67,6 +67,7 @@ class FirstEventTest {
     List<String> commands = quickStart();
     assertThat(commands).hasSize(3).allMatch(each -> each.length() <= COMMAND_CHARS_MAX);
     Build.prepare(); // No part of the walk: who has downloaded Flotilla has the build.
+    environment.put("PATH", System.getenv("PATH")); // As for a new user, it lacks the script.
 
     long begin = System.nanoTime();
     Typed up = type(commands.get(0));

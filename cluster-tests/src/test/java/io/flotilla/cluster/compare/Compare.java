@@ -99,9 +99,10 @@ public final class Compare {
         Commands.signal("-CONT", peer.pids());
         peer.close();
       }
+      // Also after a failed workload, because the results so far may have taken an hour.
+      results.write(home.resolve("cluster-tests/target/compare"));
       delete(data);
     }
-    results.write(home.resolve("cluster-tests/target/compare"));
   }
 
   private List<Workload> loads() {

@@ -4,10 +4,11 @@
       <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level [%thread] %logger{0} %msg%n</pattern>
     </encoder>
   </appender>
-  <!-- A collector that is away fails each push, and forty lines of stack say no more than its cause. -->
+  <!-- A collector that is away fails each push, and forty lines of stack say no more than its cause.
+       Micrometer logs the collector's URL, so its user info and query are hidden. -->
   <appender name="brief" class="ch.qos.logback.core.ConsoleAppender">
     <encoder>
-      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level [%thread] %logger{0} %msg %replace(%ex{0}){'\s+', ' '}%nopex%n</pattern>
+      <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level [%thread] %logger{0} %replace(%msg %replace(%ex{0}){'\s+', ' '}){'(?&lt;=://)[^/@ ]*(?=@)|(?&lt;=\?)[^ ]+', '***'}%nopex%n</pattern>
     </encoder>
   </appender>
   <logger name="io.micrometer" additivity="false"><appender-ref ref="brief"/></logger>

@@ -44,9 +44,7 @@ final class Consoles {
             Version.get(),
             () -> DisplayFormat.address(self, grpc.port()),
             names,
-            config.security().secured() // If secured, the user's permissions decide.
-                || http.console().actions()
-                || thisMachineAlone(http.host()),
+            config.security().secured() || allowsActions(http), // If secured, permissions decide.
             tls,
             logins(grpc.consoleLogins())));
   }
@@ -89,6 +87,12 @@ final class Consoles {
     }
     boolean every = http.host().equals(EVERY_ADDRESS) || http.host().equals("::");
     return DisplayFormat.address(every ? self : http.host(), port);
+  }
+
+  /** Whether browsers may make changes without a login. Extra host names mean a proxy. */
+  static boolean allowsActions(HttpConfig http) {
+    return http.console().actions()
+        || (thisMachineAlone(http.host()) && http.console().hosts().isEmpty());
   }
 
   /** Whether the host is a loopback address. */

@@ -41,4 +41,16 @@ class ConsolesTest {
     assertThat(address("127.0.0.1", 0, true)).isEmpty();
     assertThat(address("127.0.0.1", 9096, false)).isEmpty();
   }
+
+  @Test
+  void browsersBehindALocalProxyMakeNoChangesUnlessThatIsAllowed() {
+    assertThat(allowsActions(false)).isTrue();
+    assertThat(allowsActions(false, "console.example")).isFalse();
+    assertThat(allowsActions(true, "console.example")).isTrue();
+  }
+
+  private static boolean allowsActions(boolean actions, String... hosts) {
+    ConsoleConfig console = new ConsoleConfig(true, actions, 0, List.of(hosts));
+    return Consoles.allowsActions(new HttpConfig("127.0.0.1", 9096, console));
+  }
 }

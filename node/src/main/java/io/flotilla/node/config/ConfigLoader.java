@@ -79,6 +79,7 @@ public final class ConfigLoader {
       nodes = List.of(joining(s, id, join));
     }
     ClusterNode self = nodes.stream().filter(n -> n.id() == id).findFirst().orElse(null);
+    HttpConfig http = http(s);
     return new NodeConfig(
         id,
         Path.of(s.required("node.dir")),
@@ -93,11 +94,11 @@ public final class ConfigLoader {
         topics(s),
         memory(s),
         disk(s),
-        http(s),
+        http,
         new GroupsConfig(
             s.duration("groups.offset-retention", GroupsConfig.defaults().offsetRetention())),
         metrics(s),
-        security(s, self),
+        security(s, self, http),
         new TracingConfig(s.text("tracing.otlp-url", TracingConfig.defaults().otlpUrl())));
   }
 
@@ -204,13 +205,16 @@ public final class ConfigLoader {
         s.duration("metrics.otlp-interval", d.otlpInterval()));
   }
 
-  private static SecurityConfig security(SettingsReader s, @Nullable ClusterNode self) {
+  private static SecurityConfig security(
+      SettingsReader s, @Nullable ClusterNode self, HttpConfig http) {
     SecurityConfig d = SecurityConfig.defaults();
     String file = s.text("security.cluster-file", JoinTokenSource.clusterFile(s, d.clusterFile()));
+    boolean console = http.port() != 0 && http.console().enabled(); // It shows events.
     boolean alone =
         Stream.of("grpc.host", "raft.host")
-            .map(key -> s.text(key, self == null ? ClusterNode.ANY_HOST : self.listens()))
-            .allMatch(ClusterNode::isLoopback);
+                .map(key -> s.text(key, self == null ? ClusterNode.ANY_HOST : self.listens()))
+                .allMatch(ClusterNode::isLoopback)
+            && (!console || ClusterNode.isLoopback(http.host()));
     String certificate = s.text("security.certificate", d.certificate());
     boolean open = file.isEmpty() && certificate.isEmpty();
     String mode = s.text("security.mode", open ? (alone ? "none" : "") : "enforce");

@@ -8,8 +8,9 @@ import java.util.List;
  * @param enabled Serves the web console. Default true. Set it to false for a port with health
  *     checks and metrics only.
  * @param actions Allows browsers on other machines to make changes in the console (create a topic,
- *     reset a group, publish). Browsers on the node's own machine always may. Default false. Set it
- *     only on a trusted network. If users log in, ACL rules decide instead.
+ *     reset a group, publish). Without it, changes need a loopback {@code http.host} and no {@code
+ *     http.console.hosts}. Default false. Set it only on a trusted network. If users log in, ACL
+ *     rules decide instead.
  * @param port Port for the console if {@code security.mode} is {@code enforce}; 0 = no console in
  *     that mode. It uses HTTPS, and browsers ask for the name and the token of a user. Default 0.
  *     Set it, for example to 9098, to enable the console.

@@ -102,6 +102,13 @@ final class SettingsReader {
 
   String text(String key, String byDefault) {
     String value = value(key);
+    if (value != null && value.contains("-----BEGIN")) { // It may hold a key, so never quote it.
+      String fault = key + " has the content of a PEM file; give the file's path instead";
+      if (!faults.contains(fault)) {
+        faults.add(fault);
+      }
+      return "***";
+    }
     return value == null ? byDefault : value.trim();
   }
 

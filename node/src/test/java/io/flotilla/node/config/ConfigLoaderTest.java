@@ -300,6 +300,12 @@ class ConfigLoaderTest {
     assertThat(ConfigLoader.load(alone, Map.of()).security().secured()).isFalse();
     assertThatThrownBy(() -> ConfigLoader.load(alone, Map.of("FLOTILLA_GRPC_HOST", "0.0.0.0")))
         .hasMessageContaining("security.mode must be set");
+    Map<String, String> web =
+        new HashMap<>(Map.of("FLOTILLA_HTTP_HOST", "0.0.0.0", "FLOTILLA_HTTP_PORT", "9096"));
+    assertThatThrownBy(() -> ConfigLoader.load(alone, web), "the console shows events")
+        .hasMessageContaining("security.mode must be set");
+    web.put("FLOTILLA_HTTP_CONSOLE_ENABLED", "false");
+    assertThat(ConfigLoader.load(alone, web).security().secured()).isFalse();
     assertThatThrownBy(() -> ConfigLoader.load(alone, Map.of("FLOTILLA_SECURITY_MODE", "enforce")))
         .hasMessageContaining("needs security.cluster-file");
     assertThatThrownBy(() -> ConfigLoader.load(alone, Map.of("FLOTILLA_SECURITY_MODE", "on")))
@@ -357,5 +363,14 @@ class ConfigLoaderTest {
     assertThatThrownBy(() -> load("node: [", Map.of()))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("not readable as YAML");
+  }
+
+  @Test
+  void aKeyThatIsGivenInsteadOfItsPathIsRejectedAndNotQuoted() throws IOException {
+    Path three = Files.writeString(folder.resolve("three.yaml"), THREE);
+    Map<String, String> pasted = Map.of("FLOTILLA_SECURITY_CLUSTER_FILE", "-----BEGIN KEY\nMIGH");
+    assertThatThrownBy(() -> ConfigLoader.load(three, pasted))
+        .hasMessageContaining("security.cluster-file has the content of a PEM file")
+        .hasMessageNotContaining("MIGH");
   }
 }

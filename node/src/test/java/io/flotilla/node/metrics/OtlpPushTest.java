@@ -3,6 +3,14 @@ package io.flotilla.node.metrics;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.joran.JoranConfigurator;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.LoggingEvent;
+import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.joran.spi.JoranException;
 import com.sun.net.httpserver.HttpServer;
 import io.flotilla.node.config.MetricsConfig;
 import io.flotilla.node.model.ManualTime;
@@ -11,6 +19,7 @@ import io.opentelemetry.proto.metrics.v1.Metric;
 import io.opentelemetry.proto.metrics.v1.ResourceMetrics;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -68,5 +77,24 @@ class OtlpPushTest {
         .flatMap(scope -> scope.getMetricsList().stream())
         .filter(metric -> metric.getName().equals(name))
         .toList();
+  }
+
+  @Test
+  void secretsInTheCollectorsUrlAreNotLogged() throws JoranException {
+    LoggerContext shipped = new LoggerContext();
+    JoranConfigurator configurator = new JoranConfigurator();
+    configurator.setContext(shipped);
+    configurator.doConfigure(OtlpPush.class.getResource("/logback.xml"));
+    Logger micrometer = shipped.getLogger("io.micrometer");
+    var appender = (ConsoleAppender<ILoggingEvent>) micrometer.getAppender("brief");
+    String message = "Publishing metrics to https://me:secret@collector/v1?key=secret every 1m";
+
+    byte[] line =
+        appender
+            .getEncoder()
+            .encode(new LoggingEvent("", micrometer, Level.INFO, message, null, null));
+
+    assertThat(new String(line, StandardCharsets.UTF_8))
+        .contains("https://***@collector/v1?*** every 1m");
   }
 }

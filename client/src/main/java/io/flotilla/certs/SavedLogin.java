@@ -32,7 +32,8 @@ public record SavedLogin(Path folder) {
   /** The login of a server. localhost, 127.0.0.1 and [::1] share one login. */
   public static SavedLogin of(Map<String, String> environment, String server) {
     String name = server.strip().replaceFirst("^(localhost|\\[::1]):", "127.0.0.1:");
-    return new SavedLogin(settings(environment).resolve("logins").resolve(name.replace(':', '_')));
+    String folder = name.replaceAll("[:/\\\\]|^\\.", "_"); // Never a path to another folder.
+    return new SavedLogin(settings(environment).resolve("logins").resolve(folder));
   }
 
   /**

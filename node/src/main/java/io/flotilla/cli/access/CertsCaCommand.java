@@ -63,7 +63,7 @@ final class CertsCaCommand extends Action {
   /** The given file; otherwise the cluster file from the environment, or the default. */
   static Path path(@Nullable Path named, Printer printer) {
     String byDefault =
-        printer.terminal().environment().getOrDefault(Logins.CLUSTER_FILE, ClusterFile.NAME);
+        Logins.path(printer.terminal().environment(), Logins.CLUSTER_FILE, ClusterFile.NAME);
     Path file = named == null ? Path.of(byDefault) : named;
     if (!Files.exists(file)) {
       throw CliException.usage(

@@ -120,6 +120,12 @@ public final class LoginCommand extends Action {
           "a login is by a token or by a certificate",
           "give either --token-file, or --certificate with --key");
     }
+    if (ca != null && caFile != null) {
+      throw CliException.usage(
+          "cannot log in to " + server,
+          "the fingerprint would not be checked",
+          "give either --ca or --ca-file");
+    }
     Terminal terminal = printer.terminal();
     Identity user = keep(caFile == null ? shownCa(terminal) : Files.readString(caFile), terminal);
     if (caFile != null) {

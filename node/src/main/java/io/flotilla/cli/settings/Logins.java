@@ -90,13 +90,13 @@ public final class Logins {
     if (saved != null) {
       return saved.isOpen() ? null : login(saved);
     }
-    String named = environment.getOrDefault(CLUSTER_FILE, "");
+    String named = path(environment, CLUSTER_FILE, "");
     if (!named.isEmpty()) {
       return administrator(Path.of(named));
     }
     List<Path> own =
         NODE_FILES.stream()
-            .map(name -> environment.getOrDefault(name, ""))
+            .map(name -> path(environment, name, ""))
             .filter(file -> !file.isEmpty())
             .map(Path::of)
             .toList();
@@ -302,5 +302,15 @@ public final class Logins {
         next, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     Files.writeString(next, text);
     Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+  }
+
+  /** The path in a variable. Rejects a pasted PEM file without quoting it: it may hold a key. */
+  public static String path(Map<String, String> environment, String variable, String byDefault) {
+    String value = environment.getOrDefault(variable, byDefault);
+    if (value.contains("-----BEGIN")) {
+      throw CliException.usage(
+          "cannot use " + variable, "it has the content of a PEM file", "give the file's path");
+    }
+    return value;
   }
 }

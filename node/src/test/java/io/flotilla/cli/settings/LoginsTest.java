@@ -188,4 +188,20 @@ class LoginsTest {
     assertThat(logins.forget(LOCAL)).isTrue();
     assertThat(logins.find(LOCAL)).isNull();
   }
+
+  @Test
+  void loggingOutOfAPathDeletesNothingThere() throws IOException {
+    Path key = Files.writeString(folder.resolve("key.pem"), "mine");
+    assertThat(logins.forget(folder.toString())).isFalse();
+    assertThat(key).exists();
+  }
+
+  @Test
+  void aClusterFileThatIsPastedInsteadOfItsPathIsNotQuoted() throws IOException {
+    Map<String, String> pasted =
+        Map.of("XDG_CONFIG_HOME", folder.toString(), Logins.CLUSTER_FILE, Files.readString(file));
+    assertThatThrownBy(() -> new Logins(pasted).find(LOCAL))
+        .hasMessageContaining("cannot use " + Logins.CLUSTER_FILE)
+        .hasMessageNotContaining("BEGIN");
+  }
 }

@@ -91,6 +91,14 @@ public record Credentials(
       this.token = token;
     }
 
+    /** gRPC would log any other header value, and then send the call without it. */
+    private static String checked(String token) {
+      if (!token.chars().allMatch(each -> each >= ' ' && each <= '~')) {
+        throw new IllegalArgumentException("it has a line break, or is not printable ASCII");
+      }
+      return token;
+    }
+
     /** Reads the token off the network thread, because it may come from a file. */
     @Override
     public void applyRequestMetadata(RequestInfo call, Executor executor, MetadataApplier applier) {
@@ -98,7 +106,7 @@ public record Credentials(
           () -> {
             Metadata headers = new Metadata();
             try {
-              headers.put(AUTHORIZATION, "Bearer " + token.get().strip());
+              headers.put(AUTHORIZATION, "Bearer " + checked(token.get().strip()));
             } catch (RuntimeException e) {
               applier.fail(
                   Status.UNAUTHENTICATED

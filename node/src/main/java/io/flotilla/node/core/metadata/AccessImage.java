@@ -168,7 +168,12 @@ public record AccessImage(SortedMap<String, AccessState> rows, Map<String, Strin
         }
       }
     }
-    return allowed;
+    // CREATE on the cluster allows creating any topic.
+    boolean createsTopic =
+        operation == Operation.OPERATION_CREATE && resource == Resource.RESOURCE_TOPIC;
+    return createsTopic && !allowed.allowed()
+        ? decide(rights, operation, Resource.RESOURCE_CLUSTER, "")
+        : allowed;
   }
 
   private static boolean allows(
@@ -177,10 +182,7 @@ public record AccessImage(SortedMap<String, AccessState> rows, Map<String, Strin
         isOf(rule, operation)
             || (operation == Operation.OPERATION_DESCRIBE
                 && DESCRIBING.contains(rule.getOperation()));
-    // CREATE on the cluster allows creating any topic.
-    boolean everywhere =
-        operation == Operation.OPERATION_CREATE && rule.getResource() == Resource.RESOURCE_CLUSTER;
-    return does && (everywhere || (rule.getResource() == resource && covers(rule.getName(), name)));
+    return does && rule.getResource() == resource && covers(rule.getName(), name);
   }
 
   private static boolean denies(

@@ -90,6 +90,16 @@ class AccessCommandsTest {
   }
 
   @Test
+  void denyingCreateOnTheClusterLeavesOnlyTheRulesForTopics() {
+    done(alter("role:dev", allow(OPERATION_CREATE, RESOURCE_CLUSTER, "")));
+    done(create("bob", allow(OPERATION_CREATE, RESOURCE_TOPIC, "bob-*")).addAddRoles("dev"));
+    done(alter("bob", deny(OPERATION_CREATE, RESOURCE_CLUSTER, "")));
+
+    assertThat(may("bob", OPERATION_CREATE, RESOURCE_TOPIC, "orders")).isFalse();
+    assertThat(may("bob", OPERATION_CREATE, RESOURCE_TOPIC, "bob-1")).isTrue();
+  }
+
+  @Test
   void rolesBringTheirRulesAndTwoOfThemAreBuiltIn() {
     done(alter("role:ops", allow(OPERATION_CREATE, RESOURCE_CLUSTER, "")));
     done(create("olga").addAddRoles("ops"));

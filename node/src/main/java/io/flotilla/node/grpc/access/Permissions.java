@@ -85,7 +85,12 @@ final class Permissions {
         });
     change(
         GroupAdminServiceGrpc.getDeleteGroupMethod(),
-        (caller, r) -> caller.demand(OPERATION_DELETE, RESOURCE_GROUP, r.getGroup()));
+        (caller, r) -> {
+          caller.demand(OPERATION_DELETE, RESOURCE_GROUP, r.getGroup());
+          if (!r.getTopic().isEmpty()) {
+            caller.demand(OPERATION_READ, RESOURCE_TOPIC, r.getTopic());
+          }
+        });
 
     change(
         AdminServiceGrpc.getCreateTopicMethod(),

@@ -42,7 +42,15 @@ public abstract class StreamCall<T> {
   protected final void register() {
     observer.setOnReadyHandler(() -> serial.execute(this::pump));
     observer.setOnCancelHandler(() -> serial.execute(this::cancelled));
+    observer.setOnCloseHandler(() -> serial.execute(this::closed));
     streams.add(leaving);
+  }
+
+  /** An interceptor can close the call too, for example after a request that cannot be parsed. */
+  private void closed() {
+    if (!writer.ended()) {
+      cancelled();
+    }
   }
 
   /** Stops listening for GoAway. */

@@ -39,6 +39,9 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
 
   private static final int CHUNKS_A_TURN = 16;
 
+  /** With more commit results queued for the transport, no further request is read. */
+  private static final int RESULT_BYTES_MAX = 1 << 20;
+
   private final GroupContext context;
   private final String host;
   private final Throttle throttle;
@@ -46,6 +49,8 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
   private @Nullable MemberSession session;
   private @Nullable MemberPartitions partitions;
   private long unackedMax;
+  private long resultBytes; // sent since the queue of responses was last empty
+  private boolean requested;
   private boolean full;
   private boolean told;
   private boolean leaves;
@@ -61,8 +66,10 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
   }
 
   StreamObserver<ConsumeRequest> begin() {
+    observer.disableAutoRequest();
     register();
     serial.execute(() -> fillSilence(ConsumeResponse::getDefaultInstance));
+    serial.execute(this::requestNext);
     CallThreads.after(
         context.config().firstMessageMax().toMillis(),
         serial,
@@ -76,7 +83,22 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
 
   @Override
   public void onNext(ConsumeRequest request) {
-    serial.execute(() -> take(request));
+    serial.execute(
+        () -> {
+          requested = false;
+          take(request);
+          requestNext();
+        });
+  }
+
+  private void requestNext() {
+    if (!writer.behind()) {
+      resultBytes = 0;
+    }
+    if (!requested && !writer.ended() && resultBytes < RESULT_BYTES_MAX) {
+      requested = true;
+      observer.request(1);
+    }
   }
 
   /** The member has half-closed the stream. It leaves the group unless it has an instance id. */
@@ -211,7 +233,9 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
 
   @Override
   public void committed(List<CommitResult> results) {
-    writer.send(ConsumeAnswers.acknowledged(results));
+    ConsumeResponse response = ConsumeAnswers.acknowledged(results);
+    resultBytes += response.getSerializedSize();
+    writer.send(response);
     if (finishing) {
       finished();
     } else {
@@ -223,6 +247,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
   protected void pump() {
     MemberPartitions mine = partitions;
     writer.drain();
+    requestNext();
     if (mine == null || writer.ended() || finishing) {
       return;
     }

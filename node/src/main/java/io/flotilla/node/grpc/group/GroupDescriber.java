@@ -33,6 +33,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Describes consumer groups from the state of their coordinators and partitions. Thread-safe. */
@@ -40,6 +42,9 @@ final class GroupDescriber {
 
   /** The longest time that partitions without a leader can delay a description. */
   private static final Duration GLANCE_MAX = Duration.ofSeconds(3);
+
+  /** The entries of a group's history that name a topic begin like this. */
+  private static final Pattern TOPIC_CHANGE = Pattern.compile("topic (\\S+) ");
 
   private final Router router;
   private final GroupCalls calls;
@@ -101,7 +106,13 @@ final class GroupDescriber {
   private static ConsumerGroup visible(ConsumerGroup group, Caller caller) {
     Predicate<String> seen =
         topic -> caller.may(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, topic);
-    ConsumerGroup.Builder told = group.toBuilder().clearPartitions().clearMembers();
+    ConsumerGroup.Builder told = group.toBuilder().clearPartitions().clearMembers().clearChanges();
+    for (GroupChange change : group.getChangesList()) {
+      Matcher topic = TOPIC_CHANGE.matcher(change.getWhat());
+      if (!topic.lookingAt() || seen.test(topic.group(1))) {
+        told.addChanges(change);
+      }
+    }
     group.getPartitionsList().stream()
         .filter(partition -> seen.test(partition.getTopic()))
         .forEach(told::addPartitions);

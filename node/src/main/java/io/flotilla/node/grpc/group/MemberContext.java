@@ -18,6 +18,9 @@ interface MemberContext {
   /** Throws if this node does not know the topic yet, or if it was deleted. */
   TopicInfo topic(String name, long topicId);
 
+  /** Whether the member may read the topic. If it loses that permission later, its stream ends. */
+  boolean mayRead(String topic);
+
   /** Sends claims or commits to the partition leaders, and passes each result to the listener. */
   void update(
       List<GroupOffsets.OffsetUpdate> updates,

@@ -35,6 +35,9 @@ final class MemberPartitions {
   private static final Logger LOG = LoggerFactory.getLogger(MemberPartitions.class);
   private static final GrowingPause PAUSE = new GrowingPause(100, 500);
 
+  /** Limits the response to one acknowledgement request, which is larger than the request. */
+  static final int REFUSALS_MAX = 10_000;
+
   /** Receives the notifications for the member, on the serial executor. */
   interface Listener {
     void assigned(long generation, List<AssignedPartition> partitions);
@@ -112,10 +115,8 @@ final class MemberPartitions {
       }
       if (before != null && now.getRevoking() && !before.revoking()) {
         revoked.add(before);
-      } else if (before == null && now.getRevoking() && (told || delivers())) {
-        context.release(now.getPartitionId(), now.getGeneration());
-      } else if (before == null && !Long.valueOf(now.getGeneration()).equals(dead.get(id))) {
-        hold(now, fresh);
+      } else if (before == null) {
+        takeOrRelease(now, fresh);
       }
     }
     List<HeldPartition> gone =
@@ -131,6 +132,17 @@ final class MemberPartitions {
             lateDue = false;
             reconcile();
           });
+    }
+  }
+
+  private void takeOrRelease(SessionPartition now, List<HeldPartition> fresh) {
+    // A resumed session can bring partitions of topics that its new join request does not name.
+    boolean permitted = context.mayRead(now.getTopic());
+    Long lostIn = dead.get(PartitionId.of(now.getPartitionId()));
+    if (now.getRevoking() && (told || delivers() || !permitted)) {
+      context.release(now.getPartitionId(), now.getGeneration());
+    } else if (permitted && !Long.valueOf(now.getGeneration()).equals(lostIn)) {
+      hold(now, fresh);
     }
   }
 
@@ -298,6 +310,10 @@ final class MemberPartitions {
           revoke(one); // The member makes progress, so restart its timeout.
         }
       } catch (FlotillaException why) {
+        if (refused.size() == REFUSALS_MAX) {
+          throw FlotillaException.invalid(
+              "more than " + REFUSALS_MAX + " positions of one ack were rejected; send fewer");
+        }
         refused.add(
             CommitResult.newBuilder()
                 .setTopic(event.getTopic())

@@ -9,6 +9,8 @@ import io.flotilla.node.grpc.read.EventSource;
 import io.flotilla.node.grpc.read.TopicReader;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.types.v1.Resource;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +31,16 @@ record NodeMemberContext(
   @Override
   public TopicInfo topic(String name, long topicId) {
     return node.router().topic(name, topicId);
+  }
+
+  @Override
+  public boolean mayRead(String topic) {
+    try {
+      scope.caller().demand(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic);
+      return true;
+    } catch (FlotillaException denied) {
+      return false; // The audit log has the reason.
+    }
   }
 
   @Override

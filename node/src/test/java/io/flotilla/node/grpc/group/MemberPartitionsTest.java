@@ -1,6 +1,7 @@
 package io.flotilla.node.grpc.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallThreads.Alarm;
@@ -21,6 +22,7 @@ import io.flotilla.proto.v1.JoinGroup;
 import io.flotilla.proto.v1.TopicPartition;
 import io.flotilla.work.ManualTimers;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -39,6 +41,7 @@ class MemberPartitionsTest {
   private final ManualTimers clock = new ManualTimers();
   private final List<String> told = new ArrayList<>();
   private boolean fenced;
+  private boolean permitted = true;
   private boolean leaderIsSlow;
   private Runnable answer = () -> {};
 
@@ -142,6 +145,24 @@ class MemberPartitionsTest {
     assertThat(delivered()).as("nobody has acknowledged them").containsExactly(5L, 6L, 7L);
   }
 
+  @Test
+  void aResumedMemberGivesUpPartitionsThatItMayNoLongerRead() {
+    member = member(JoinGroup.newBuilder().setAssignmentsOnly(true).build());
+    permitted = false;
+    member.assigned(revoked(2));
+    sees("coordinator: let go");
+    ack(7);
+    sees("member: refused ERROR_REASON_MEMBER_FENCED");
+  }
+
+  @Test
+  void anAcknowledgementWithTooManyRejectedPositionsIsInvalid() {
+    List<EventPosition> foreign =
+        Collections.nCopies(MemberPartitions.REFUSALS_MAX + 1, EventPosition.getDefaultInstance());
+    assertThatThrownBy(() -> member.ack(foreign)).hasMessageContaining("more than 10000 positions");
+    sees();
+  }
+
   private void sees(String... steps) {
     assertThat(told).containsExactly(steps);
     told.clear();
@@ -216,6 +237,11 @@ class MemberPartitionsTest {
   }
 
   private final class Node implements MemberContext {
+
+    @Override
+    public boolean mayRead(String topic) {
+      return permitted;
+    }
 
     @Override
     public TopicInfo topic(String name, long topicId) {

@@ -66,7 +66,8 @@ final class Sessions implements AutoCloseable {
           Refusal.UNAUTHORIZED, "log in with the name of a user, and its token as the password");
     }
     try {
-      logins.check(login[0], login[1], exchange.getRemoteAddress().getHostString());
+      // Not the host name, which the caller's own DNS server may have chosen.
+      logins.check(login[0], login[1], exchange.getRemoteAddress().getAddress().getHostAddress());
     } catch (Refusal e) {
       if (e.status() == Refusal.UNAUTHORIZED) {
         end(login[1]);

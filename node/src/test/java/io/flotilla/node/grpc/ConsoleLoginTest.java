@@ -83,12 +83,15 @@ class ConsoleLoginTest {
 
   /** The status of the answer. */
   private static int logIn(String name, String token) throws IOException {
+    return logIn(name, token, BROWSER);
+  }
+
+  private static int logIn(String name, String token, String from) throws IOException {
     String login = Base64.getEncoder().encodeToString((name + ":" + token).getBytes(UTF_8));
     String request =
         "GET /api/pages/nodes HTTP/1.0\r\nHost: localhost\r\nAuthorization: Basic " + login;
     try (Socket socket =
-        tls.getSocketFactory()
-            .createSocket("127.0.0.1", CONSOLE, InetAddress.getByName(BROWSER), 0)) {
+        tls.getSocketFactory().createSocket("127.0.0.1", CONSOLE, InetAddress.getByName(from), 0)) {
       socket.getOutputStream().write((request + "\r\n\r\n").getBytes(UTF_8));
       String answer = new String(socket.getInputStream().readNBytes(12), UTF_8);
       return Integer.parseInt(answer.substring("HTTP/1.1 ".length()));
@@ -121,6 +124,12 @@ class ConsoleLoginTest {
             "refused,user:bruno" + from + ",reason:UNAUTHENTICATED",
             "refused,user:bruno" + from + ",reason:PERMISSION_DENIED",
             "refused,user:" + from + ",reason:UNAUTHENTICATED,message:this is no token");
+  }
+
+  @Test
+  void anAddressThatHasANameIsAuditedAsAnAddress() throws IOException {
+    assertThat(logIn("carla", user("carla", "viewer"), "127.0.0.1")).isEqualTo(200);
+    assertThat(String.join("\n", LINES)).contains("login,user:carla,address:127.0.0.1,");
   }
 
   @Test

@@ -1,10 +1,13 @@
 package io.flotilla.node.grpc.access;
 
+import com.google.common.base.Splitter;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.flotilla.node.grpc.call.CallGate;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.Caller;
+import io.flotilla.proto.v1.CreateTopicsRequest;
+import io.flotilla.proto.v1.DeleteTopicsRequest;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -13,6 +16,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +27,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Authorization implements ServerInterceptor {
 
-  private static final int REQUEST_CHARS_MAX = 1_000;
+  private static final int LINE_CHARS_MAX = 1_000;
+
+  /** Enough for the largest valid request, which has 10,000 rules. */
+  private static final int LINES_MAX = 3_000;
 
   private final Audit audit;
   private final boolean enforced;
@@ -78,16 +85,34 @@ public final class Authorization implements ServerInterceptor {
     @Override
     public void close(Status status, Metadata trailers) {
       if (audit != null && request instanceof Message message) {
-        String text = TextFormat.printer().emittingSingleLine(true).printToString(message);
+        String method = Objects.requireNonNull(getMethodDescriptor().getBareMethodName());
         Throwable cause = status.getCause();
-        audit.changed(
-            caller.name(),
-            CallGate.host(delegate()),
-            Objects.requireNonNull(getMethodDescriptor().getBareMethodName()),
-            text.substring(0, Math.min(text.length(), REQUEST_CHARS_MAX)).strip(),
-            status.isOk() ? "OK" : String.valueOf(cause == null ? status : cause.getMessage()));
+        String result =
+            status.isOk() ? "OK" : String.valueOf(cause == null ? status : cause.getMessage());
+        for (String part : parts(message, status.isOk())) {
+          audit.changed(caller.name(), CallGate.host(delegate()), method, part, result);
+        }
       }
       super.close(status, trailers);
     }
+  }
+
+  /**
+   * The request as text, in parts of one audit line each. A batch has one line for each topic, so
+   * that no topic can hide another. A request that failed has only its beginning.
+   */
+  private static List<String> parts(Message request, boolean succeeded) {
+    if (succeeded && request instanceof CreateTopicsRequest batch) {
+      return batch.getTopicsList().stream().map(topic -> parts(topic, false).get(0)).toList();
+    }
+    if (succeeded && request instanceof DeleteTopicsRequest batch) {
+      return batch.getTopicsList().stream().map(topic -> parts(topic, false).get(0)).toList();
+    }
+    String text = TextFormat.printer().emittingSingleLine(true).printToString(request);
+    // Tokens are hidden first, because a token that is split would not be recognised.
+    return Splitter.fixedLength(LINE_CHARS_MAX)
+        .splitToStream(UserTokens.hidden(text.strip()))
+        .limit(succeeded ? LINES_MAX : 1)
+        .toList();
   }
 }

@@ -61,6 +61,7 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
   private Alarm alarm = () -> {};
   private @Nullable ProducerSession producer;
   private boolean opening;
+  private boolean windowDue;
   private boolean halfClosed;
   private int asked;
   private long toldThrottledNanos = System.nanoTime();
@@ -189,7 +190,7 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
     serial.execute(
         () -> {
           if (producer != null && !writer.ended()) {
-            writer.send(PublishStreamResponse.newBuilder().setWindow(windows.current()).build());
+            windowDue = true;
             pump();
           }
         });
@@ -201,6 +202,11 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
   @Override
   protected void pump() {
     writer.drain();
+    // A client that does not read gets only the latest window, so the changes cannot pile up.
+    if (windowDue && !writer.behind()) {
+      windowDue = false;
+      writer.send(PublishStreamResponse.newBuilder().setWindow(windows.current()).build());
+    }
     ProducerSession session = producer;
     while (session != null && !received.isEmpty() && !routing.holding() && !writer.ended()) {
       route(received.remove(), session);

@@ -274,6 +274,20 @@
               <arg>-Werror</arg>
             </compilerArgs>
           </configuration>
+          <!-- The Eclipse compiler, for the module proto and the profile quick. -->
+          <dependencies>
+            <dependency>
+              <groupId>org.codehaus.plexus</groupId>
+              <artifactId>plexus-compiler-eclipse</artifactId>
+              <!-- Later versions need Maven 3.9.6. -->
+              <version>2.13.0</version>
+            </dependency>
+            <dependency>
+              <groupId>org.eclipse.jdt</groupId>
+              <artifactId>ecj</artifactId>
+              <version>3.46.0</version>
+            </dependency>
+          </dependencies>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -380,6 +394,29 @@
         <tests.groups>container</tests.groups>
         <tests.groups.excluded>campaign</tests.groups.excluded>
       </properties>
+    </profile>
+    <!-- The build of the flotilla script: only what is needed to run, with the faster compiler. -->
+    <profile>
+      <id>quick</id>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+        <maven.compiler.compilerId>eclipse</maven.compiler.compilerId>
+      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <configuration>
+                <showWarnings>false</showWarnings>
+                <compilerArgs combine.self="override"/>
+                <proc>none</proc>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
     </profile>
     <!-- What a repository takes beside the jars: sources and Javadoc. -->
     <profile>

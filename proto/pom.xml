@@ -66,19 +66,6 @@
           <annotationProcessorPaths combine.self="override"/>
           <proc>none</proc>
         </configuration>
-        <dependencies>
-          <dependency>
-            <groupId>org.codehaus.plexus</groupId>
-            <artifactId>plexus-compiler-eclipse</artifactId>
-            <!-- Later versions need Maven 3.9.6. -->
-            <version>2.13.0</version>
-          </dependency>
-          <dependency>
-            <groupId>org.eclipse.jdt</groupId>
-            <artifactId>ecj</artifactId>
-            <version>3.46.0</version>
-          </dependency>
-        </dependencies>
       </plugin>
     </plugins>
   </build>

@@ -44,6 +44,7 @@ public final class Console implements HttpHandler, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Console.class);
   private static final int THREADS = 4;
   private static final int WAITING_MAX = 64;
+  private static final int ACTION_CHARS_MAX = 100;
   private static final Duration CALL_MAX = Duration.ofSeconds(5);
   private static final String PAGES = "/api/pages/";
   private static final String ACTIONS = "/api/actions/";
@@ -188,7 +189,11 @@ public final class Console implements HttpHandler, AutoCloseable {
   }
 
   private Sessions.Session session(HttpExchange exchange) {
-    return everybody != null ? everybody : sessions.of(exchange);
+    String path = exchange.getRequestURI().getPath();
+    String action = path.startsWith(ACTIONS) ? path.substring(ACTIONS.length()) : "";
+    return everybody != null
+        ? everybody
+        : sessions.of(exchange, action.substring(0, Math.min(action.length(), ACTION_CHARS_MAX)));
   }
 
   private static void demandGet(HttpExchange exchange) {

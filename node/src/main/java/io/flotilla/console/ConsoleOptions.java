@@ -28,8 +28,12 @@ public record ConsoleOptions(
   /** Decides who may use the console. */
   @FunctionalInterface
   public interface LoginCheck {
-    /** Throws a {@code Refusal} unless this user may use the console from this address. */
-    void check(String name, String token, String address);
+    /**
+     * Throws a {@code Refusal} unless this user may use the console from this address.
+     *
+     * @param action for the audit log: the action that the request asks for; empty if it only reads
+     */
+    void check(String name, String token, String address, String action);
   }
 
   public ConsoleOptions {

@@ -59,7 +59,7 @@ final class Sessions implements AutoCloseable {
   }
 
   /** The caller's session. Rejects a request without a name and token, so the browser prompts. */
-  Session of(HttpExchange exchange) {
+  Session of(HttpExchange exchange, String action) {
     String[] login = login(exchange.getRequestHeaders().getFirst("Authorization"));
     if (login == null) {
       throw new Refusal(
@@ -67,7 +67,8 @@ final class Sessions implements AutoCloseable {
     }
     try {
       // Not the host name, which the caller's own DNS server may have chosen.
-      logins.check(login[0], login[1], exchange.getRemoteAddress().getAddress().getHostAddress());
+      String address = exchange.getRemoteAddress().getAddress().getHostAddress();
+      logins.check(login[0], login[1], address, action);
     } catch (Refusal e) {
       if (e.status() == Refusal.UNAUTHORIZED) {
         end(login[1]);

@@ -51,9 +51,9 @@ final class Consoles {
 
   /** Converts the node's login errors to HTTP errors. */
   private static ConsoleOptions.LoginCheck logins(ConsoleLogins logins) {
-    return (name, token, address) -> {
+    return (name, token, address, action) -> {
       try {
-        logins.check(name, token, address);
+        logins.check(name, token, address, action);
       } catch (FlotillaException e) {
         int status =
             switch (e.reason()) {

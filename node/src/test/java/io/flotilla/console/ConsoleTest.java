@@ -61,7 +61,7 @@ class ConsoleTest {
                 List.of("Node-7.Example"),
                 actions,
                 null,
-                (name, token, address) -> {}));
+                (name, token, address, action) -> {}));
     server.createContext("/", console);
     server.setExecutor(threads);
     server.start();

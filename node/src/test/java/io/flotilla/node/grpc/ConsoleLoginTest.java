@@ -87,9 +87,13 @@ class ConsoleLoginTest {
   }
 
   private static int logIn(String name, String token, String from) throws IOException {
+    return request("GET /api/pages/nodes", name, token, from);
+  }
+
+  private static int request(String line, String name, String token, String from)
+      throws IOException {
     String login = Base64.getEncoder().encodeToString((name + ":" + token).getBytes(UTF_8));
-    String request =
-        "GET /api/pages/nodes HTTP/1.0\r\nHost: localhost\r\nAuthorization: Basic " + login;
+    String request = line + " HTTP/1.0\r\nHost: localhost\r\nAuthorization: Basic " + login;
     try (Socket socket =
         tls.getSocketFactory().createSocket("127.0.0.1", CONSOLE, InetAddress.getByName(from), 0)) {
       socket.getOutputStream().write((request + "\r\n\r\n").getBytes(UTF_8));
@@ -124,6 +128,13 @@ class ConsoleLoginTest {
             "refused,user:bruno" + from + ",reason:UNAUTHENTICATED",
             "refused,user:bruno" + from + ",reason:PERMISSION_DENIED",
             "refused,user:" + from + ",reason:UNAUTHENTICATED,message:this is no token");
+  }
+
+  @Test
+  void anActionIsAuditedWithTheAddressOfTheBrowser() throws IOException {
+    request("POST /api/actions/delete-topic", "dora", user("dora", "admin"), BROWSER);
+    assertThat(String.join("\n", LINES))
+        .contains("console-action,user:dora,address:" + BROWSER + ",method:delete-topic");
   }
 
   @Test

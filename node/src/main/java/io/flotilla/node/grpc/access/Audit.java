@@ -66,6 +66,11 @@ public final class Audit {
     log(line("login", user, address, method));
   }
 
+  /** Records an action that a browser asks for. Its changes follow, with the node's address. */
+  void consoleAction(String user, String address, String action) {
+    log(line("console-action", user, address, action));
+  }
+
   private static Map<String, Object> line(
       String event, String user, String address, String method) {
     Map<String, Object> line = new LinkedHashMap<>();

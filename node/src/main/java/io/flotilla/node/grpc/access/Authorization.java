@@ -1,22 +1,14 @@
 package io.flotilla.node.grpc.access;
 
-import com.google.common.base.Splitter;
 import com.google.protobuf.Message;
-import com.google.protobuf.TextFormat;
-import io.flotilla.node.grpc.call.CallGate;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.Caller;
-import io.flotilla.proto.v1.CreateTopicsRequest;
-import io.flotilla.proto.v1.DeleteTopicsRequest;
-import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.grpc.Status;
-import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -26,11 +18,6 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class Authorization implements ServerInterceptor {
-
-  private static final int LINE_CHARS_MAX = 1_000;
-
-  /** Enough for the largest valid request, which has 10,000 rules. */
-  private static final int LINES_MAX = 3_000;
 
   private final Audit audit;
   private final boolean enforced;
@@ -49,70 +36,28 @@ public final class Authorization implements ServerInterceptor {
     Caller caller = CallScope.current().caller();
     MethodDescriptor<Q, A> method = call.getMethodDescriptor();
     boolean audited = enforced && !caller.isNode() && Permissions.changes(method);
-    Audited<Q, A> served = new Audited<>(call, caller, audited ? audit : null);
+    ServerCall<Q, A> served = audited ? new AuditedCall<>(call, caller.name(), audit) : call;
     return new SimpleForwardingServerCallListener<>(next.startCall(served, headers)) {
+      private @Nullable Q request;
+
       @Override
-      public void onMessage(Q request) {
-        Permissions.check(method, caller, Objects.requireNonNull(request));
-        served.request = request;
-        super.onMessage(request);
+      public void onMessage(Q message) {
+        Permissions.check(method, caller, Objects.requireNonNull(message));
+        if (served instanceof AuditedCall<Q, A> change) {
+          change.received((Message) message);
+        }
+        request = method.getType().clientSendsOneMessage() ? message : null;
+        super.onMessage(message);
       }
 
       // The handler runs now. Check again, since a client may delay the half-close.
       @Override
       public void onHalfClose() {
-        Object request = served.request;
-        if (enforced && request != null && method.getType().clientSendsOneMessage()) {
+        if (enforced && request != null) {
           Permissions.check(method, caller, request);
         }
         super.onHalfClose();
       }
     };
-  }
-
-  /** A call whose result is written to the audit log, if it reached its handler. */
-  private static final class Audited<Q, A> extends SimpleForwardingServerCall<Q, A> {
-    private final Caller caller;
-    private final @Nullable Audit audit;
-    private volatile @Nullable Object request;
-
-    Audited(ServerCall<Q, A> call, Caller caller, @Nullable Audit audit) {
-      super(call);
-      this.caller = caller;
-      this.audit = audit;
-    }
-
-    @Override
-    public void close(Status status, Metadata trailers) {
-      if (audit != null && request instanceof Message message) {
-        String method = Objects.requireNonNull(getMethodDescriptor().getBareMethodName());
-        Throwable cause = status.getCause();
-        String result =
-            status.isOk() ? "OK" : String.valueOf(cause == null ? status : cause.getMessage());
-        for (String part : parts(message, status.isOk())) {
-          audit.changed(caller.name(), CallGate.host(delegate()), method, part, result);
-        }
-      }
-      super.close(status, trailers);
-    }
-  }
-
-  /**
-   * The request as text, in parts of one audit line each. A batch has one line for each topic, so
-   * that no topic can hide another. A request that failed has only its beginning.
-   */
-  private static List<String> parts(Message request, boolean succeeded) {
-    if (succeeded && request instanceof CreateTopicsRequest batch) {
-      return batch.getTopicsList().stream().map(topic -> parts(topic, false).get(0)).toList();
-    }
-    if (succeeded && request instanceof DeleteTopicsRequest batch) {
-      return batch.getTopicsList().stream().map(topic -> parts(topic, false).get(0)).toList();
-    }
-    String text = TextFormat.printer().emittingSingleLine(true).printToString(request);
-    // Tokens are hidden first, because a token that is split would not be recognised.
-    return Splitter.fixedLength(LINE_CHARS_MAX)
-        .splitToStream(UserTokens.hidden(text.strip()))
-        .limit(succeeded ? LINES_MAX : 1)
-        .toList();
   }
 }

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Checks the name and token that a browser sends with each request, and writes logins and
+ * Checks the name and token that a browser sends with each request, and writes logins, actions and
  * rejections to the audit log. Opens no connection and never retries, so invalid tokens delay no
  * other request. Runs on flotilla-https; thread-safe.
  */
@@ -45,8 +45,9 @@ public final class ConsoleLogins {
    *
    * @param name the name as typed; never logged, since it may be a token
    * @param address the browser's address
+   * @param action the action that the request asks for; empty if it only reads
    */
-  public void check(String name, String token, String address) {
+  public void check(String name, String token, String address, String action) {
     String user = "";
     try {
       Caller caller = callers.ofToken(token.strip());
@@ -61,6 +62,9 @@ public final class ConsoleLogins {
     }
     if (present.asMap().put(List.of(user, address), true) == null) {
       audit.loggedIn(user, address, METHOD);
+    }
+    if (!action.isEmpty()) {
+      audit.consoleAction(user, address, action);
     }
   }
 

@@ -1,0 +1,133 @@
+package io.flotilla.node.grpc.access;
+
+import com.google.common.base.Splitter;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.TextFormat;
+import io.flotilla.node.grpc.call.CallGate;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.v1.CreateTopicsRequest;
+import io.flotilla.proto.v1.CreateTopicsResponse;
+import io.flotilla.proto.v1.DeleteTopicsRequest;
+import io.flotilla.proto.v1.DeleteTopicsResponse;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A call that changes something. When it ends, its request and result are written to the audit log.
+ * A batch has lines for each topic, with that topic's result. The request is logged in full, since
+ * even a call that fails may have made its change. Only an invalid request is cut short.
+ * Thread-safe.
+ */
+final class AuditedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+
+  private static final String OK = "OK";
+  private static final int LINE_CHARS_MAX = 1_000;
+
+  /** Enough for the largest valid request, which has 10,000 rules. */
+  private static final int REQUEST_CHARS_MAX = 3_000_000;
+
+  private final String user;
+  private final Audit audit;
+
+  /** The text of the request, or of each topic in a batch. Empty until the request arrives. */
+  private volatile List<String> requests = List.of();
+
+  private volatile @Nullable Object response;
+
+  AuditedCall(ServerCall<Q, A> call, String user, Audit audit) {
+    super(call);
+    this.user = user;
+    this.audit = audit;
+  }
+
+  /** Keeps the request for the log. Rejects one that is too long to be logged in full. */
+  void received(Message request) {
+    List<String> texts = new ArrayList<>();
+    long chars = 0;
+    for (Message part : parts(withoutUnknownFields(request))) {
+      String text = TextFormat.printer().emittingSingleLine(true).printToString(part).strip();
+      chars += text.length();
+      // Tokens are hidden before lines are split, because a split token would not be recognised.
+      texts.add(UserTokens.hidden(text));
+    }
+    if (chars > REQUEST_CHARS_MAX) {
+      throw FlotillaException.invalid(
+          "the request is too long for the audit log: "
+              + chars
+              + " characters as text, at most "
+              + REQUEST_CHARS_MAX
+              + "; split it into several calls");
+    }
+    requests = texts;
+  }
+
+  @Override
+  public void sendMessage(A message) {
+    response = message;
+    super.sendMessage(message);
+  }
+
+  @Override
+  public void close(Status status, Metadata trailers) {
+    Throwable cause = status.getCause();
+    List<String> texts = requests;
+    if (cause instanceof FlotillaException refusal
+        && refusal.reason() == ErrorReason.ERROR_REASON_INVALID_ARGUMENT
+        && !texts.isEmpty()) {
+      log(texts.get(0), 1, String.valueOf(cause.getMessage()));
+    } else {
+      String failure = String.valueOf(cause == null ? status : cause.getMessage());
+      for (int i = 0; i < texts.size(); i++) {
+        log(texts.get(i), Integer.MAX_VALUE, status.isOk() ? result(i) : failure);
+      }
+    }
+    super.close(status, trailers);
+  }
+
+  private void log(String request, int linesMax, String result) {
+    String method = Objects.requireNonNull(getMethodDescriptor().getBareMethodName());
+    String address = CallGate.host(delegate());
+    Splitter.fixedLength(LINE_CHARS_MAX)
+        .splitToStream(request)
+        .limit(linesMax)
+        .forEach(line -> audit.changed(user, address, method, line, result));
+  }
+
+  /** The result of one part of a call that succeeded. */
+  private String result(int part) {
+    Object answer = response;
+    if (answer instanceof CreateTopicsResponse batch && batch.getTopics(part).hasFailure()) {
+      return batch.getTopics(part).getFailure().getMessage();
+    }
+    if (answer instanceof DeleteTopicsResponse batch && batch.getTopics(part).hasFailure()) {
+      return batch.getTopics(part).getFailure().getMessage();
+    }
+    return OK;
+  }
+
+  private static List<? extends Message> parts(Message request) {
+    if (request instanceof CreateTopicsRequest batch) {
+      return batch.getTopicsList();
+    }
+    return request instanceof DeleteTopicsRequest batch ? batch.getTopicsList() : List.of(request);
+  }
+
+  /** The node ignores unknown fields, so they would only fill the log. */
+  private static Message withoutUnknownFields(Message request) {
+    try {
+      return DiscardUnknownFieldsParser.wrap(request.getParserForType())
+          .parseFrom(request.toByteString());
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("a request that was parsed once can be parsed again", e);
+    }
+  }
+}

@@ -52,6 +52,7 @@ import io.flotilla.node.trace.Traces;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.grpc.BindableService;
 import io.grpc.Server;
+import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.ProtoReflectionService;
@@ -95,6 +96,9 @@ public final class GrpcServer {
 
   /** The deadline of a unary call that sets none. */
   private static final Duration UNARY_DEADLINE = Duration.ofSeconds(30);
+
+  /** A reflection request has only a name. Its response repeats the request. */
+  private static final int REFLECTION_BYTES_MAX = 4 << 10;
 
   private static final Duration FORCE_WAIT = Duration.ofSeconds(1);
 
@@ -222,10 +226,13 @@ public final class GrpcServer {
     }
     for (BindableService reflection :
         List.of(ProtoReflectionServiceV1.newInstance(), olderReflection())) {
-      builder.addService(
+      List<ServerInterceptor> checks =
           callers.secured()
-              ? ServerInterceptors.interceptForward(reflection, gate, socket.logins())
-              : reflection.bindService());
+              ? List.of(gate, socket.logins(), new FaultBarrier(), quotas)
+              : List.of(new FaultBarrier());
+      builder.addService(
+          Parsing.guarded(
+              ServerInterceptors.interceptForward(reflection, checks), REFLECTION_BYTES_MAX));
     }
     this.server = builder.addService(health.service()).build();
   }

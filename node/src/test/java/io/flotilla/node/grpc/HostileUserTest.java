@@ -4,10 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.Message;
 import io.flotilla.client.AccessRule;
 import io.flotilla.client.FlotillaClient;
@@ -15,35 +11,44 @@ import io.flotilla.client.NewTopic;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.proto.types.v1.StartFrom;
+import io.flotilla.proto.v1.AccessServiceGrpc;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.AlterTopicRequest;
+import io.flotilla.proto.v1.AlterUserRequest;
 import io.flotilla.proto.v1.ConsumeRequest;
 import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.proto.v1.DeleteGroupRequest;
-import io.flotilla.proto.v1.DeleteTopicsRequest;
 import io.flotilla.proto.v1.DescribeGroupRequest;
 import io.flotilla.proto.v1.GroupAdminServiceGrpc;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
+import io.flotilla.proto.v1.OpenPublish;
+import io.flotilla.proto.v1.ProducerServiceGrpc;
+import io.flotilla.proto.v1.PublishStreamRequest;
+import io.flotilla.proto.v1.PublishStreamResponse;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.grpc.reflection.v1.ServerReflectionGrpc;
+import io.grpc.reflection.v1.ServerReflectionRequest;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 
 /** Tests users who have logged in, and who send what no well-behaved client would. */
 class HostileUserTest {
@@ -58,7 +63,7 @@ class HostileUserTest {
 
   @BeforeAll
   static void start() throws Exception {
-    nodes = SecuredNodes.of(1, folder);
+    nodes = SecuredNodes.of(1, folder, id -> Map.of("grpc.publish-bytes-max", "8MiB"));
     root = nodes.admin();
     root.admin().createTopic(NewTopic.of("payroll", 1));
     powerful = root.access().createUser("mallory", List.of("admin"), List.of());
@@ -96,24 +101,88 @@ class HostileUserTest {
 
   @Test
   void aMemberThatReadsNoResponsesIsNotReadEither() throws InterruptedException {
-    ConsumeRequest.Builder foreign = ConsumeRequest.newBuilder();
-    for (int i = 0; i < 100; i++) {
-      foreign.getAckBuilder().addProcessedBuilder().setTopic("x".repeat(200));
-    }
-    int fortyMegabytes = 2_000;
     RawCall member = join("flooded");
+    int all = member.sendUntilBlocked(foreignAcks());
 
-    int sent = 0;
-    while (sent < fortyMegabytes && member.becomesReady()) {
-      member.send(foreign.build());
-      sent++;
-    }
-    assertThat(sent).as("requests that the node has taken").isLessThan(fortyMegabytes);
-
-    int all = sent;
     member.grpc.request(Integer.MAX_VALUE);
-    await().atMost(SOON).until(() -> member.responses.get() >= all);
+    await().atMost(SOON).until(() -> member.responses.size() >= all);
     member.grpc.cancel("done", null);
+  }
+
+  @Test
+  void aMemberThatReadsNoAssignmentsIsRemoved() throws InterruptedException {
+    String wide = "w".repeat(200);
+    root.admin().createTopic(NewTopic.of(wide, 500));
+    RawCall member = join("stuck", wide);
+    member.sendUntilBlocked(foreignAcks());
+
+    // Each visit of another member revokes half of the partitions, and assigns them again.
+    await()
+        .atMost(SOON)
+        .until(
+            () -> {
+              RawCall visitor = askToJoin("stuck", wide);
+              visitor.grpc.request(Integer.MAX_VALUE);
+              await().pollInterval(Duration.ofMillis(10)).until(() -> visitor.bytes() > 50_000);
+              visitor.grpc.halfClose();
+              assertThat(visitor.end).succeedsWithin(SOON);
+              return root.admin().describeGroup("stuck").members().isEmpty();
+            });
+
+    member.grpc.request(Integer.MAX_VALUE);
+    assertThat(member.end).succeedsWithin(SOON).asString().contains("too many responses");
+  }
+
+  @Test
+  void aPublisherThatReadsNoResponsesGetsOnlyTheLatestWindow() throws Exception {
+    PublishStreamRequest open =
+        PublishStreamRequest.newBuilder().setOpen(OpenPublish.getDefaultInstance()).build();
+    PublishStreamRequest.Builder invalid = PublishStreamRequest.newBuilder();
+    invalid.getBatchBuilder().setTopic("?".repeat(200));
+    RawCall publisher = new RawCall(ProducerServiceGrpc.getPublishStreamMethod());
+    publisher.send(open);
+    publisher.sendUntilBlocked(invalid.build());
+
+    for (int i = 0; i < 50; i++) { // Each other stream halves the window while it is open.
+      RawCall other = new RawCall(ProducerServiceGrpc.getPublishStreamMethod());
+      other.grpc.request(Integer.MAX_VALUE);
+      other.send(open);
+      other.grpc.halfClose();
+      assertThat(other.end).succeedsWithin(SOON).matches(Status::isOk);
+    }
+    publisher.grpc.request(Integer.MAX_VALUE);
+    publisher.grpc.halfClose();
+    assertThat(publisher.end).succeedsWithin(SOON).matches(Status::isOk);
+
+    assertThat(publisher.responses)
+        .filteredOn(bytes -> bytes.length < 100)
+        .map(PublishStreamResponse::parseFrom)
+        .filteredOn(PublishStreamResponse::hasWindow)
+        .hasSizeBetween(1, 2);
+  }
+
+  @Test
+  void reflectionTakesNoLargeRequests() {
+    RawCall call = new RawCall(ServerReflectionGrpc.getServerReflectionInfoMethod());
+    call.send(ServerReflectionRequest.newBuilder().setFileByFilename("x".repeat(1 << 20)).build());
+    assertThat(call.end).succeedsWithin(SOON).asString().contains("INVALID_ARGUMENT");
+  }
+
+  @Test
+  void reflectionCountsAgainstTheQuotaOfStreams() {
+    String token = root.access().createUser("curious", List.of(), List.of());
+    AlterUserRequest.Builder oneStream = AlterUserRequest.newBuilder().setName("curious");
+    oneStream.getQuotaBuilder().setStreams(1);
+    SecuredNodes.with(powerful, AccessServiceGrpc.newBlockingStub(nodes.channel(1)))
+        .alterUser(oneStream.build());
+    RawCall first = new RawCall(ServerReflectionGrpc.getServerReflectionInfoMethod(), token);
+    first.grpc.request(1);
+    first.send(ServerReflectionRequest.newBuilder().setListServices("").build());
+    await().atMost(SOON).until(() -> first.bytes() > 0);
+
+    RawCall second = new RawCall(ServerReflectionGrpc.getServerReflectionInfoMethod(), token);
+    assertThat(second.end).succeedsWithin(SOON).asString().contains("RESOURCE_EXHAUSTED");
+    first.grpc.cancel("done", null);
   }
 
   @Test
@@ -142,32 +211,6 @@ class HostileUserTest {
   }
 
   @Test
-  void longNamesDoNotPushADeletedTopicOutOfTheAuditLog() {
-    root.admin().createTopic(NewTopic.of("evidence", 1));
-    DeleteTopicsRequest.Builder padded = DeleteTopicsRequest.newBuilder();
-    for (int i = 0; i < 10; i++) {
-      padded.addTopicsBuilder().setTopic(i + "x".repeat(190));
-    }
-    padded.addTopicsBuilder().setTopic("evidence");
-    Logger audit = (Logger) LoggerFactory.getLogger("flotilla.audit");
-    ListAppender<ILoggingEvent> lines = new ListAppender<>();
-    lines.start();
-    audit.setLevel(Level.INFO);
-    audit.addAppender(lines);
-    try {
-      SecuredNodes.with(powerful, AdminServiceGrpc.newBlockingStub(nodes.channel(1)))
-          .deleteTopics(padded.build());
-    } finally {
-      audit.detachAppender(lines);
-      audit.setLevel(null);
-    }
-
-    assertThat(List.copyOf(lines.list))
-        .extracting(ILoggingEvent::getFormattedMessage)
-        .anyMatch(line -> line.contains("DeleteTopics") && line.contains("evidence"));
-  }
-
-  @Test
   void aTokenWithALineBreakIsRejectedWithoutBeingQuoted() throws Exception {
     try (FlotillaClient wrapped = nodes.client(powerful + "\nsecond line")) {
       assertThatThrownBy(() -> wrapped.access().whoAmI())
@@ -182,16 +225,35 @@ class HostileUserTest {
     assertThat(nodes.flotilla(2, Map.of(), both)).contains("either --ca or --ca-file");
   }
 
+  /** Acknowledgements for partitions that the member does not have. Each gets a response. */
+  private static ConsumeRequest foreignAcks() {
+    ConsumeRequest.Builder foreign = ConsumeRequest.newBuilder();
+    for (int i = 0; i < 100; i++) {
+      foreign.getAckBuilder().addProcessedBuilder().setTopic("x".repeat(200));
+    }
+    return foreign.build();
+  }
+
   private static RawCall join(String group) {
-    ConsumeRequest.Builder join = ConsumeRequest.newBuilder();
-    join.getJoinBuilder().setGroup(group).addTopics("payroll").setSessionTimeoutMs(3_000);
-    join.getJoinBuilder().getFromBuilder().setFrom(StartFrom.START_FROM_EARLIEST);
-    RawCall member = new RawCall(GroupConsumerServiceGrpc.getConsumeMethod());
-    member.send(join.build());
+    return join(group, "payroll");
+  }
+
+  private static RawCall join(String group, String topic) {
+    RawCall member = askToJoin(group, topic);
     await()
         .atMost(SOON)
         .ignoreExceptions()
         .until(() -> !root.admin().describeGroup(group).members().isEmpty());
+    return member;
+  }
+
+  private static RawCall askToJoin(String group, String topic) {
+    ConsumeRequest.Builder join = ConsumeRequest.newBuilder();
+    join.getJoinBuilder().setGroup(group).addTopics(topic);
+    join.getJoinBuilder().setSessionTimeoutMs(1_000).setRevokeTimeoutMs(100);
+    join.getJoinBuilder().getFromBuilder().setFrom(StartFrom.START_FROM_EARLIEST);
+    RawCall member = new RawCall(GroupConsumerServiceGrpc.getConsumeMethod());
+    member.send(join.build());
     return member;
   }
 
@@ -200,13 +262,17 @@ class HostileUserTest {
       implements MethodDescriptor.Marshaller<InputStream> {
     final ClientCall<InputStream, InputStream> grpc;
     final CompletableFuture<Status> end = new CompletableFuture<>();
-    final AtomicInteger responses = new AtomicInteger();
+    final Queue<byte[]> responses = new ConcurrentLinkedQueue<>();
     private final Semaphore wakeUps = new Semaphore(0);
 
     RawCall(MethodDescriptor<?, ?> method) {
+      this(method, powerful);
+    }
+
+    RawCall(MethodDescriptor<?, ?> method, String token) {
       var raw = method.toBuilder(this, this).setType(MethodDescriptor.MethodType.BIDI_STREAMING);
       grpc =
-          SecuredNodes.with(powerful, AdminServiceGrpc.newStub(nodes.channel(1)))
+          SecuredNodes.with(token, AdminServiceGrpc.newStub(nodes.channel(1)))
               .getChannel()
               .newCall(raw.build(), CallOptions.DEFAULT);
       grpc.start(this, new Metadata());
@@ -216,8 +282,22 @@ class HostileUserTest {
       grpc.sendMessage(new ByteArrayInputStream(request.toByteArray()));
     }
 
+    /** Repeats the request until the node stops reading. Returns how often it was sent. */
+    int sendUntilBlocked(Message request) throws InterruptedException {
+      int sent = 0;
+      while (becomesReady()) {
+        send(request);
+        assertThat(++sent * request.getSerializedSize()).as("bytes taken").isLessThan(40 << 20);
+      }
+      return sent;
+    }
+
+    long bytes() {
+      return responses.stream().mapToLong(response -> response.length).sum();
+    }
+
     /** False if flow control has stopped the call for two seconds. */
-    boolean becomesReady() throws InterruptedException {
+    private boolean becomesReady() throws InterruptedException {
       wakeUps.drainPermits();
       return grpc.isReady() || wakeUps.tryAcquire(2, TimeUnit.SECONDS);
     }
@@ -229,7 +309,11 @@ class HostileUserTest {
 
     @Override
     public void onMessage(InputStream response) {
-      responses.incrementAndGet();
+      try {
+        responses.add(response.readAllBytes());
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.flotilla.node.grpc.call;
 
+import com.google.protobuf.MessageLite;
 import io.flotilla.proto.v1.GoAway;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -11,7 +12,7 @@ import java.util.function.Supplier;
  * into tasks on the call's serial executor. An exception in any task fails the call. Confined to
  * that executor after {@link #register}.
  */
-public abstract class StreamCall<T> {
+public abstract class StreamCall<T extends MessageLite> {
 
   protected final CallScope scope = CallScope.current();
   protected final Executor serial;

@@ -1,5 +1,6 @@
 package io.flotilla.node.grpc.call;
 
+import com.google.protobuf.MessageLite;
 import io.flotilla.node.grpc.call.CallThreads.Alarm;
 import io.flotilla.node.model.FlotillaException;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -15,10 +16,11 @@ import org.jspecify.annotations.Nullable;
  * rest in order. Its owner bounds the buffer: it stops reading requests while {@link #behind} is
  * true. Confined to the stream's serial executor.
  */
-public final class StreamWriter<T> {
+public final class StreamWriter<T extends MessageLite> {
 
   private final ServerCallStreamObserver<T> observer;
   private final Deque<T> waiting = new ArrayDeque<>();
+  private long waitingBytes;
   private boolean completeWhenEmpty;
   private @Nullable Throwable failure;
   private boolean ended;
@@ -60,6 +62,11 @@ public final class StreamWriter<T> {
     return !waiting.isEmpty();
   }
 
+  /** The size of the responses that are queued for the transport. */
+  public long bytesBehind() {
+    return behind() ? waitingBytes : 0;
+  }
+
   public boolean ended() {
     return ended;
   }
@@ -69,13 +76,16 @@ public final class StreamWriter<T> {
       return;
     }
     waiting.add(answer);
+    waitingBytes += answer.getSerializedSize();
     drain();
   }
 
   /** Writes queued responses. Called when the transport becomes ready. */
   public void drain() {
     while (!ended && !waiting.isEmpty() && observer.isReady()) {
-      write(waiting.remove());
+      T next = waiting.remove();
+      waitingBytes -= next.getSerializedSize();
+      write(next);
     }
     if (!ended && completeWhenEmpty && waiting.isEmpty()) {
       end();

@@ -3,6 +3,7 @@ package io.flotilla.node.grpc.group;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.internal.v1.SessionJoined;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.Acknowledged;
 import io.flotilla.proto.v1.Assigned;
 import io.flotilla.proto.v1.AssignedPartition;
@@ -19,6 +20,13 @@ import java.util.List;
 final class ConsumeAnswers {
 
   private ConsumeAnswers() {}
+
+  /** The error for a member whose responses pile up. */
+  static FlotillaException notRead() {
+    return new FlotillaException(
+        ErrorReason.ERROR_REASON_STREAM_LIMIT,
+        "too many responses are waiting for this member; read the stream, and join again");
+  }
 
   static ConsumeResponse joined(SessionJoined as) {
     return ConsumeResponse.newBuilder()

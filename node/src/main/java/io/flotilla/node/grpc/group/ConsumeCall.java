@@ -39,8 +39,9 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
 
   private static final int CHUNKS_A_TURN = 16;
 
-  /** With more commit results queued for the transport, no further request is read. */
-  private static final int RESULT_BYTES_MAX = 1 << 20;
+  // With this much queued for the transport, no request is read; and the stream is ended.
+  private static final int BEHIND_BYTES_PAUSE = 1 << 20;
+  private static final int BEHIND_BYTES_MAX = 4 << 20;
 
   private final GroupContext context;
   private final String host;
@@ -49,12 +50,12 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
   private @Nullable MemberSession session;
   private @Nullable MemberPartitions partitions;
   private long unackedMax;
-  private long resultBytes; // sent since the queue of responses was last empty
   private boolean requested;
   private boolean full;
   private boolean told;
   private boolean leaves;
   private boolean finishing;
+  private Alarm timeout = () -> {}; // for the first request, then for the last commits
   private Alarm grace = () -> {};
   private @Nullable FlotillaException ending; // after GoAway: the error that ends the stream
 
@@ -68,17 +69,18 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
   StreamObserver<ConsumeRequest> begin() {
     observer.disableAutoRequest();
     register();
-    serial.execute(() -> fillSilence(ConsumeResponse::getDefaultInstance));
-    serial.execute(this::requestNext);
-    CallThreads.after(
-        context.config().firstMessageMax().toMillis(),
-        serial,
+    serial.execute(
         () -> {
-          if (join == null) {
-            fail(FlotillaException.invalid("nothing was said; begin with join"));
-          }
+          fillSilence(ConsumeResponse::getDefaultInstance);
+          setTimeout(() -> fail(FlotillaException.invalid("no request arrived; begin with join")));
+          requestNext();
         });
     return this;
+  }
+
+  private void setTimeout(Runnable task) {
+    timeout.cancel();
+    timeout = CallThreads.after(context.config().firstMessageMax().toMillis(), serial, task);
   }
 
   @Override
@@ -92,10 +94,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
   }
 
   private void requestNext() {
-    if (!writer.behind()) {
-      resultBytes = 0;
-    }
-    if (!requested && !writer.ended() && resultBytes < RESULT_BYTES_MAX) {
+    if (!requested && !writer.ended() && writer.bytesBehind() < BEHIND_BYTES_PAUSE) {
       requested = true;
       observer.request(1);
     }
@@ -140,6 +139,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
     if (join != null) {
       throw FlotillaException.invalid("join may come only once");
     }
+    timeout.cancel();
     JoinChecks.join(wanted);
     Caller caller = scope.caller();
     caller.demand(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, wanted.getGroup());
@@ -197,7 +197,10 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
 
     @Override
     public void assigned(SessionAssignment assignment) {
-      if (!writer.ended()) {
+      if (writer.bytesBehind() > BEHIND_BYTES_MAX) {
+        writer.endWith(ConsumeResponse.getDefaultInstance(), ConsumeAnswers.notRead());
+        cleanUp();
+      } else if (!writer.ended()) {
         demand(partitions).assigned(assignment);
       }
     }
@@ -233,9 +236,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
 
   @Override
   public void committed(List<CommitResult> results) {
-    ConsumeResponse response = ConsumeAnswers.acknowledged(results);
-    resultBytes += response.getSerializedSize();
-    writer.send(response);
+    writer.send(ConsumeAnswers.acknowledged(results));
     if (finishing) {
       finished();
     } else {
@@ -325,8 +326,8 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
       return;
     }
     mine.stop();
+    setTimeout(this::finishNow);
     finished();
-    CallThreads.after(context.config().firstMessageMax().toMillis(), serial, this::finishNow);
   }
 
   private void finished() {
@@ -383,6 +384,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
   }
 
   private void letGo() {
+    timeout.cancel();
     unregister();
     MemberPartitions mine = partitions;
     if (mine != null) {

@@ -26,7 +26,7 @@ public final class GroupExample {
         for (ReceivedEvent event : events) {
           System.out.println(event + " " + event.keyText() + ": " + event.valueText());
         }
-        consumer.commit(); // they are processed: nobody gets them again
+        consumer.commit(); // they are processed: this group will not get them again
         events = consumer.poll(Duration.ofSeconds(5));
       }
       System.out.println("next: " + consumer.positions());

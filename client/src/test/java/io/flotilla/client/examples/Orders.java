@@ -31,7 +31,7 @@ public class Orders {
         for (ReceivedEvent event : consumer.poll(Duration.ofSeconds(10))) {
           System.out.println(event + " " + event.keyText() + ": " + event.valueText());
         }
-        consumer.commit(); // They are processed: nobody gets them again.
+        consumer.commit(); // They are processed: this group will not get them again.
       }
     }
   }

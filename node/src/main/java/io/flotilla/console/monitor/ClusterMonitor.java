@@ -12,8 +12,6 @@ import io.flotilla.work.TaskThread;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.Condition;
@@ -27,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * Monitors the cluster for the console. Samples it every two seconds while a browser is polling,
  * and for a minute afterwards. Otherwise it samples every twenty seconds, so that the last hour is
  * always available. Large clusters are sampled less often. All pages are built from the latest
- * sample. Runs on the thread {@code flotilla-console-look}. Consumer groups are sampled on {@code
+ * sample. Runs on the thread {@code flotilla-console-sample}. Consumer groups are sampled on {@code
  * flotilla-console-groups}, because coordinators may not respond for seconds. Thread-safe.
  */
 public final class ClusterMonitor implements AutoCloseable {
@@ -58,12 +56,13 @@ public final class ClusterMonitor implements AutoCloseable {
   private final ClusterChanges changes = new ClusterChanges();
   private final History history = new History();
   private final ReentrantLock lock = new ReentrantLock();
-  private final Condition wanted = lock.newCondition();
   private final Condition seen = lock.newCondition();
-  private final Thread thread;
+  private final TaskThread thread =
+      new TaskThread("flotilla-console-sample", "the console could not sample the cluster");
   private final AtomicBoolean sampling = new AtomicBoolean();
-  private final ExecutorService groupThread =
-      Executors.newSingleThreadExecutor(TaskThread.daemons("flotilla-console-groups"));
+  private final TaskThread groupThread =
+      new TaskThread("flotilla-console-groups", "the console could not sample consumer groups");
+  private Runnable cancelNext = () -> {};
   private volatile @Nullable String groupsProblem;
   private @Nullable ClusterSample latest;
   private @Nullable RuntimeException problem;
@@ -86,9 +85,8 @@ public final class ClusterMonitor implements AutoCloseable {
     pace = this.interval;
     // Sample on the first request, but not immediately at startup, when the node is busy.
     sampledAt = System.nanoTime() - pace;
-    thread = TaskThread.daemons("flotilla-console-look").newThread(this::run);
     lookedAt = System.nanoTime() - LINGER.toNanos();
-    thread.start();
+    scheduleNext();
   }
 
   /** Returns a recent sample, or throws the failure of a recent attempt. */
@@ -124,7 +122,6 @@ public final class ClusterMonitor implements AutoCloseable {
       // A sample in progress started too early.
       long after = taking ? last + 1 : last;
       hurryTo = Math.max(hurryTo, after + 1);
-      wanted.signalAll();
       return await(after, ANSWER_MAX, problems);
     } finally {
       lock.unlock();
@@ -140,7 +137,7 @@ public final class ClusterMonitor implements AutoCloseable {
     lock.lock();
     try {
       lookedAt = System.nanoTime();
-      wanted.signalAll();
+      scheduleNext();
       long left = ANSWER_MAX.toNanos();
       while (true) {
         ClusterSample sample = latest;
@@ -164,35 +161,24 @@ public final class ClusterMonitor implements AutoCloseable {
     }
   }
 
-  private void run() {
-    try {
-      while (!closed) {
-        awaitTurn();
-        look();
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  private void awaitTurn() throws InterruptedException {
+  /** Sets the time of the next sample. A sample in progress does that when it ends. */
+  private void scheduleNext() {
     lock.lock();
     try {
-      while (latest == null || latest.number() >= hurryTo) {
+      if (!taking) {
         long now = System.nanoTime();
         boolean watched = now - lookedAt < LINGER.toNanos();
-        long left = sampledAt + (watched ? pace : IDLE_TIMES * pace) - now;
-        if (left <= 0) {
-          return;
-        }
-        wanted.awaitNanos(left);
+        boolean urgent = latest != null && latest.number() < hurryTo;
+        long left = urgent ? 0 : sampledAt + (watched ? pace : IDLE_TIMES * pace) - now;
+        cancelNext.run();
+        cancelNext = thread.after(Duration.ofNanos(left), this::sample);
       }
     } finally {
       lock.unlock();
     }
   }
 
-  private void look() {
+  private void sample() {
     ClusterSample before;
     lock.lock();
     try {
@@ -229,6 +215,7 @@ public final class ClusterMonitor implements AutoCloseable {
       pace = Math.max(interval, TimeUnit.SECONDS.toNanos(replicas) / REPLICAS_PER_SECOND);
       sampledAt = System.nanoTime();
       seen.signalAll();
+      scheduleNext();
     } finally {
       lock.unlock();
     }
@@ -312,7 +299,7 @@ public final class ClusterMonitor implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    thread.interrupt();
-    groupThread.shutdownNow();
+    thread.close();
+    groupThread.close();
   }
 }

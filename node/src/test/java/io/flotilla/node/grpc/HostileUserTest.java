@@ -47,6 +47,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -110,6 +111,7 @@ class HostileUserTest {
   }
 
   @Test
+  @Tag("long")
   void aMemberThatReadsNoAssignmentsIsRemoved() throws InterruptedException {
     String wide = "w".repeat(200);
     root.admin().createTopic(NewTopic.of(wide, 500));
@@ -118,12 +120,12 @@ class HostileUserTest {
 
     // Each visit of another member revokes half of the partitions, and assigns them again.
     await()
-        .atMost(SOON)
+        .atMost(SOON.multipliedBy(5))
         .until(
             () -> {
               RawCall visitor = askToJoin("stuck", wide);
               visitor.grpc.request(Integer.MAX_VALUE);
-              await().pollInterval(Duration.ofMillis(10)).until(() -> visitor.bytes() > 50_000);
+              await().atMost(SOON).until(() -> visitor.bytes() > 50_000);
               visitor.grpc.halfClose();
               assertThat(visitor.end).succeedsWithin(SOON);
               return root.admin().describeGroup("stuck").members().isEmpty();

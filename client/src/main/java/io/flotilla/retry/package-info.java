@@ -1,6 +1,6 @@
 /**
- * Retry backoff, shared by clients and nodes. Not for applications: it changes without notice.
- * Thread-safe.
+ * Retry rules and backoff, shared by clients and nodes. Not for applications: it changes without
+ * notice. Thread-safe.
  */
 @NullMarked
 package io.flotilla.retry;

@@ -5,6 +5,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -21,6 +23,21 @@ public record RetryLoop<E extends Throwable>(
     Function<Throwable, E> errorOf,
     BiPredicate<E, Long> again,
     Executor executor) {
+
+  /** A loop that retries after any error until it is stopped, on the common pool. */
+  public static RetryLoop<Throwable> until(
+      BooleanSupplier stopped, GrowingPause pause, Consumer<Throwable> beforeRetry) {
+    BiPredicate<Throwable, Long> again =
+        (fault, pauseMs) -> {
+          if (stopped.getAsBoolean()) {
+            return false;
+          }
+          beforeRetry.accept(fault);
+          return true;
+        };
+    return new RetryLoop<>(
+        pause, fault -> fault, again, new CompletableFuture<Void>().defaultExecutor());
+  }
 
   /** Completes with the first success, or the last error. The attempt may also throw. */
   public <T> CompletableFuture<T> run(Supplier<CompletableFuture<T>> attempt) {

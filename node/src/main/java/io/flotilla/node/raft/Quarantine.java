@@ -3,12 +3,12 @@ package io.flotilla.node.raft;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.raft.group.RaftListener;
 import io.flotilla.retry.GrowingPause;
+import io.flotilla.work.RetryLoop;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -66,34 +66,27 @@ final class Quarantine {
       // Close and reopen it for readers, so that they switch to another replica.
       listener.rebuilding(group);
       listener.rebuilt(group);
-      attempt(group, 1);
+      var unused =
+          RetryLoop.until(
+                  rebuilds::closed,
+                  PAUSE,
+                  fault -> LOG.debug("a replica stays in quarantine group={}", group, fault))
+              .run(() -> attempt(group))
+              .whenComplete((done, fault) -> end(group, replicas.apply(group)));
     }
   }
 
-  private void attempt(long group, int number) {
+  private CompletableFuture<Void> attempt(long group) {
     List<String> from = peers.get(group);
     Replica replica = replicas.apply(group);
     if (from == null || replica == null || rebuilds.closed()) {
-      end(group, replica);
-      return;
+      return CompletableFuture.completedFuture(null);
     }
     // Keep the entries applied from now on: they must be replayed on the rebuilt rows.
     purgeLimit.hold(group, TOKEN, 0, HOLD_MAX);
     long index = applied.apply(group).index();
     purgeLimit.hold(group, TOKEN, index, HOLD_MAX);
-    var unused =
-        rebuilds
-            .begin(group, from, index, "events on disk are damaged")
-            .whenComplete(
-                (at, fault) -> {
-                  if (fault == null) {
-                    end(group, replica);
-                  } else {
-                    LOG.debug("a replica stays in quarantine group={}", group, fault);
-                    CompletableFuture.delayedExecutor(PAUSE.afterMs(number), TimeUnit.MILLISECONDS)
-                        .execute(() -> attempt(group, number + 1));
-                  }
-                });
+    return rebuilds.begin(group, from, index, "events on disk are damaged").thenAccept(at -> {});
   }
 
   private void end(long group, @Nullable Replica replica) {

@@ -55,9 +55,12 @@ final class MetadataClient {
   private CompletableFuture<MetadataOutcome> once(MetadataCommand command) {
     Route known = router.metadataLeader();
     Route route = known instanceof Route.Nowhere ? router.metadataGuess() : known;
-    return route instanceof Route.Here
-        ? router.proposeHere(command)
-        : remote(command, route.nodeToAsk("the metadata", false));
+    return new LeaderCall(router, false)
+        .on(
+            route,
+            "the metadata",
+            () -> router.proposeHere(command),
+            node -> remote(command, node));
   }
 
   private CompletableFuture<MetadataOutcome> remote(MetadataCommand command, int leader) {
@@ -106,6 +109,7 @@ final class MetadataClient {
         reason, "node " + node + " was asked to change the metadata: " + fault.getMessage());
   }
 
+  /** Unlike a client, this does not retry after SHUTTING_DOWN, which only this node reports. */
   static boolean mayRetry(Throwable fault) {
     return FlotillaException.unwrap(fault) instanceof FlotillaException e
         && switch (e.reason()) {

@@ -7,10 +7,9 @@ import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.RegisterNode;
 import io.flotilla.retry.GrowingPause;
+import io.flotilla.work.RetryLoop;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,12 +50,12 @@ public final class Registration implements AutoCloseable {
     Runnable forget = router.onImage(this::look);
     look();
     if (known.getCount() > 0) {
-      register(1);
+      register();
     }
     known.await();
     forget.run();
     router.readiness().start();
-    compare(1);
+    compare();
   }
 
   private void look() {
@@ -74,17 +73,14 @@ public final class Registration implements AutoCloseable {
    * Checks the registration again after catching up. After a crash, the local metadata may be older
    * than this node's last registration.
    */
-  private void compare(int attempt) {
+  private void compare() {
     var unused =
-        router
-            .catchUp()
-            .whenComplete(
-                (done, fault) -> {
-                  if (fault != null && !closed) {
-                    CompletableFuture.delayedExecutor(PAUSE.afterMs(attempt), TimeUnit.MILLISECONDS)
-                        .execute(() -> compare(attempt + 1));
-                  } else if (!closed && !isKnown()) {
-                    register(1);
+        RetryLoop.until(() -> closed, PAUSE, fault -> {})
+            .run(router::catchUp)
+            .thenRun(
+                () -> {
+                  if (!closed && !isKnown()) {
+                    register();
                   }
                 });
   }
@@ -104,18 +100,14 @@ public final class Registration implements AutoCloseable {
         now.observer());
   }
 
-  private void register(int attempt) {
-    CompletableFuture<?> done =
-        router.propose(MetadataCommand.newBuilder().setRegisterNode(self).build(), TRY);
+  private void register() {
+    MetadataCommand command = MetadataCommand.newBuilder().setRegisterNode(self).build();
     var unused =
-        done.whenComplete(
-            (outcome, fault) -> {
-              if (fault != null && !closed) {
-                LOG.warn("this node is not registered yet; retrying: {}", fault + "");
-                CompletableFuture.delayedExecutor(PAUSE.afterMs(attempt), TimeUnit.MILLISECONDS)
-                    .execute(() -> register(attempt + 1));
-              }
-            });
+        RetryLoop.until(
+                () -> closed,
+                PAUSE,
+                fault -> LOG.warn("this node is not registered yet; retrying: {}", fault + ""))
+            .run(() -> router.propose(command, TRY));
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Failure;
 import io.flotilla.proto.types.v1.LeaderHint;
 import io.flotilla.proto.types.v1.Retry;
+import io.flotilla.retry.ErrorCatalogue;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.protobuf.StatusProto;
@@ -22,6 +23,7 @@ import java.security.cert.CertificateException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,7 +57,9 @@ public final class CallErrors {
           ErrorInfo info = detail.unpack(ErrorInfo.class);
           if (info.getDomain().equals(DOMAIN)) {
             ours = true;
-            reason = ErrorSpecs.byShortName(info.getReason());
+            reason =
+                Objects.requireNonNullElse(
+                    ErrorCatalogue.byName(info.getReason()), ErrorReason.ERROR_REASON_UNSPECIFIED);
             metadata = info.getMetadataMap();
           }
         } else if (detail.is(RetryInfo.class)) {
@@ -74,7 +78,7 @@ public final class CallErrors {
     }
     return new CallError(
         reason,
-        ErrorSpecs.retryOf(reason, status.getCode()),
+        retryOf(reason, status.getCode()),
         status.getCode(),
         text(status),
         metadata,
@@ -84,6 +88,19 @@ public final class CallErrors {
         status.getCause());
   }
 
+  /** Without a known reason, as from the transport or a proxy, the status code decides. */
+  private static Retry retryOf(ErrorReason reason, Status.Code code) {
+    if (reason != ErrorReason.UNRECOGNIZED && reason != ErrorReason.ERROR_REASON_UNSPECIFIED) {
+      return ErrorCatalogue.retry(reason);
+    }
+    return switch (code) {
+      case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED, UNKNOWN, INTERNAL, ABORTED, OK ->
+          Retry.RETRY_UNKNOWN_OUTCOME;
+      case RESOURCE_EXHAUSTED -> Retry.RETRY_LATER;
+      default -> Retry.RETRY_NEVER;
+    };
+  }
+
   /** The non-retryable error for a TLS client and a plaintext server; null for any other status. */
   private static @Nullable CallError unencrypted(Status status) {
     ErrorReason reason = ErrorReason.ERROR_REASON_SECURITY_OFF;
@@ -91,7 +108,7 @@ public final class CallErrors {
         ? new CallError(
             reason,
             Retry.RETRY_NEVER,
-            ErrorSpecs.codeOf(reason),
+            Status.fromCodeValue(ErrorCatalogue.spec(reason).getCode()).getCode(),
             "this server does not encrypt, and this client insists on it"
                 + Credentials.explanation(status),
             Map.of(),
@@ -111,7 +128,7 @@ public final class CallErrors {
     Status.Code code = Status.fromCodeValue(failure.getCode()).getCode();
     return new CallError(
         failure.getReason(),
-        ErrorSpecs.retryOf(failure.getReason(), code),
+        retryOf(failure.getReason(), code),
         code,
         failure.getMessage(),
         failure.getMetadataMap(),

@@ -2,8 +2,8 @@ package io.flotilla.node.grpc.access;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.flotilla.node.grpc.call.ErrorCatalogue;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.retry.ErrorCatalogue;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package io.flotilla.node.grpc.admin;
 
-import io.flotilla.node.grpc.call.ErrorCatalogue;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.Retry;
+import io.flotilla.retry.ErrorCatalogue;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;

@@ -4,7 +4,7 @@ import com.google.common.util.concurrent.ListenableFuture;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.PeerCalls;
 import io.flotilla.node.grpc.call.Retrying;
-import io.flotilla.node.router.Route;
+import io.flotilla.node.router.LeaderCall;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.AdminServiceGrpc.AdminServiceFutureStub;
@@ -13,6 +13,7 @@ import io.grpc.stub.AbstractStub;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /**
@@ -44,17 +45,11 @@ final class MetadataLeaderCalls {
       Supplier<CompletableFuture<T>> here,
       Function<Channel, S> stubs,
       Function<S, ListenableFuture<T>> there) {
+    LeaderCall call = new LeaderCall(router, scope.direct());
+    IntFunction<CompletableFuture<T>> forward =
+        node -> PeerCalls.future(there.apply(scope.toPeer(stubs.apply(router.channel(node)))));
     return new Retrying(scope, true, executor)
-        .run(
-            () -> {
-              Route route = router.metadataLeader();
-              if (route instanceof Route.Here) {
-                return here.get();
-              }
-              int leader = route.nodeToAsk("the metadata", scope.direct());
-              S stub = stubs.apply(router.channel(leader));
-              return PeerCalls.future(there.apply(scope.toPeer(stub)));
-            });
+        .run(() -> call.on(router.metadataLeader(), "the metadata", here, forward));
   }
 
   /** Completes when the local image includes all metadata that has been committed so far. */

@@ -7,7 +7,7 @@ import io.flotilla.node.grpc.call.Retrying;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
-import io.flotilla.node.router.Route;
+import io.flotilla.node.router.LeaderCall;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.AdminServiceGrpc;
@@ -37,30 +37,28 @@ record TrimCall(Router router, TrimPartitionRequest request, CallScope scope, Ex
     if (!topic.deletes()) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_POLICY_VIOLATION,
-          "topic \"" + topic.name() + "\" has cleanup=compact: its events go by their keys alone");
+          "topic \""
+              + topic.name()
+              + "\" has cleanup=compact: events are removed only by compaction");
     }
     // Use the id, so that a retry cannot trim a recreated topic with the same name.
     TrimPartitionRequest exact = request.toBuilder().setTopicId(topic.topicId()).build();
-    return new Retrying(scope, true, executor).run(() -> attempt(id, exact));
+    LeaderCall call = new LeaderCall(router, scope.direct());
+    return new Retrying(scope, true, executor)
+        .run(() -> call.onLeader(id, this::here, node -> there(node, exact)));
   }
 
-  private CompletableFuture<TrimPartitionResponse> attempt(
-      PartitionId id, TrimPartitionRequest exact) {
-    Route route = router.leaderOf(id);
-    Partition local = router.local(id);
-    if (route instanceof Route.Here && local != null) {
-      return here(local)
-          .thenApply(start -> TrimPartitionResponse.newBuilder().setLogStartOffset(start).build());
-    }
-    int leader = route.nodeToAsk(router.image().nameOf(id), scope.direct());
-    var stub = AdminServiceGrpc.newFutureStub(router.channel(leader));
+  private CompletableFuture<TrimPartitionResponse> there(int node, TrimPartitionRequest exact) {
+    var stub = AdminServiceGrpc.newFutureStub(router.channel(node));
     return PeerCalls.future(scope.toPeer(stub).trimPartition(exact));
   }
 
-  private CompletableFuture<Long> here(Partition local) {
+  private CompletableFuture<TrimPartitionResponse> here(Partition local) {
     long before = request.getBeforeOffset();
-    return before == HIGH_WATERMARK
-        ? local.end().thenComposeAsync(local::trim, executor)
-        : local.trim(before);
+    CompletableFuture<Long> start =
+        before == HIGH_WATERMARK
+            ? local.end().thenComposeAsync(local::trim, executor)
+            : local.trim(before);
+    return start.thenApply(at -> TrimPartitionResponse.newBuilder().setLogStartOffset(at).build());
   }
 }

@@ -2,6 +2,7 @@ package io.flotilla.node.grpc.call;
 
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.Retry;
+import io.flotilla.retry.ErrorCatalogue;
 import io.flotilla.retry.GrowingPause;
 import io.flotilla.work.RetryLoop;
 import java.util.concurrent.CompletableFuture;

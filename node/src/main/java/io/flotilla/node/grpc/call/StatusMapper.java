@@ -10,6 +10,7 @@ import io.flotilla.node.model.Leader;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Failure;
 import io.flotilla.proto.types.v1.LeaderHint;
+import io.flotilla.retry.ErrorCatalogue;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;

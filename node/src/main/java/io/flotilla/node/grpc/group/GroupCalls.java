@@ -8,6 +8,7 @@ import io.flotilla.node.grpc.call.Retrying;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.CoordinatorRoutes;
+import io.flotilla.node.router.LeaderCall;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc;
 import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc.CoordinatorServiceFutureStub;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 
 /**
  * Sends requests to the leader of a group coordinator, with retries until the deadline.
@@ -112,17 +114,18 @@ public final class GroupCalls {
       long coordinator,
       CallScope scope,
       Function<CoordinatorServiceFutureStub, ListenableFuture<T>> call) {
+    // CoordinatorService serves this node's requests, too, so both cases are a call.
+    IntFunction<CompletableFuture<T>> send =
+        node ->
+            PeerCalls.future(
+                call.apply(
+                    scope.toPeer(CoordinatorServiceGrpc.newFutureStub(router.channel(node)))));
+    LeaderCall leader = new LeaderCall(router, false);
+    String what = "coordinator " + coordinator;
     return new Retrying(scope, true, executor)
         .run(
-            () -> {
-              int node = leaderOf(coordinator);
-              if (node == 0) {
-                return CompletableFuture.failedFuture(
-                    FlotillaException.notLeader(
-                        "coordinator " + coordinator + " has no leader at the moment", null));
-              }
-              var stub = CoordinatorServiceGrpc.newFutureStub(router.channel(node));
-              return PeerCalls.future(call.apply(scope.toPeer(stub)));
-            });
+            () ->
+                leader.on(
+                    routes.leaderOf(coordinator), what, () -> send.apply(router.nodeId()), send));
   }
 }

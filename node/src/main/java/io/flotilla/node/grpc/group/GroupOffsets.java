@@ -1,7 +1,8 @@
 package io.flotilla.node.grpc.group;
 
+import static java.util.Objects.requireNonNull;
+
 import io.flotilla.node.grpc.call.CallScope;
-import io.flotilla.node.grpc.call.ErrorCatalogue;
 import io.flotilla.node.grpc.call.Messages;
 import io.flotilla.node.grpc.call.PeerCalls;
 import io.flotilla.node.grpc.call.Retrying;
@@ -9,7 +10,7 @@ import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
-import io.flotilla.node.router.Route;
+import io.flotilla.node.router.LeaderCall;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.OffsetChange;
 import io.flotilla.proto.internal.v1.OffsetResult;
@@ -21,6 +22,7 @@ import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.types.v1.Retry;
+import io.flotilla.retry.ErrorCatalogue;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -86,19 +88,12 @@ public final class GroupOffsets {
   /** Runs commands of different partitions; completes when each has a result. Never fails. */
   CompletableFuture<Map<PartitionId, Result>> updateAll(
       Collection<OffsetUpdate> updates, CallScope scope) {
-    Map<PartitionId, Result> results = new ConcurrentHashMap<>();
     Map<PartitionId, OffsetUpdate> byId = new HashMap<>();
     updates.forEach(update -> byId.put(update.id(), update));
     return ask(
         byId.keySet(),
         scope,
-        results,
-        (id, partition) -> {
-          OffsetUpdate update = byId.get(id);
-          return update == null
-              ? CompletableFuture.failedFuture(new IllegalStateException("not asked for " + id))
-              : local.update(partition, update).handle(Result::of);
-        },
+        led -> local.update(led, requireNonNull(byId.get(led.id()))).handle(Result::of),
         (node, ids) -> there(node, ids.stream().map(byId::get).toList(), scope),
         Result::isFinal,
         fault -> Result.of(null, fault));
@@ -157,8 +152,7 @@ public final class GroupOffsets {
     return ask(
         ids,
         scope,
-        new ConcurrentHashMap<>(),
-        (id, partition) -> local.read(partition, request),
+        led -> local.read(led, request),
         (node, some) -> there(node, some, request, scope),
         snapshot -> !snapshot.hasFailure() || isDefinite(snapshot),
         LocalOffsets::unreadable);
@@ -186,12 +180,12 @@ public final class GroupOffsets {
   private <T> CompletableFuture<Map<PartitionId, T>> ask(
       Collection<PartitionId> ids,
       CallScope scope,
-      Map<PartitionId, T> found,
-      BiFunction<PartitionId, Partition, CompletableFuture<T>> here,
+      Function<Partition, CompletableFuture<T>> here,
       BiFunction<Integer, List<PartitionId>, CompletableFuture<List<T>>> there,
       Function<T, Boolean> isFinal,
       Function<Throwable, T> failure) {
     List<PartitionId> all = List.copyOf(ids);
+    Map<PartitionId, T> found = new ConcurrentHashMap<>();
     return new Retrying(scope, true, executor)
         .run(
             () -> {
@@ -202,61 +196,17 @@ public final class GroupOffsets {
                   missing.add(id);
                 }
               }
-              return once(missing, scope.direct(), found, here, there, failure)
-                  .thenAccept(done -> demandFinal(missing, found, isFinal));
+              List<CompletableFuture<Void>> asked = new ArrayList<>();
+              new LeaderCall(router, scope.direct())
+                  .onLeaders(missing, here, there)
+                  .forEach(
+                      (id, one) ->
+                          asked.add(
+                              one.exceptionally(failure)
+                                  .thenAccept(answer -> found.put(id, answer))));
+              return PeerCalls.all(asked).thenAccept(done -> demandFinal(missing, found, isFinal));
             })
         .handle((done, fault) -> found);
-  }
-
-  private <T> CompletableFuture<Void> once(
-      List<PartitionId> missing,
-      boolean direct,
-      Map<PartitionId, T> found,
-      BiFunction<PartitionId, Partition, CompletableFuture<T>> here,
-      BiFunction<Integer, List<PartitionId>, CompletableFuture<List<T>>> there,
-      Function<Throwable, T> failure) {
-    List<CompletableFuture<?>> asked = new ArrayList<>();
-    Map<Integer, List<PartitionId>> elsewhere = new HashMap<>();
-    for (PartitionId id : missing) {
-      Route route = router.leaderOf(id);
-      Partition led = route instanceof Route.Here ? router.local(id) : null;
-      if (led != null) {
-        asked.add(
-            here.apply(id, led)
-                .handle((answer, fault) -> fault == null ? answer : failure.apply(fault))
-                .thenAccept(answer -> found.put(id, answer)));
-        continue;
-      }
-      try {
-        int leader = route.nodeToAsk(name(id), direct);
-        elsewhere.computeIfAbsent(leader, node -> new ArrayList<>()).add(id);
-      } catch (FlotillaException why) {
-        found.put(id, failure.apply(why));
-      }
-    }
-    elsewhere.forEach(
-        (node, some) ->
-            asked.add(
-                there
-                    .apply(node, some)
-                    .thenAccept(answers -> putAll(found, some, answers))
-                    .exceptionally(
-                        fault -> {
-                          some.forEach(id -> found.put(id, failure.apply(fault)));
-                          return null;
-                        })));
-    return CompletableFuture.allOf(asked.toArray(CompletableFuture<?>[]::new));
-  }
-
-  private static <T> void putAll(
-      Map<PartitionId, T> found, List<PartitionId> ids, List<T> answers) {
-    for (int i = 0; i < ids.size(); i++) {
-      found.put(ids.get(i), answers.get(i));
-    }
-  }
-
-  private String name(PartitionId id) {
-    return router.image().nameOf(id);
   }
 
   private <T> void demandFinal(
@@ -264,7 +214,8 @@ public final class GroupOffsets {
     for (PartitionId id : asked) {
       T answer = found.get(id);
       if (answer == null || !isFinal.apply(answer)) {
-        throw FlotillaException.notLeader(name(id) + " has no leader at the moment", null);
+        throw FlotillaException.notLeader(
+            router.image().nameOf(id) + " has no leader at the moment", null);
       }
     }
   }

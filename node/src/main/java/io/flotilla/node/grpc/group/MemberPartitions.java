@@ -1,7 +1,6 @@
 package io.flotilla.node.grpc.group;
 
 import io.flotilla.node.core.metadata.TopicInfo;
-import io.flotilla.node.grpc.call.ErrorCatalogue;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
@@ -13,6 +12,7 @@ import io.flotilla.proto.v1.CommitResult;
 import io.flotilla.proto.v1.EventPosition;
 import io.flotilla.proto.v1.JoinGroup;
 import io.flotilla.proto.v1.TopicPartition;
+import io.flotilla.retry.ErrorCatalogue;
 import io.flotilla.retry.GrowingPause;
 import java.util.ArrayList;
 import java.util.Collection;

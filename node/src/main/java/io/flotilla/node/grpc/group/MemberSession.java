@@ -2,7 +2,6 @@ package io.flotilla.node.grpc.group;
 
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
-import io.flotilla.node.grpc.call.ErrorCatalogue;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
@@ -20,6 +19,7 @@ import io.flotilla.proto.internal.v1.SessionRelease;
 import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Retry;
+import io.flotilla.retry.ErrorCatalogue;
 import io.flotilla.retry.GrowingPause;
 import io.grpc.stub.StreamObserver;
 import java.util.Collection;

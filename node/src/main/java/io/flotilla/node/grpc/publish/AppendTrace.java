@@ -1,9 +1,9 @@
 package io.flotilla.node.grpc.publish;
 
-import io.flotilla.node.grpc.call.ErrorCatalogue;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.partition.Appended;
 import io.flotilla.node.trace.TraceSpan;
+import io.flotilla.retry.ErrorCatalogue;
 import org.jspecify.annotations.Nullable;
 
 /** Records the result of an append in its span. Stateless. */

@@ -4,14 +4,13 @@ import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.admin.TopicsOnDemand;
 import io.flotilla.node.grpc.call.CallScope;
-import io.flotilla.node.grpc.call.ErrorCatalogue;
 import io.flotilla.node.grpc.call.EventTraces;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Appended;
 import io.flotilla.node.partition.Partition;
-import io.flotilla.node.router.Route;
+import io.flotilla.node.router.LeaderCall;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.TraceContext;
 import io.flotilla.node.trace.TraceSpan;
@@ -25,6 +24,7 @@ import io.flotilla.proto.v1.Ack;
 import io.flotilla.proto.v1.ProducerSession;
 import io.flotilla.proto.v1.PublishBatch;
 import io.flotilla.proto.v1.PublishStreamResponse;
+import io.flotilla.retry.ErrorCatalogue;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -120,13 +120,14 @@ final class BatchRouting implements PublishProxy.Owner {
       if (traces.on()) {
         pending.span = traces.publish(trace(batch), topic.name(), events(batch));
       }
-      Route route = router.leaderOf(id);
-      if (route instanceof Route.Here) {
-        PublishChecks.content(topic, batch, limits);
-        append(pending, id, command(batch, producer));
-      } else {
-        forward(pending, route.nodeToAsk(router.image().nameOf(id), scope.direct()), producer);
-      }
+      new LeaderCall(router, scope.direct())
+          .toLeader(
+              id,
+              led -> {
+                PublishChecks.content(topic, batch, limits);
+                append(pending, id, command(batch, producer));
+              },
+              node -> forward(pending, node, producer));
     } catch (RuntimeException e) {
       refused(pending, StatusMapper.refusal(e));
     }

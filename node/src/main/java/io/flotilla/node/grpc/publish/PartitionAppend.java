@@ -8,7 +8,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Appended;
 import io.flotilla.node.partition.Partition;
-import io.flotilla.node.router.Route;
+import io.flotilla.node.router.LeaderCall;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.TraceSpan;
 import io.flotilla.node.trace.Traces;
@@ -50,11 +50,8 @@ record PartitionAppend(
   }
 
   private CompletableFuture<Appended> attempt(TraceSpan publish) {
-    Route route = router.leaderOf(id);
-    Partition local = route instanceof Route.Here ? router.local(id) : null;
-    return local == null
-        ? forward(route.nodeToAsk(router.image().nameOf(id), scope.direct()), publish)
-        : append(local, publish);
+    return new LeaderCall(router, scope.direct())
+        .onLeader(id, led -> append(led, publish), node -> forward(node, publish));
   }
 
   private CompletableFuture<Appended> append(Partition partition, TraceSpan publish) {

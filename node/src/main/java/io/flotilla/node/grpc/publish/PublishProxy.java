@@ -1,7 +1,6 @@
 package io.flotilla.node.grpc.publish;
 
 import io.flotilla.node.grpc.call.CallScope;
-import io.flotilla.node.grpc.call.ErrorCatalogue;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -14,6 +13,7 @@ import io.flotilla.proto.v1.PublishStreamRequest;
 import io.flotilla.proto.v1.PublishStreamResponse;
 import io.flotilla.proto.v1.Reject;
 import io.flotilla.proto.v1.Window;
+import io.flotilla.retry.ErrorCatalogue;
 import io.grpc.Channel;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;

@@ -11,7 +11,7 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.ReadResult;
 import io.flotilla.node.partition.Waiter;
-import io.flotilla.node.router.Route;
+import io.flotilla.node.router.LeaderCall;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.Traces;
 import io.flotilla.proto.types.v1.Operation;
@@ -41,8 +41,12 @@ record FetchCall(
     ReadChecks.fetch(request);
     TopicInfo topic = router.topic(request.getTopic(), request.getTopicId());
     PartitionId id = router.partition(topic, request.getPartition());
+    LeaderCall call = new LeaderCall(router, scope.direct());
     return new Retrying(scope, true, executor)
-        .run(() -> attempt(request, topic, id))
+        .run(
+            () ->
+                call.onReplica(
+                    id, local -> here(local, topic, request), node -> there(node, id, request)))
         .thenApply(
             read -> {
               // The caller may have lost its permission during the wait.
@@ -53,17 +57,16 @@ record FetchCall(
             });
   }
 
-  private CompletableFuture<FetchResponse> attempt(
-      FetchRequest request, TopicInfo topic, PartitionId id) {
-    Route route = router.readerOf(id);
-    Partition local = router.readable(id);
-    if (local != null) {
-      return positions
-          .resolve(topic, Map.of(id.partition(), StartPositions.at(request.getOffset())), scope)
-          .thenCompose(valid -> awaitData(local, request))
-          .thenApplyAsync(ready -> read(local, request), executor);
-    }
-    int node = route.nodeToAsk(router.image().nameOf(id), scope.direct());
+  private CompletableFuture<FetchResponse> here(
+      Partition local, TopicInfo topic, FetchRequest request) {
+    return positions
+        .resolve(
+            topic, Map.of(local.id().partition(), StartPositions.at(request.getOffset())), scope)
+        .thenCompose(valid -> awaitData(local, request))
+        .thenApplyAsync(ready -> read(local, request), executor);
+  }
+
+  private CompletableFuture<FetchResponse> there(int node, PartitionId id, FetchRequest request) {
     FetchRequest forwarded = request.toBuilder().setTopicId(id.topicId()).build();
     return PeerCalls.future(
         scope.toPeer(ConsumerServiceGrpc.newFutureStub(router.channel(node))).fetch(forwarded));

@@ -4,8 +4,7 @@ import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
-import io.flotilla.node.partition.Partition;
-import io.flotilla.node.router.Route;
+import io.flotilla.node.router.LeaderCall;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.v1.FetchStreamResponse;
 import java.util.ArrayList;
@@ -157,18 +156,21 @@ final class Fetches {
     if (fetches.get(fetchId) != fetch) {
       return;
     }
-    Partition local = router.readable(fetch.id);
-    Route route = router.readerOf(fetch.id);
     try {
-      if (local != null && !local.closed()) {
-        LocalFetch source = new LocalFetch(fetchId, local, offset, serial, pump);
-        fetch.source = source;
-        sources.add(source);
-      } else {
-        FetchRelay relay = relay(route.nodeToAsk(router.image().nameOf(fetch.id), direct));
-        fetch.source = relay;
-        relay.add(fetchId, fetch.topic, fetch.id.partition(), offset);
-      }
+      fetch.source =
+          new LeaderCall(router, direct)
+              .onReplica(
+                  fetch.id,
+                  local -> {
+                    FetchSource source = new LocalFetch(fetchId, local, offset, serial, pump);
+                    sources.add(source);
+                    return source;
+                  },
+                  node -> {
+                    FetchRelay relay = relay(node);
+                    relay.add(fetchId, fetch.topic, fetch.id.partition(), offset);
+                    return relay;
+                  });
     } catch (FlotillaException why) {
       fail(fetch, why);
     }

@@ -6,6 +6,7 @@ import io.flotilla.house.ReferencePage;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.ErrorSpec;
 import io.flotilla.proto.types.v1.Retry;
+import io.flotilla.retry.ErrorCatalogue;
 import io.grpc.Status;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;

@@ -1,4 +1,4 @@
-package io.flotilla.node.grpc.call;
+package io.flotilla.retry;
 
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.ErrorSpec;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the protobuf options of each ErrorReason in errors.proto. They are the only source of a
- * reason's gRPC status code and retry rule. Immutable.
+ * reason's gRPC status code and retry rule, for nodes and clients. Immutable.
  */
 public final class ErrorCatalogue {
 

@@ -1,4 +1,4 @@
-// A browser that notices what must not happen: errors, calls to other hosts, pages wider than the window.
+// Browser helpers that detect page faults: errors, calls to other hosts, pages wider than the window.
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -16,7 +16,7 @@ const FLAGS = [
   '--disable-component-update',
   '--disable-sync',
 ];
-/** Nodes, browser and all else share few processors. */
+/** The timeout is long because the nodes and the browser share few processors. */
 export const PATIENCE = 30_000;
 
 mkdirSync(pictures, { recursive: true });
@@ -25,7 +25,7 @@ export async function launch() {
   return chromium.launch({ executablePath: '/usr/bin/chromium', headless: true, args: FLAGS });
 }
 
-/** A page that keeps its faults; `path` is what stands behind the hash, `beside` another page of the same person. */
+/** Opens a page that records its faults. `path` is the URL fragment. `beside` is a page whose browser context is shared. */
 export async function open(browser, path, { node = 1, base = consoles[node - 1], width = 1280, scheme = 'light', height = 900, zone, beside } = {}) {
   const context = beside?.context() ?? (await browser.newContext({ viewport: { width, height }, colorScheme: scheme, timezoneId: zone }));
   const page = await context.newPage();
@@ -37,7 +37,7 @@ export async function open(browser, path, { node = 1, base = consoles[node - 1],
   page.on('request', (request) => {
     page.requests.push(request.url());
     if (!request.url().startsWith(base) && !request.url().startsWith('blob:')) {
-      page.faults.push('asked elsewhere: ' + request.url());
+      page.faults.push('request to another host: ' + request.url());
     }
   });
   await page.goto(`${base}/#/${path}`);
@@ -49,7 +49,7 @@ export async function picture(page, name) {
   await page.screenshot({ path: `${pictures}/${name}.png` });
 }
 
-/** Nothing was wrong with the page. */
+/** Asserts that the page has no errors, no overflow and no serious accessibility violations. */
 export async function sound(page, { scan = true } = {}) {
   const wide = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
   assert.ok(wide <= 0, `${page.url()} is ${wide} px wider than the window`);

@@ -1,4 +1,4 @@
-// Nodes that are killed while somebody looks; CONTROL kills and starts them.
+// Kills nodes while a page is open. CONTROL kills and starts them.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { launch, open, picture, sound } from './browser.mjs';
@@ -13,13 +13,13 @@ async function control(what) {
   assert.ok(response.ok, what);
 }
 
-test('the sentence changes when a node is killed, and back', async () => {
+test('the headline changes when a node is killed and when it returns', async () => {
   const page = await open(browser, '');
   await page.getByText('Healthy: 3 of 3').waitFor();
   await control('kill/3');
   const began = Date.now();
   await page.getByText('Node 3 does not answer').first().waitFor({ timeout: SEEN_WITHIN });
-  console.log(`a killed node is said after ${Date.now() - began} ms`);
+  console.log(`a killed node is shown after ${Date.now() - began} ms`);
   await picture(page, 'fault-node');
   await sound(page);
   await page.getByRole('link', { name: /what to do/ }).click();

@@ -1,4 +1,4 @@
-// What operators come for, from the first click to the last.
+// End-to-end tests of common operator tasks.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { api, launch, open, picture, sound } from './browser.mjs';
@@ -29,7 +29,7 @@ test('a topic is created, an event published and seen live', async () => {
   await dialog.locator('[name=headers]').fill('trace: abc-1');
   await dialog.getByRole('button', { name: 'Publish' }).click();
   await page.locator('td.value', { hasText: '12345678901234567890' }).waitFor();
-  await page.getByText('1 came').waitFor();
+  await page.getByText('1 received').waitFor();
   await picture(page, 'flow-live');
 
   await page.locator('td.place button').first().click();
@@ -39,7 +39,7 @@ test('a topic is created, an event published and seen live', async () => {
   await page.getByText('abc-1').waitFor();
   await page.getByText(/^\d+, epoch \d+$/).waitFor();
   await page.getByRole('button', { name: 'Next of this key' }).click();
-  await page.getByText('This is the last of its key here.').waitFor();
+  await page.getByText('This is the last event with this key in the partition.').waitFor();
   await sound(page);
 
   const place = await page.getByRole('heading', { name: /^fresh-\d@0$/ }).innerText();
@@ -61,20 +61,20 @@ test('an event is found by its key, and by what it contains', async () => {
   await page.locator('[name=from]').selectOption('earliest');
   await page.locator('[name=key]').fill('customer-7');
   await page.getByRole('button', { name: 'Search' }).click();
-  await page.getByText('all seen').waitFor();
+  await page.getByText('search complete').waitFor();
   const keys = await page.locator('td.key').allInnerTexts();
   assert.equal(keys.length, 50);
   assert.deepEqual([...new Set(keys)], ['customer-7']);
   await page.locator('[name=where]').fill('"order":107,');
   await page.getByRole('button', { name: 'Search' }).click();
   await page.getByText('1 found').waitFor();
-  assert.match(page.url(), /key=customer-7/, 'the query stands in the address');
+  assert.match(page.url(), /key=customer-7/, 'the query is in the URL');
   await picture(page, 'flow-search');
   await sound(page);
   await page.context().close();
 });
 
-test('a search says how much it saw and goes on', async () => {
+test('a search shows its progress and can be continued', async () => {
   const page = await open(browser, 'topics/orders?from=earliest&limit=20');
   await page.getByText(/Scanned [\d,.]+ of 500 .*20 found.*stopped at the limit/).waitFor();
   await page.getByRole('button', { name: 'Continue' }).click();
@@ -98,7 +98,7 @@ test('values are text, whatever is in them, and large ones do not freeze the pag
   await page.locator('td.value', { hasText: '<img src=x' }).waitFor();
   await page.getByRole('button', { name: 'Open event 0@0' }).click();
   assert.equal(await page.locator('.drawer pre').innerText(), attack);
-  await page.getByRole('button', { name: 'Event behind' }).click();
+  await page.getByRole('button', { name: 'Next event' }).click();
   await page.getByRole('heading', { name: 'strange-0@1' }).waitFor();
   const began = Date.now();
   await page.getByRole('button', { name: 'hex' }).click();
@@ -111,7 +111,7 @@ test('values are text, whatever is in them, and large ones do not freeze the pag
   await page.context().close();
 });
 
-test('a group is reset, after it was shown what that means', async () => {
+test('a group is reset, after a preview', async () => {
   const page = await open(browser, 'groups/billing');
   await page.getByText('billing is').waitFor();
   await page.getByRole('button', { name: 'Reset…' }).click();
@@ -160,7 +160,7 @@ test('the leader of a partition is moved', async () => {
   await page.context().close();
 });
 
-test('the keyboard is enough', async () => {
+test('the console can be used with the keyboard alone', async () => {
   const page = await open(browser, '');
   await page.keyboard.press('/');
   await page.keyboard.type('orde');
@@ -180,9 +180,9 @@ test('a topic is deleted once its name is typed', async () => {
   const page = await open(browser, 'topics/fresh');
   await page.getByRole('button', { name: 'Delete' }).click();
   const dialog = page.getByRole('dialog');
-  assert.ok(await dialog.getByRole('button', { name: 'Delete for good' }).isDisabled());
+  assert.ok(await dialog.getByRole('button', { name: 'Delete permanently' }).isDisabled());
   await dialog.getByLabel('Type fresh to confirm').fill('fresh');
-  await dialog.getByRole('button', { name: 'Delete for good' }).click();
+  await dialog.getByRole('button', { name: 'Delete permanently' }).click();
   await page.getByRole('heading', { name: 'Topics' }).waitFor();
   await page.goto(page.url().replace(/#.*/, '#/topics/fresh'));
   await page.getByText('there is no topic "fresh"').waitFor();

@@ -1,4 +1,4 @@
-// A topic that is faster than anybody can read; CONTROL publishes.
+// The live view of a topic with a very high event rate. CONTROL publishes.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { launch, open, sound } from './browser.mjs';
@@ -10,7 +10,7 @@ let browser;
 before(async () => (browser = await launch()));
 after(() => browser.close());
 
-test('a live view of a fast topic keeps its memory and counts every event', async () => {
+test('a live view of a fast topic has bounded memory and counts every event', async () => {
   const page = await open(browser, 'topics/fast');
   const session = await page.context().newCDPSession(page);
   const heap = async () => {
@@ -26,14 +26,14 @@ test('a live view of a fast topic keeps its memory and counts every event', asyn
   assert.ok(response.ok);
 
   const took = Date.now() - began;
-  const told = page.locator('.telling p');
+  const told = page.locator('.scan-status p');
   const all = page.waitForFunction(
-    (count) => Number(document.querySelector('.telling p').innerText.split(' came')[0].replace(/\D/g, '')) >= count,
+    (count) => Number(document.querySelector('.scan-status p').innerText.split(' received')[0].replace(/\D/g, '')) >= count,
     EVENTS,
     { timeout: MINUTES_MAX * 60_000 },
   );
   await all.catch(async () => assert.fail(`of ${EVENTS} events: ${await told.innerText()}`));
-  const [came, skipped] = (await told.innerText()).split(' came').map((part) => Number(part.replace(/\D/g, '')));
+  const [came, skipped] = (await told.innerText()).split(' received').map((part) => Number(part.replace(/\D/g, '')));
   const grown = (await heap()) - first;
   const rows = await page.locator('td.value').count();
   console.log(`live: ${came} events at ${Math.round((came / took) * 1000)}/s, ${skipped} skipped, ${rows} rows, heap grew by ${grown >> 10} KiB`);

@@ -1,4 +1,4 @@
-// Every page, in both themes, on a phone, on a desk and on a wide one; the size of the first load; behind a prefix.
+// Tests every page in both themes at phone, desktop and wide sizes. Also tests the first load's size and a path prefix.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { consoles, launch, open, picture, sound } from './browser.mjs';
@@ -19,7 +19,7 @@ const PAGES = {
   doctor: 'doctor',
   nowhere: 'nowhere',
 };
-/** Until its data is there. */
+/** For each page, a selector that matches once its data has loaded. */
 const READY = {
   overview: HEADLINE,
   topics: 'table',
@@ -33,7 +33,7 @@ const READY = {
   doctor: 'text=GroupLagging',
   nowhere: 'text=no such page',
 };
-/** By day each page is seen light on a desk. These are seen dark on a phone, too. */
+/** Outside the nightly run, each page is tested in light on a desktop. These are also tested in dark on a phone. */
 const ALSO_DARK = ['overview', 'drawer', 'partitions', 'group', 'nodes', 'doctor'];
 const byDay = (name, scheme, width) => (scheme === 'light' ? width === 1280 : width === 360 && ALSO_DARK.includes(name));
 const NIGHT = process.env.NIGHT === 'true';
@@ -75,8 +75,8 @@ test('the first load is small', async () => {
 
 test('the overview leads to the doctor', async () => {
   const page = await open(browser, '');
-  await page.getByRole('link', { name: /All checks are well|what to do/ }).click();
-  await page.getByRole('heading', { name: /Nothing is wrong|something wants to be done/ }).waitFor();
+  await page.getByRole('link', { name: /All checks passed|what to do/ }).click();
+  await page.getByRole('heading', { name: /Nothing is wrong|something needs attention/ }).waitFor();
   await page.getByText('all of them answer').waitFor();
   await page.context().close();
 });
@@ -108,12 +108,12 @@ test('behind a prefix everything works as without one', async () => {
   }
 });
 
-test('times are told with their zone, and with their day unless it is today', async () => {
+test('times are shown with their zone, and with their day unless it is today', async () => {
   const zone = 'Asia/Tokyo';
   const page = await open(browser, 'doctor', { zone });
-  await page.getByText(/Seen at \d\d:\d\d:\d\d, Asia\/Tokyo/).waitFor();
+  await page.getByText(/Checked at \d\d:\d\d:\d\d, Asia\/Tokyo/).waitFor();
   await page.clock.setFixedTime(Date.now() + 2 * 86_400_000);
-  await page.getByText(/Seen at \D+ \d\d, \d{4} \d\d:\d\d:\d\d, Asia\/Tokyo/).waitFor();
+  await page.getByText(/Checked at \D+ \d\d, \d{4} \d\d:\d\d:\d\d, Asia\/Tokyo/).waitFor();
   for (const path of ['', 'nodes', 'topics/orders', 'topics/orders?tab=settings', 'groups/billing']) {
     await page.goto(`${consoles[0]}/#/${path}`);
     await page.locator('main').getByText(zone).waitFor();

@@ -1,4 +1,4 @@
-// Makes the pictures of the console that README.md shows, from nodes of its own with something to do:
+// Makes the pictures of the console that README.md shows, from nodes that it starts and puts under load:
 //   npm --prefix cluster-tests/src/test/console run pictures
 // NODES, 3 by default, are started by FLOTILLA, ./flotilla of the repository by default.
 import { spawn } from 'node:child_process';
@@ -29,7 +29,7 @@ function flotilla(...args) {
   return child;
 }
 
-/** Where the console is, once all nodes are ready. */
+/** Returns the console's URL once all nodes are ready. */
 async function up() {
   const child = flotilla('up', '--nodes', NODES, '--base-port', PORT, '--dir', join(folder, 'cluster'));
   let said = '';
@@ -44,7 +44,7 @@ async function up() {
   throw new Error(`the nodes did not start: ${said}`);
 }
 
-/** A member that reads; the more it takes the less its group lags. */
+/** Starts a group member. The more events it reads, the lower its group's lag. */
 function member(topic, group, max) {
   const limit = max ? ['--max', String(max)] : [];
   const child = flotilla('subscribe', topic, '--group', group, '--from', 'earliest', '--quiet', ...limit, '--server', `127.0.0.1:${PORT}`);
@@ -54,7 +54,7 @@ function member(topic, group, max) {
 async function take(browser, base, scheme) {
   const page = await browser.newPage({ viewport: SIZE, colorScheme: scheme });
   await page.goto(`${base}/#/`);
-  await page.getByText('Healthy').waitFor();
+  await page.getByText(/Healthy/).waitFor();
   await page.getByRole('table', { name: 'Groups furthest behind' }).getByText('billing').waitFor();
   const file = join(OUT, `console-${scheme}.png`);
   const png = packed(await page.screenshot());
@@ -73,7 +73,7 @@ async function run() {
     member('orders', 'billing', EVENTS / 2);
     member('notifications', 'mailers');
     member('inventory', 'warehouse');
-    // Somebody looks meanwhile, for curves have more points then.
+    // Keep a page open meanwhile: the charts then get more data points.
     const watcher = await browser.newPage();
     await watcher.goto(`${base}/#/`);
     let wanted = true;

@@ -1,4 +1,4 @@
-// Packs a screenshot of a page again, without loss: large even areas pack best as they are, and browsers filter every line.
+// Recompresses a screenshot losslessly. Browsers filter every PNG scanline, but flat areas compress best unfiltered.
 import { crc32, deflateSync, inflateSync } from 'node:zlib';
 
 const SIGNATURE = 8;
@@ -29,7 +29,7 @@ function paeth(left, up, corner) {
   return a <= b && a <= c ? left : b <= c ? up : corner;
 }
 
-/** The lines as they look, each behind a 0: "not filtered". */
+/** Returns the unfiltered scanlines, each starting with filter type 0 (none). */
 function unfiltered(lines, width, pixel) {
   const stride = width * pixel + 1;
   for (let line = 0; line < lines.length; line += stride) {
@@ -50,7 +50,7 @@ export function packed(png) {
   const all = chunks(png);
   const head = all.find(({ type }) => type === 'IHDR').data;
   const pixel = CHANNELS[head[9]];
-  if (head[8] !== 8 || !pixel || head[12] !== 0) throw new Error('not a plain PNG of 8 bits a channel');
+  if (head[8] !== 8 || !pixel || head[12] !== 0) throw new Error('not a plain PNG of 8 bits per channel');
   const lines = inflateSync(Buffer.concat(all.filter(({ type }) => type === 'IDAT').map(({ data }) => data)));
   const data = deflateSync(unfiltered(lines, head.readUInt32BE(0), pixel), { level: 9, memLevel: 9 });
   return Buffer.concat([png.subarray(0, SIGNATURE), chunk('IHDR', head), chunk('IDAT', data), chunk('IEND', Buffer.alloc(0))]);

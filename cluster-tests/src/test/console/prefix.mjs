@@ -1,4 +1,4 @@
-// A reverse proxy that gives a console a path below its own, as an ingress does.
+// A reverse proxy that serves a console under a path prefix, as an ingress does.
 import { createServer, request } from 'node:http';
 
 export async function behindPrefix(console, prefix) {

@@ -1,4 +1,4 @@
-// Something that looks like a day's work, through the console of a node: topics and events.
+// Creates realistic topics and events through a node's console API.
 const NAMES = ['orders', 'payments', 'notifications', 'inventory', 'audit.log'];
 const PARTITIONS = [6, 3, 6, 4, 1];
 const AT_ONCE = 8;
@@ -32,7 +32,7 @@ async function publish(base, topic, from, count) {
   }
 }
 
-/** Creates the topics that are missing, and fills each with so many events. */
+/** Creates the topics that are missing, and fills each with the given number of events. */
 export async function seed(base, events) {
   const { page } = await api(base, 'pages/topics');
   for (const [i, name] of NAMES.entries()) {
@@ -42,7 +42,7 @@ export async function seed(base, events) {
   }
 }
 
-/** Publishes to all topics, at different paces, as long as it is wanted. */
+/** Publishes to all topics, at different rates, until told to stop. */
 export async function keepBusy(base, wanted) {
   for (let turn = 0; wanted(); turn++) {
     for (const [i, name] of NAMES.entries()) await publish(base, name, turn * 100, 24 >> i);

@@ -1,4 +1,4 @@
-// Browsers open six connections to a host, for all windows of a person together.
+// Browsers open six connections to a host, shared by all windows.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { api, launch, open, sound } from './browser.mjs';
@@ -14,7 +14,7 @@ after(async () => {
   await api('actions/delete-topic', { body: { name: 'windows', confirm: 'windows' } });
 });
 
-/** What browsers tell a page when it is put out of sight, and back. */
+/** Simulates the browser event for a tab that is hidden or shown again. */
 async function hide(page, hidden) {
   await page.evaluate((now) => {
     Object.defineProperty(document, 'hidden', { value: now, configurable: true });
@@ -22,7 +22,7 @@ async function hide(page, hidden) {
   }, hidden);
 }
 
-test('beside three live views, and four, other pages have what they show', async () => {
+test('other pages still load while three or four live views are open', async () => {
   const live = [await open(browser, LIVE)];
   const beside = live[0];
   await beside.getByText('Waiting for events').waitFor();
@@ -37,7 +37,7 @@ test('beside three live views, and four, other pages have what they show', async
   const fifth = await open(browser, LIVE, { beside });
   await fifth.getByText('has no connection left').waitFor();
 
-  // Who is out of sight holds none, and misses nothing.
+  // A hidden tab holds no connection and misses no events.
   await hide(live[0], true);
   await fifth.getByRole('button', { name: 'Live' }).click();
   await fifth.getByText('Waiting for events').waitFor();
@@ -47,7 +47,7 @@ test('beside three live views, and four, other pages have what they show', async
   await fifth.close();
   await hide(live[0], false);
   await live[0].getByText('came meanwhile').waitFor();
-  await live[0].getByText('1 came').waitFor();
+  await live[0].getByText('1 received').waitFor();
   await sound(live[0]);
   await beside.context().close();
 });

@@ -1,4 +1,4 @@
-// What is around each page: where one can go, who serves, whether it still does.
+// The frame around each page: navigation, the serving node, and an offline notice.
 import { useEffect } from 'preact/hooks';
 import { here, offline } from './api';
 import { Doctor } from './pages/Doctor';
@@ -88,22 +88,22 @@ export function Shell() {
         </button>
       </header>
       <div class={offline.value ? 'offline shown' : 'offline'} role="status">
-        {offline.value} <Others verb="Go on at" />
+        {offline.value} <Others verb="Continue on" />
       </div>
       <main id="main" tabIndex={-1}>
         <Page />
       </main>
       <footer>
-        {here.value ? `Served by node ${here.value.node}, version ${here.value.version}` : 'Asking the node…'}
+        {here.value ? `Served by node ${here.value.node}, version ${here.value.version}` : 'Connecting…'}
         <Others verb=" · other consoles:" told />
-        {here.value && !here.value.actions ? ' · shows only, changes nothing (http.console.actions)' : ''}
+        {here.value && !here.value.actions ? ' · read-only (http.console.actions)' : ''}
       </footer>
       <Toast />
     </>
   );
 }
 
-/** The other nodes' consoles, on the same page; those that cannot be reached only where that is told. */
+/** Links to the same page on the other nodes' consoles. Unreachable ones are listed only if `told` is set. */
 function Others({ verb, told = false }: { verb: string; told?: boolean }) {
   const place = here.value;
   const others = place?.others.filter(({ at }) => at || told) ?? [];

@@ -5,13 +5,13 @@ import { useSignal } from '@preact/signals';
 import { search, type Values } from './router';
 import type { Answer, Place } from './types';
 
-/** Without the name and password that an address may have: browsers would refuse to ask for anything there. */
+/** Omits any user name and password in the page's URL, because browsers refuse to fetch such URLs. */
 const API = `${location.origin}${location.pathname}api/`;
 
-/** Who serves this console; null = not known yet. */
+/** The node that serves this console; null = not known yet. */
 export const here = signal<Place | null>(null);
 
-/** The node cannot be reached, or cannot tell; empty = all is well. */
+/** The message shown when the node is unreachable or cannot answer; empty = online. */
 export const offline = signal('');
 
 export class Problem extends Error {
@@ -48,7 +48,7 @@ export async function act<T>(action: string, wish: unknown): Promise<T> {
   return read<T>(response);
 }
 
-/** Listens to a stream of the API; answers how to end it. It ends by itself when it is lost. */
+/** Listens to an API stream and returns a function that closes it. A lost stream is closed automatically. */
 export function listen(what: string, values: Values, on: Record<string, (data: never) => void>, lost: () => void): () => void {
   const source = new EventSource(`${API}${what}?${search(values)}`);
   for (const [name, handle] of Object.entries(on)) {
@@ -71,8 +71,8 @@ export interface Followed<T> {
 }
 
 /**
- * A page, kept as it is now while this tab is in sight. It is asked for twice a second, and answered when there is news:
- * a stream would hold one of the six connections that a browser opens to a host for all its tabs.
+ * Keeps a page's data current while this tab is visible. Polls twice a second; the node sends data only if it is new.
+ * A stream would hold one of the six connections per host that all of a browser's tabs share.
  */
 export function usePage<T>(name: string, values: Values = {}): ReadonlySignal<Followed<T>> {
   const state = useSignal<Followed<T>>({ page: null, problem: null });

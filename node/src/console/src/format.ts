@@ -42,7 +42,7 @@ export function duration(ms: number): string {
   return `${Math.round(hours / 24)} d`;
 }
 
-/** Where times are of, as the browser has it. */
+/** The browser's time zone, in which times are shown. */
 export const zone = clock.resolvedOptions().timeZone;
 
 /** The time, with the day unless it is today. */
@@ -84,5 +84,5 @@ export function parseTime(text: string): number | null {
   return Number.isNaN(parsed) ? null : parsed;
 }
 
-/** A word as the shell takes it. */
+/** Quotes a word for the shell if needed. */
 export const shell = (word: string) => (/^[\w.:@%+=,/-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`);

@@ -1,4 +1,4 @@
-// The page stands behind the hash, so that the console works below any path: #/topics/orders?tab=settings
+// The route is in the URL fragment, so that the console works below any path: #/topics/orders?tab=settings
 import { computed, signal } from '@preact/signals';
 
 export const hash = signal(location.hash);
@@ -16,7 +16,7 @@ const split = computed(() => {
 /** The parts of the path, decoded: ['topics', 'orders']. */
 export const path = computed(() => split.value[0].split('/').filter(Boolean).map(decodeURIComponent));
 
-/** What stands behind the question mark. */
+/** The route's query parameters. */
 export const query = computed(() => new URLSearchParams(split.value[1]));
 
 export type Values = Record<string, string | number | undefined>;
@@ -35,7 +35,7 @@ export function search(values: Values): string {
   return params.toString();
 }
 
-/** Changes values of the address without a step in the history. */
+/** Changes query parameters without adding a history entry. */
 export function setQuery(values: Values): void {
   const all: Values = Object.fromEntries(query.value.entries());
   history.replaceState(null, '', href(path.value, { ...all, ...values }));

@@ -8,19 +8,19 @@ export interface Setting {
 }
 
 export const SETTINGS: Setting[] = [
-  { name: 'retention.time', kind: 'time', text: 'Events are kept at least so long: 7d, unlimited' },
-  { name: 'retention.bytes', kind: 'bytes', text: 'At least so much of each partition is kept: 10GiB, unlimited' },
+  { name: 'retention.time', kind: 'time', text: 'Minimum time that events are kept: 7d, unlimited' },
+  { name: 'retention.bytes', kind: 'bytes', text: 'Minimum size that is kept of each partition: 10GiB, unlimited' },
   { name: 'cleanup', kind: 'cleanup', text: 'By age and size (delete), the last of each key (compact), or both' },
-  { name: 'compaction.lag.min', kind: 'time', text: 'Compaction leaves an event alone for so long' },
-  { name: 'compaction.lag.max', kind: 'time', text: 'No event waits longer for compaction' },
-  { name: 'compaction.dirty.percent', kind: 'percent', text: 'Compact when so much of a partition is new' },
-  { name: 'tombstone.retention', kind: 'time', text: 'A tombstone stays for so long' },
+  { name: 'compaction.lag.min', kind: 'time', text: 'Minimum age of an event before it is compacted' },
+  { name: 'compaction.lag.max', kind: 'time', text: 'Maximum time that an event waits for compaction' },
+  { name: 'compaction.dirty.percent', kind: 'percent', text: 'Compaction starts when this share of a partition is new' },
+  { name: 'tombstone.retention', kind: 'time', text: 'Time that a tombstone is kept' },
 ];
 
 const TIMES: Record<string, number> = { ms: 1, s: 1e3, m: 6e4, h: 36e5, d: 864e5 };
 const SIZES: Record<string, number> = { '': 1, B: 1, KIB: 2 ** 10, MIB: 2 ** 20, GIB: 2 ** 30, TIB: 2 ** 40 };
 
-/** In words. */
+/** Formats a value for display. */
 export function shown(setting: Setting, value: string | number | undefined): string {
   if (value === undefined) return '';
   if (typeof value === 'string') return value;
@@ -35,7 +35,7 @@ export function shown(setting: Setting, value: string | number | undefined): str
   }
 }
 
-/** As the API takes it; null = not understood. */
+/** Parses a value for the API; null = not understood. */
 export function parsed(setting: Setting, text: string): string | number | null {
   const word = text.trim();
   if (setting.kind === 'cleanup') return /^(delete|compact|both)$/.test(word) ? word : null;

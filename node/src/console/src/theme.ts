@@ -1,4 +1,4 @@
-// Light, dark, or as the system has it; remembered.
+// The theme: light, dark, or the system's. The choice is saved in the browser.
 import { effect, signal } from '@preact/signals';
 
 export type Theme = 'auto' | 'light' | 'dark';

@@ -8,7 +8,7 @@ export interface Place {
   more: number;
 }
 
-/** Another node, and where its console is, or why there is no way to it. */
+/** Another node, with its console's address or the reason why it is unreachable. */
 export interface Other {
   node: number;
   at: string;
@@ -17,7 +17,7 @@ export interface Other {
 
 export interface Answer<T> {
   here: Place;
-  /** Of which the page was made. */
+  /** Identifies the cluster sample that the page was built from. */
   sample: number;
   page: T;
 }
@@ -93,7 +93,7 @@ export interface DoctorRow {
   result: 'ok' | 'unknown' | 'warn' | 'fail';
   what: string[];
   remedy: string;
-  /** Word by word. */
+  /** The command's arguments, unquoted. */
   command: string[];
   runbook: string;
 }
@@ -252,11 +252,11 @@ export interface Flow {
   rows: EventRow[];
   seen: number;
   skipped: number;
-  /** Where to go on; not told each time. */
+  /** The position to resume from. Not every message has it. */
   resume: string;
 }
 
-/** An event with everything; bytes are base64. */
+/** An event with all its fields; bytes are base64. */
 export interface EventDetail {
   topic: string;
   partition: number;

@@ -33,7 +33,7 @@ export function AlterTopic({ page, setting, onClose }: Props) {
       <p>
         Now <b>{shown(setting, page.settings[setting.name])}</b>. {setting.text}.
       </p>
-      <Field label="New value" hint="Empty: as the cluster’s default has it. It holds from the next check of each leader on.">
+      <Field label="New value" hint="Empty: the cluster’s default. Each leader applies the change at its next check.">
         <input
           value={text.value}
           aria-invalid={value === null}

@@ -40,7 +40,7 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
       run={run}
       onClose={onClose}
     >
-      <Field label="Name" hint="Letters, digits, . _ - and at most 200 of them.">
+      <Field label="Name" hint="Up to 200 characters: letters, digits, . _ -">
         <input
           name="name"
           required
@@ -80,7 +80,7 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
             onInput={(event) => (retention.value = event.currentTarget.value)}
           />
         </Field>
-        <Field label="What goes">
+        <Field label="What to delete">
           <select value={cleanup.value} onChange={(event) => (cleanup.value = event.currentTarget.value)}>
             <option value="">The cluster’s default</option>
             <option value="delete">Old events</option>

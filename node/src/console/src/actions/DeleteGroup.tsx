@@ -21,7 +21,7 @@ export function DeleteGroup({ group, onClose, onDone }: Props) {
   return (
     <Dialog
       title={`Delete group ${name}`}
-      verb="Delete for good"
+      verb="Delete permanently"
       danger
       command={`flotilla group delete ${shell(name)} --yes`}
       ready={typed.value === name && memberCount === 0}
@@ -31,7 +31,7 @@ export function DeleteGroup({ group, onClose, onDone }: Props) {
       {memberCount > 0 ? (
         <p class="fault">It has {plural(memberCount, 'member')}: stop them first.</p>
       ) : (
-        <p>What it has committed in {plural(group.partitions.total, 'partition')} will be gone: who joins again begins anew.</p>
+        <p>Its committed offsets in {plural(group.partitions.total, 'partition')} will be deleted. Members that join later start as a new group.</p>
       )}
       <Confirm name={name} typed={typed} />
     </Dialog>

@@ -21,7 +21,7 @@ export function DeleteTopic({ topic, onClose, onDone }: Props) {
   return (
     <Dialog
       title={`Delete topic ${name}`}
-      verb="Delete for good"
+      verb="Delete permanently"
       danger
       command={`flotilla topic delete ${shell(name)} --yes`}
       ready={typed.value === name}
@@ -29,8 +29,8 @@ export function DeleteTopic({ topic, onClose, onDone }: Props) {
       onClose={onClose}
     >
       <p>
-        {plural(topic.partitions, 'partition')} with {number(topic.events)} events will be gone on all nodes, for good. What
-        groups have committed in it goes, too.
+        {plural(topic.partitions, 'partition')} with {number(topic.events)} events will be permanently deleted on all nodes.
+        The groups’ committed offsets for this topic are deleted too.
       </p>
       <Confirm name={name} typed={typed} />
     </Dialog>

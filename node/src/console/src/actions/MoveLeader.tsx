@@ -26,10 +26,10 @@ export function MoveLeader({ topic, row, onClose }: Props) {
       onClose={onClose}
     >
       <p>
-        Now {row.leader ? <b>node {row.leader}</b> : <b>nobody</b>} leads. Clients follow by themselves; partitions that share a
-        Raft group with this one move along.
+        Now {row.leader ? <b>node {row.leader}</b> : <b>nobody</b>} leads. Clients switch automatically. Partitions that share a
+        Raft group with this one move too.
       </p>
-      <Field label="New leader" hint="A node with a replica of it. It stays the preferred one.">
+      <Field label="New leader" hint="A node with a replica of the partition. It becomes the preferred leader.">
         <select value={to.value} onChange={(event) => (to.value = Number(event.currentTarget.value))}>
           {others.map((node) => (
             <option key={node} value={node}>

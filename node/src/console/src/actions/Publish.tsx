@@ -7,7 +7,7 @@ import { Dialog, Field } from '../ui/Dialog';
 
 interface Props {
   topic: TopicRow;
-  /** What the form begins with. */
+  /** The form's initial values. */
   first?: Draft;
   onClose: () => void;
 }
@@ -63,7 +63,7 @@ export function Publish({ topic, first, onClose }: Props) {
         <Field label="Key" hint="Decides the partition. Empty: none.">
           <input name="key" value={key.value} onInput={(event) => (key.value = event.currentTarget.value)} />
         </Field>
-        <Field label="Partition" hint="Empty: as the key decides.">
+        <Field label="Partition" hint="Empty: chosen by the key.">
           <input
             type="number"
             min="0"
@@ -76,7 +76,7 @@ export function Publish({ topic, first, onClose }: Props) {
       <Field label="Value">
         <textarea name="value" rows={5} value={value.value} onInput={(event) => (value.value = event.currentTarget.value)} />
       </Field>
-      <Field label="Headers" hint="A line each: name: value">
+      <Field label="Headers" hint="One per line, as name: value">
         <textarea
           name="headers"
           rows={2}

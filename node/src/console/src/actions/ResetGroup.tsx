@@ -1,4 +1,4 @@
-// Moves what a group has committed: first it is shown from where to where, and what that means.
+// Resets a group's committed offsets, after a preview of the old and new offsets and the effect.
 import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { act } from '../api';
@@ -38,7 +38,7 @@ const COLUMNS: Column<Moved>[] = [
   { head: 'From', right: true, cell: ({ from }) => (from === null ? 'nothing' : number(from)) },
   { head: 'To', right: true, cell: ({ to }) => number(to) },
   {
-    head: 'Means',
+    head: 'Effect',
     cell: ({ from, to }) => {
       if (from === null || from === to) return from === null ? 'begins there' : 'stays';
       return to < from ? `repeats ${number(from - to)}` : `skips ${number(to - from)}`;

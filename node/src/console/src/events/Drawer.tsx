@@ -1,4 +1,4 @@
-// One event with everything. Values are shown as text and nothing else, the beginning of long ones first.
+// The details of one event. Values are shown only as plain text. Long values are truncated at first.
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { Publish } from '../actions/Publish';
@@ -38,10 +38,10 @@ export function Drawer({ topic: row, partition, offset, onClose }: Props) {
           {topic}-{partition}@{offset}
         </h2>
         <div class="buttons">
-          <button type="button" disabled={offset === '0'} onClick={() => step(-1)} aria-label="Event before">
+          <button type="button" disabled={offset === '0'} onClick={() => step(-1)} aria-label="Previous event">
             ←
           </button>
-          <button type="button" onClick={() => step(1)} aria-label="Event behind">
+          <button type="button" onClick={() => step(1)} aria-label="Next event">
             →
           </button>
           <button type="button" onClick={() => dialog.current?.close()} autofocus>
@@ -63,7 +63,7 @@ export function Drawer({ topic: row, partition, offset, onClose }: Props) {
   );
 }
 
-/** What one does next with an event: see its key's next one, publish it once more. */
+/** Actions on an event: show the next event with its key, or publish it again. */
 function After({ event, onRepeat }: { event: EventDetail; onRepeat: () => void }) {
   const told = useSignal('');
   const key = event.key === null ? null : asText(fromBase64(event.key));
@@ -99,7 +99,7 @@ function Detail({ event, asked }: { event: EventDetail; asked: string }) {
     <>
       {event.offset !== asked && (
         <p class="fault">
-          There is no event at {asked}: retention or compaction took it. This is the next one, at {event.offset}.
+          There is no event at {asked}: retention or compaction removed it. This is the next one, at {event.offset}.
         </p>
       )}
       <dl>
@@ -111,7 +111,7 @@ function Detail({ event, asked }: { event: EventDetail; asked: string }) {
         <dd>{exact(event.appendMs)}</dd>
         <dt>Producer</dt>
         <dd>
-          {event.producer ? `${event.producer.id}, epoch ${event.producer.epoch}` : <span class="muted">without identity</span>}
+          {event.producer ? `${event.producer.id}, epoch ${event.producer.epoch}` : <span class="muted">no producer id</span>}
         </dd>
         <dt>Key</dt>
         <dd class="mono">{key === null ? <span class="muted">none</span> : (asText(key) ?? asHex(key, 256))}</dd>
@@ -181,7 +181,7 @@ function Value({ bytes: value, name }: { bytes: Uint8Array<ArrayBuffer>; name: s
       </pre>
       {cut && (
         <p>
-          The beginning only.{' '}
+          Only the beginning is shown.{' '}
           <button type="button" class="quiet" onClick={() => (all.value = true)}>
             Show all
           </button>

@@ -1,4 +1,4 @@
-// Rows of a fixed height, of which only those in sight are in the page.
+// A virtualized list: rows have a fixed height, and only the visible ones are rendered.
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { bytes, exact, number, when } from '../format';
@@ -17,7 +17,7 @@ export function EventList({ scan, topic }: { scan: Scan; topic: TopicRow }) {
   const first = useSignal(0);
   const rows = scan.rows.value;
   useEffect(() => {
-    // Who scrolls down to read does not want what he reads to be pushed away.
+    // Pause when the user scrolls down, so that new events do not move the rows being read.
     if (first.value > AROUND && scan.mode.value === 'live') scan.pause();
   }, [first.value]);
   if (rows.length === 0) return <Nothing scan={scan} topic={topic} />;
@@ -38,7 +38,7 @@ export function EventList({ scan, topic }: { scan: Scan; topic: TopicRow }) {
             <th scope="col" class="time">
               Time <Zone />
             </th>
-            <th scope="col" class="place">Place</th>
+            <th scope="col" class="place">Position</th>
             <th scope="col" class="key">Key</th>
             <th scope="col">Value</th>
             <th scope="col" class="right size">Size</th>

@@ -1,4 +1,4 @@
-// Events of a topic: a query, what came of it, and one of them with everything.
+// Events of a topic: the query form, its results, and the details of one event.
 import { useSignal } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
 import { query, setQuery } from '../router';
@@ -6,11 +6,11 @@ import type { TopicRow } from '../types';
 import { Drawer } from './Drawer';
 import { EventList } from './EventList';
 import { QueryForm } from './QueryForm';
-import { Telling } from './Telling';
+import { ScanStatus } from './ScanStatus';
 import { fault, fromAddress, toAddress, type EventQuery } from './query';
 import { Scan } from './scan';
 
-/** The event that is shown, as the address has it: partition@offset. */
+/** The event that is shown, from the URL: partition@offset. */
 function shownEvent(): { partition: number; offset: string } | null {
   const parts = /^(\d+)@(\d+)$/.exec(query.value.get('event') ?? '');
   return parts ? { partition: Number(parts[1]), offset: parts[2] ?? '0' } : null;
@@ -45,7 +45,7 @@ export function EventsTab({ topic }: { topic: TopicRow }) {
   return (
     <>
       <QueryForm form={form} partitions={topic.partitions} scan={scan} onSearch={() => begin(false)} onLive={() => begin(true)} />
-      <Telling scan={scan} onContinue={() => scan.search(form.value, scan.progress.value?.resume)} />
+      <ScanStatus scan={scan} onContinue={() => scan.search(form.value, scan.progress.value?.resume)} />
       <EventList scan={scan} topic={topic} />
       {shown && (
         <Drawer

@@ -7,7 +7,7 @@ export function fromBase64(text: string): Uint8Array<ArrayBuffer> {
   return bytes;
 }
 
-/** As UTF-8; null = it is none. */
+/** Decodes UTF-8; null = not valid UTF-8. */
 export function asText(bytes: Uint8Array): string | null {
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
@@ -16,7 +16,7 @@ export function asText(bytes: Uint8Array): string | null {
   }
 }
 
-/** Indented, with every number and string as it was written; null = it is no JSON. */
+/** Indented, with every number and string as it was written; null = not JSON. */
 export function asJson(text: string | null): string | null {
   if (text === null || !/^\s*[[{]/.test(text)) return null;
   try {
@@ -27,7 +27,7 @@ export function asJson(text: string | null): string | null {
   return indent(text);
 }
 
-/** Strings, signs, and whatever else is between blanks. */
+/** JSON tokens: strings, punctuation, and other literals. */
 const TOKEN = /"(?:[^"\\]|\\.)*"|[[\]{},:]|[^\s[\]{},:"]+/g;
 
 function indent(json: string): string {
@@ -51,7 +51,7 @@ function indent(json: string): string {
 
 const A_LINE = 16;
 
-/** Offset, sixteen bytes, and what of them can be read. */
+/** A hex dump. Each line has the offset, sixteen bytes, and their printable characters. */
 export function asHex(bytes: Uint8Array, max: number): string {
   const lines: string[] = [];
   const end = Math.min(bytes.length, max);

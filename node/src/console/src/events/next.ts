@@ -1,15 +1,15 @@
-// What comes behind an event: the next one of its key, itself once more.
+// Actions on an event: finding the next event with its key, and publishing it again.
 import { listen } from '../api';
 import type { EventDetail, EventRow, Progress } from '../types';
 import { asText, fromBase64 } from './bytes';
 
 export interface Next {
-  /** partition@offset; empty: none was found, and why. */
+  /** partition@offset; empty if none was found, and then `told` says why. */
   place: string;
   told: string;
 }
 
-/** The next event of the key in the partition behind the offset. */
+/** Finds the next event with the key in the partition, after the offset. */
 export function nextOfKey(topic: string, partition: number, offset: string, key: string): Promise<Next> {
   const from = { from: 'offset', at: String(BigInt(offset) + 1n) };
   return new Promise((resolve) => {
@@ -24,7 +24,7 @@ export function nextOfKey(topic: string, partition: number, offset: string, key:
         rows: (rows: EventRow[]) => rows[0] && end({ place: `${rows[0].p}@${rows[0].o}`, told: '' }),
         progress: ({ ended, resume }: Progress) => {
           if (!ended) return;
-          end({ place: '', told: resume ? 'None within 20 s: search by the key to go on.' : 'This is the last of its key here.' });
+          end({ place: '', told: resume ? 'None found within 20 s. Search by the key to continue.' : 'This is the last event with this key in the partition.' });
         },
         problem: ({ message }: { message: string }) => end({ place: '', told: message }),
       },
@@ -40,16 +40,16 @@ export interface Draft {
   partition: string;
 }
 
-/** Why the form cannot hold the event as it is; empty: it can. */
+/** Why the publish form cannot represent the event; empty if it can. */
 export function unrepeatable(event: EventDetail): string {
   if (event.value === null) return 'A tombstone cannot be repeated here.';
   const parts = [event.key ?? '', event.value, ...event.headers.map(({ value }) => value)];
-  if (parts.some((part) => asText(fromBase64(part)) === null)) return 'What is not text cannot be repeated here.';
+  if (parts.some((part) => asText(fromBase64(part)) === null)) return 'Binary data cannot be repeated here.';
   const lines = event.headers.some(({ key, value }) => /[:\n]/.test(key) || /[\r\n]/.test(asText(fromBase64(value)) ?? ''));
-  return lines ? 'Headers of several lines cannot be repeated here.' : '';
+  return lines ? 'Multi-line headers cannot be repeated here.' : '';
 }
 
-/** The event as the form has it; where its key belongs, for that is decided anew. */
+/** The event as form values. With a key, the partition is left empty, so that the key determines it again. */
 export function repeated(event: EventDetail): Draft {
   const text = (part: string | null) => (part === null ? '' : (asText(fromBase64(part)) ?? ''));
   return {

@@ -1,4 +1,4 @@
-// What is looked for in a topic; all of it stands in the address.
+// An event query. All of it is stored in the URL.
 import { parseTime } from '../format';
 import { query, type Values } from '../router';
 
@@ -40,9 +40,9 @@ export function toAddress(of: EventQuery): Values {
   };
 }
 
-/** Why it cannot be asked; empty = it can. */
+/** Why the query is invalid; empty = valid. */
 export function fault(of: EventQuery, partitions: number): string {
-  if (of.from === 'time' && parseTime(of.at) === null) return 'Time: -15m, 10:00, 2026-11-20T10:00:00Z, or since 1970.';
+  if (of.from === 'time' && parseTime(of.at) === null) return 'Time: -15m, 10:00, 2026-11-20T10:00:00Z, or a Unix timestamp.';
   if (of.from === 'offset' && !/^\d+$/.test(of.at.trim())) return 'An offset is a number.';
   if (of.partition !== '' && !(/^\d+$/.test(of.partition) && Number(of.partition) < partitions)) {
     return `Partitions are 0 to ${partitions - 1}.`;
@@ -50,7 +50,7 @@ export function fault(of: EventQuery, partitions: number): string {
   return '';
 }
 
-/** As the API takes it. */
+/** Converts the query to API parameters. */
 export function toApi(topic: string, of: EventQuery, resume: string): Values {
   return {
     topic,

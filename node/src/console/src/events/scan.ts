@@ -1,4 +1,4 @@
-// A search or a live view: what came of it so far. One at a time.
+// A search or a live view: its results so far. Only one runs at a time.
 import { batch, signal } from '@preact/signals';
 import { listen } from '../api';
 import type { EventRow, Flow, Progress } from '../types';
@@ -6,7 +6,7 @@ import { toApi, type EventQuery } from './query';
 import { follows } from './windows';
 
 const ROWS_MAX = 1_000;
-/** Who was away for longer wants to see what comes, not what came. */
+/** If the tab was hidden for longer, the live view skips the missed events. */
 const AWAY_MAX_MS = 10 * 60_000;
 
 export type Mode = 'idle' | 'search' | 'live' | 'paused';
@@ -16,11 +16,11 @@ export class Scan {
   /** Newest first. */
   readonly rows = signal<EventRow[]>([]);
   readonly progress = signal<Progress | null>(null);
-  /** From now on every event that is published is seen. */
+  /** True once the live view receives every newly published event. */
   readonly follows = signal(false);
   readonly seen = signal(0);
   readonly skipped = signal(0);
-  /** Came while it was paused. */
+  /** Events received while paused. */
   readonly waiting = signal<EventRow[]>([]);
   readonly problem = signal('');
   private end = () => {};
@@ -46,7 +46,7 @@ export class Scan {
         },
         problem: (told: { message: string }) => this.fail(told.message),
       },
-      () => this.fail('This node does not answer, or follows too many already; what was found stays.'),
+      () => this.fail('This node does not answer, or has too many open streams. The results so far are kept.'),
     );
   }
 
@@ -65,7 +65,7 @@ export class Scan {
     this.follow(of);
   }
 
-  /** Ends while the tab is out of sight, for browsers open few connections to a host; then goes on where it was. */
+  /** Closes the stream while the tab is hidden, because browsers limit connections per host. Resumes it afterwards. */
   private follow(of: EventQuery): void {
     let last: Flow = { rows: [], seen: 0, skipped: 0, resume: '' };
     let leftAt = 0;
@@ -78,7 +78,7 @@ export class Scan {
       }
       const before = last;
       const known = before.resume && Date.now() - leftAt < AWAY_MAX_MS;
-      if (this.follows.value && !known) this.problem.value = 'What came while this was out of sight is not here: search for it.';
+      if (this.follows.value && !known) this.problem.value = 'Events published while this tab was hidden are not shown. Search to find them.';
       const stop = listen(
         'events',
         { ...toApi(this.topic, of, known ? before.resume : ''), from: 'newest', at: '', live: 'true' },
@@ -90,10 +90,10 @@ export class Scan {
           },
           problem: (told: { message: string }) => this.fail(told.message),
         },
-        () => this.fail('This node does not answer, or follows too many already; what was seen stays.'),
+        () => this.fail('This node does not answer, or has too many open streams. The events so far are kept.'),
       );
       const leave = follows(() =>
-        this.fail('This browser follows events in four other windows and has no connection left: close or hide one.'),
+        this.fail('This browser has live views in four other windows and has no connection left: close or hide one.'),
       );
       close = () => {
         stop();
@@ -119,7 +119,7 @@ export class Scan {
     });
   }
 
-  /** Those that are not here yet. */
+  /** The rows that are not in the list yet. */
   private fresh(rows: EventRow[]): EventRow[] {
     const known = new Set([...this.rows.value, ...this.waiting.value].map((row) => `${row.p}@${row.o}`));
     return rows.filter((row) => !known.has(`${row.p}@${row.o}`));

@@ -1,4 +1,4 @@
-// What is wrong and what to do: the checks of "flotilla doctor", of what was seen last.
+// What is wrong and what to do: the checks of "flotilla doctor", run on the latest cluster sample.
 import { usePage } from '../api';
 import { shell, when, zone } from '../format';
 import type { DoctorPage, DoctorRow } from '../types';
@@ -14,14 +14,14 @@ export function Doctor() {
 
 const TONES: Record<DoctorRow['result'], Tone> = { ok: 'ok', unknown: 'calm', warn: 'warn', fail: 'bad' };
 const WORDS: Record<DoctorRow['result'], string> = {
-  ok: 'well',
+  ok: 'passed',
   unknown: 'not known',
   warn: 'warning',
   fail: 'failed',
 };
 const HEADLINES = {
   ok: ['ok', '✓', 'Nothing is wrong'],
-  warn: ['warn', '!', 'It works, but something wants to be done'],
+  warn: ['warn', '!', 'It works, but something needs attention'],
   fail: ['bad', '✗', 'Something does not work'],
 } as const;
 
@@ -32,7 +32,7 @@ function Result({ row }: { row: DoctorRow }) {
 const WELL: Column<DoctorRow>[] = [
   { head: 'Check', cell: ({ check }) => check },
   { head: 'Result', cell: (row) => <Result row={row} /> },
-  { head: 'Seen', cell: ({ what }) => what[0] },
+  { head: 'Details', cell: ({ what }) => what[0] },
 ];
 
 function Whole({ page }: { page: DoctorPage }) {
@@ -62,12 +62,12 @@ function Whole({ page }: { page: DoctorPage }) {
         </section>
       </div>
       <p class="muted">
-        Seen at {when(page.atMs)}, {zone}, by the node that serves this page. Whether your machines reach every node, and whether their
-        clocks agree with it, only they can tell: run the same checks there.
+        Checked at {when(page.atMs)}, {zone}, by the node that serves this page. To check that your machines reach every node and that
+        their clocks agree, run this command on them.
       </p>
       <Command text="flotilla doctor" />
       <p class="muted">
-        Not asked, since it takes numbers over time: PublishFailing, PublishSlow, LeadershipFlapping, StoreStalled. Those are alerts
+        Not checked, because they need metrics over time: PublishFailing, PublishSlow, LeadershipFlapping, StoreStalled. Those are alerts
         (docker/monitoring).
       </p>
     </>

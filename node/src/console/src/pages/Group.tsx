@@ -1,4 +1,4 @@
-// A group: how far behind in one sentence, then by partition, by member, and what happened to it.
+// A group's page: its lag in one sentence, then its partitions, members and history.
 import { useSignal } from '@preact/signals';
 import { DeleteGroup } from '../actions/DeleteGroup';
 import { ResetGroup } from '../actions/ResetGroup';
@@ -25,17 +25,17 @@ export function Group({ name }: { name: string }) {
   );
 }
 
-/** A chart of fewer shows nothing but its own scale. */
+/** A chart with fewer points is not useful. */
 const POINTS_MIN = 4;
 
-/** The state of things in a sentence. */
+/** The group's lag in one sentence. */
 export function sentence(group: GroupPage): string {
   const { name, lagEvents, lagMs, catchUpMs, fallingBehind, members } = group;
   if (group.partitions.total === 0) return `${name} has committed nothing yet`;
   if (lagEvents === 0) return `${name} is up to date`;
   const behind = `${name} is ${duration(lagMs)} behind (${plural(lagEvents, 'event')})`;
   if (members.length === 0) return `${behind}, and has no members`;
-  if (catchUpMs >= 0 && !fallingBehind) return `${behind}, catching up, clear in about ${duration(catchUpMs)}`;
+  if (catchUpMs >= 0 && !fallingBehind) return `${behind}, catching up, up to date in about ${duration(catchUpMs)}`;
   if (!fallingBehind) return behind;
   const more = group.published - group.consumed;
   return more > 0 ? `${behind}, falling behind by ${rate(more)}` : `${behind}, not catching up`;
@@ -52,7 +52,7 @@ function Whole({ page }: { page: GroupPage }) {
             <Status tone={tone}>{sentence(page)}</Status>
           </h1>
           <p>
-            {page.state}, {plural(page.memberCount, 'member')}, generation {page.generation}, shared out {page.assignor}
+            {page.state}, {plural(page.memberCount, 'member')}, generation {page.generation}, assignor {page.assignor}
             {page.coordinator ? `, coordinated by node ${page.coordinator}` : ', no coordinator'} · processes{' '}
             {rate(page.consumed)} of {rate(page.published)} published
           </p>
@@ -91,12 +91,12 @@ function Whole({ page }: { page: GroupPage }) {
         columns={MEMBERS}
         rows={page.members}
         rowKey={(member) => member.id}
-        empty="Nobody: its offsets can be reset now."
+        empty="No members. Its offsets can be reset now."
       />
       <h2>
-        What happened to it <Zone />
+        History <Zone />
       </h2>
-      {page.changes.length === 0 && <p class="muted">Nothing that is remembered.</p>}
+      {page.changes.length === 0 && <p class="muted">No recorded changes.</p>}
       <ol class="changes">
         {page.changes.map((change) => (
           <li key={change.generation + change.what}>
@@ -137,7 +137,7 @@ const PARTITIONS: Column<GroupPartitionRow>[] = [
     right: true,
     cell: ({ lagMs, problem }) => (lagMs === null ? <Status tone="warn">{problem ?? 'not known'}</Status> : duration(lagMs)),
   },
-  { head: 'Processes', right: true, cell: ({ consumed }) => (consumed === null ? '-' : rate(consumed)) },
+  { head: 'Processing rate', right: true, cell: ({ consumed }) => (consumed === null ? '-' : rate(consumed)) },
   { head: 'Oldest waiting', right: true, cell: oldest },
 ];
 
@@ -148,7 +148,7 @@ const MEMBERS: Column<MemberRow>[] = [
   {
     head: 'Partitions',
     right: true,
-    cell: ({ partitions, revoking }) => number(partitions) + (revoking ? `, ${number(revoking)} to let go` : ''),
+    cell: ({ partitions, revoking }) => number(partitions) + (revoking ? `, ${number(revoking)} being revoked` : ''),
   },
   { head: 'Events behind', right: true, cell: ({ lagEvents }) => short(lagEvents) },
   { head: 'Since', cell: ({ joinedMs }) => when(joinedMs) },

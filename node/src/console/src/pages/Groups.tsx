@@ -15,14 +15,14 @@ const COLUMNS: Column<GroupRow>[] = [
   { head: 'Members', right: true, sort: 'members', cell: (group) => number(group.members) },
   { head: 'Behind', right: true, sort: 'lag', cell: (group) => (group.lagMs === null ? '…' : duration(group.lagMs)) },
   { head: 'Events behind', right: true, cell: (group) => (group.lagEvents === null ? '…' : short(group.lagEvents)) },
-  { head: 'Processes', right: true, cell: (group) => (group.consumed === null ? '…' : rate(group.consumed)) },
+  { head: 'Processing rate', right: true, cell: (group) => (group.consumed === null ? '…' : rate(group.consumed)) },
 ];
 
 function Empty({ all, search }: { all: number; search: string }) {
   if (all > 0) return <>{`None of ${number(all)} groups has "${search}" in its name.`}</>;
   return (
     <>
-      <p>No consumer groups yet. A group is made by its first member:</p>
+      <p>No consumer groups yet. A group is created when its first member joins:</p>
       <Command text="flotilla subscribe orders --group billing --from earliest" />
     </>
   );

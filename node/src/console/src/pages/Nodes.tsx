@@ -29,7 +29,7 @@ const NODES: Column<NodeRow>[] = [
   { head: 'Rack', cell: (node) => node.rack || '-' },
   { head: 'Version', cell: (node) => node.version },
   { head: 'Disk', right: true, cell: (node) => <Disk node={node} /> },
-  { head: 'Of', right: true, cell: (node) => (node.diskTotal ? bytes(node.diskTotal) : '-') },
+  { head: 'Disk size', right: true, cell: (node) => (node.diskTotal ? bytes(node.diskTotal) : '-') },
 ];
 
 const RAFT: Column<ReplicaSum>[] = [
@@ -62,7 +62,7 @@ function Whole({ page }: { page: NodesPage }) {
         </div>
       </div>
       <Table label="Nodes" columns={NODES} rows={page.nodes} rowKey={(node) => node.id} empty="None." />
-      {page.runningMoves.length + page.stuckMoves.length > 0 && <h2>Moves of replicas</h2>}
+      {page.runningMoves.length + page.stuckMoves.length > 0 && <h2>Replica moves</h2>}
       {page.stuckMoves.map((move) => (
         <p key={move}>
           <Status tone="warn">stuck</Status> {move}
@@ -74,9 +74,9 @@ function Whole({ page }: { page: NodesPage }) {
       <h2>Raft: replicas of partitions</h2>
       <Table label="Raft replicas by node" columns={RAFT} rows={page.replicas} rowKey={({ node }) => node} empty="None." />
       <p class="muted">
-        Elections that replicas stood in, and how often one became leader, since the node started: numbers that keep growing while
-        no node comes or goes mean a node that is too slow, or a network that loses. Leaders come home by themselves, some seconds after their node is back (raft.balance-hold). The term of each partition is
-        with its topic.
+        Elections that replicas started, and how often they became leader, since the node started. If these numbers keep growing while
+        no node starts or stops, a node is too slow or the network loses packets. Leadership returns to the preferred node automatically,
+        some seconds after that node is back (raft.balance-hold). Each partition’s term is on its topic’s page.
       </p>
       <h2>
         Elections and other changes <Zone />

@@ -1,4 +1,4 @@
-// How is it, what is it doing, where does it hurt: all on one page.
+// The cluster's health, traffic and problems on one page.
 import { usePage } from '../api';
 import { duration, number, plural, rate, short } from '../format';
 import { href } from '../router';
@@ -21,7 +21,7 @@ export function Overview() {
 const SYMBOL = { OK: '✓', WARN: '!', BAD: '✗' };
 
 function checks({ fail, warn }: OverviewPage['doctor']): string {
-  if (fail + warn === 0) return 'All checks are well';
+  if (fail + warn === 0) return 'All checks passed';
   return [fail > 0 && `${plural(fail, 'check')} failed`, warn > 0 && plural(warn, 'warning')].filter(Boolean).join(', ') + ': what to do';
 }
 
@@ -116,7 +116,7 @@ function Numbers({ page: { history } }: { page: OverviewPage }) {
       {figure('Published', (point) => point.published, rate)}
       {figure('Processed by groups', (point) => point.consumed, rate)}
       {figure("Worst group's lag", (point) => point.lagMs, duration)}
-      {figure('Partitions unwell', (point) => point.unwell, number)}
+      {figure('Unhealthy partitions', (point) => point.unwell, number)}
     </section>
   );
 }

@@ -67,7 +67,7 @@ export function Partitions({ page }: { page: TopicPage }) {
         columns={shown}
         rows={page.partitions.rows}
         rowKey={({ partition }) => partition}
-        empty="The cluster has more replicas than are told at once; see flotilla topic describe."
+        empty="The cluster has too many replicas to list here; see flotilla topic describe."
       />
       <Pager of={page.partitions} noun="partitions" />
       {moving.value && <MoveLeader topic={page.topic.name} row={moving.value} onClose={() => (moving.value = null)} />}

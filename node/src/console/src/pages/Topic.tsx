@@ -1,4 +1,4 @@
-// A topic: a sentence about it, and three tabs.
+// A topic's page: a summary line and three tabs.
 import { useSignal } from '@preact/signals';
 import { DeleteTopic } from '../actions/DeleteTopic';
 import { Publish } from '../actions/Publish';

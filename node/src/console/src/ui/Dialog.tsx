@@ -1,4 +1,4 @@
-// A dialog of an action: what will happen, the same as a command, and what came of it.
+// The dialog of an action: its effect, the equivalent command, and the result.
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
@@ -7,13 +7,13 @@ import { toast } from './Toast';
 
 interface Props {
   title: string;
-  /** What it is called on the command line. */
+  /** The equivalent command line. */
   command: string;
   verb: string;
   danger?: boolean;
   ready?: boolean;
   children: ComponentChildren;
-  /** Does it, and says what is true then. */
+  /** Runs the action and returns the success message. */
   run: () => Promise<string>;
   onClose: () => void;
 }
@@ -59,11 +59,11 @@ export function Dialog({ title, command, verb, danger, ready = true, children, r
 }
 
 export function sentence(error: unknown): string {
-  if (!(error instanceof Problem)) return 'This node does not answer; it may or may not have happened.';
+  if (!(error instanceof Problem)) return 'This node does not answer; the request may or may not have been applied.';
   return error.reason ? `${error.message} (flotilla explain ${error.reason})` : error.message;
 }
 
-/** The same on the command line, to be copied. */
+/** Shows a command with a copy button. */
 export function Command({ text }: { text: string }) {
   const copied = useSignal(false);
   const copy = async () => {
@@ -73,7 +73,7 @@ export function Command({ text }: { text: string }) {
   return (
     <div class="command">
       <code>{text}</code>
-      {/* Browsers let pages copy only from this machine or by TLS. */}
+      {/* Browsers offer the clipboard only on localhost or over HTTPS. */}
       {navigator.clipboard && (
         <button type="button" class="quiet" onClick={copy} aria-label="Copy the command">
           {copied.value ? 'Copied' : 'Copy'}
@@ -99,7 +99,7 @@ export function Field({ label, hint, children }: FieldProps) {
   );
 }
 
-/** What cannot be undone wants its name typed. */
+/** Confirms an irreversible action: the user must type the name. */
 export function Confirm({ name, typed }: { name: string; typed: { value: string } }) {
   return (
     <Field label={`Type ${name} to confirm`}>

@@ -3,7 +3,7 @@ import type { NodeRow } from '../types';
 import { Status, type Tone } from './Status';
 
 const TONES: Record<NodeRow['disk'], Tone> = { normal: 'ok', warn: 'warn', full: 'bad', unknown: 'calm' };
-const WORDS: Record<NodeRow['disk'], string> = { normal: '', warn: 'little ', full: 'FULL, ', unknown: '' };
+const WORDS: Record<NodeRow['disk'], string> = { normal: '', warn: 'low, ', full: 'FULL, ', unknown: '' };
 
 export function Disk({ node }: { node: NodeRow }) {
   if (node.disk === 'unknown') return <span class="muted">not known</span>;

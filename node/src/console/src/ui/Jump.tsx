@@ -1,4 +1,4 @@
-// The box that goes to any topic or group: "/" from anywhere.
+// The search box that jumps to a topic or group. The "/" key focuses it on any page.
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { get } from '../api';
@@ -23,7 +23,7 @@ async function find(text: string): Promise<Hit[]> {
     ...topics.page.list.rows.map(({ name }) => ({ kind: 'topic', name, to: href(['topics', name]) })),
     ...groups.page.list.rows.map(({ name }) => ({ kind: 'group', name, to: href(['groups', name]) })),
   ];
-  // What begins with the word before what only has it somewhere.
+  // Prefix matches come before other matches.
   return hits.sort((a, b) => Number(b.name.startsWith(text)) - Number(a.name.startsWith(text))).slice(0, SHOWN_MAX);
 }
 

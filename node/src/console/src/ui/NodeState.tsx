@@ -1,7 +1,7 @@
 import type { NodeRow } from '../types';
 import { Status } from './Status';
 
-/** Whether a node answers, and whether its replicas are to leave it. */
+/** Whether a node answers, and whether it is being drained. */
 export function NodeState({ node }: { node: NodeRow }) {
   if (!node.up) {
     return <Status tone="bad">no answer</Status>;

@@ -1,4 +1,4 @@
-// A line without axes beside a number; what it shows is said in words, too.
+// A sparkline beside a number, with a text label for screen readers.
 const WIDTH = 120;
 const HEIGHT = 28;
 

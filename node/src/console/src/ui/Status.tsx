@@ -16,7 +16,7 @@ export function Status({ tone, children }: { tone: Tone; children: ComponentChil
   );
 }
 
-/** Without members nobody is to blame as long as nothing waits. */
+/** A group without members is a warning only if it has lag. */
 export function groupTone(state: string, fallingBehind: boolean | null, lagEvents: number | null): Tone {
   if (state === 'rebalancing') return 'warn';
   if (state === 'empty') return lagEvents ? 'warn' : 'calm';

@@ -1,12 +1,12 @@
-// A real table; on a phone its rows become cards by style alone, each cell with its heading.
+// An HTML table. On a phone, CSS turns its rows into cards that show each cell's heading.
 import type { ComponentChildren } from 'preact';
 
 export interface Column<T> {
   head: string;
-  /** Numbers stand to the right. */
+  /** Right-aligned, for numbers. */
   right?: boolean;
   cell: (row: T) => ComponentChildren;
-  /** By this name the server sorts. */
+  /** The sort key that is sent to the server. */
   sort?: string;
 }
 

@@ -1,4 +1,4 @@
-// What an action has made true; read out once, gone after a while.
+// Shows an action's result for a few seconds. Screen readers announce it once.
 import { signal } from '@preact/signals';
 
 const SHOWN_MS = 6_000;

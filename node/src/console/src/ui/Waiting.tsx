@@ -1,4 +1,4 @@
-// What stands where a page is not there yet, or cannot be.
+// The placeholder for a page that is loading or has failed to load.
 import type { ComponentChildren } from 'preact';
 import type { Followed } from '../api';
 

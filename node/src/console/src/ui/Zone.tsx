@@ -1,4 +1,4 @@
 import { zone } from '../format';
 
-/** Whose clock it is: once beside times. */
+/** The time zone label, shown once beside a list of times. */
 export const Zone = () => <small class="muted">{zone}</small>;

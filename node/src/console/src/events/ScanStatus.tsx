@@ -1,18 +1,18 @@
-// How far a search is and what it has not seen; how much of a live view was skipped.
+// The status line: a search's progress, or how many events a live view has received and skipped.
 import { number, plural, when } from '../format';
 import type { Progress } from '../types';
 import type { Scan } from './scan';
 
 const ENDED: Record<Progress['ended'], string> = {
   '': '',
-  done: 'all seen',
+  done: 'search complete',
   limit: 'stopped at the limit',
   time: 'stopped after 20 s',
 };
 
-export function Telling({ scan, onContinue }: { scan: Scan; onContinue: () => void }) {
+export function ScanStatus({ scan, onContinue }: { scan: Scan; onContinue: () => void }) {
   return (
-    <div class="telling" role="status">
+    <div class="scan-status" role="status">
       {scan.problem.value && <p class="fault">{scan.problem.value}</p>}
       {scan.mode.value === 'live' || scan.mode.value === 'paused' ? (
         <LiveLine scan={scan} />
@@ -29,11 +29,11 @@ function LiveLine({ scan }: { scan: Scan }) {
   return (
     <p>
       <span class={paused ? 'dot' : 'dot on'} aria-hidden="true" />
-      {paused ? `Paused, ${plural(scan.waiting.value.length, 'new event')}` : 'Live'}: {number(scan.seen.value)} came{skipped}{' '}
+      {paused ? `Paused, ${plural(scan.waiting.value.length, 'new event')}` : 'Live'}: {number(scan.seen.value)} received{skipped}{' '}
       <button type="button" class="quiet" onClick={() => (paused ? scan.resume() : scan.pause())}>
         {paused ? 'Resume' : 'Pause'}
       </button>
-      <small class="muted"> Space does it, too.</small>
+      <small class="muted"> Or press Space.</small>
     </p>
   );
 }

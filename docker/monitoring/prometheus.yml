@@ -1,4 +1,4 @@
-# Of docker compose --profile monitoring: the three nodes of docker/compose.yaml.
+# For docker compose --profile monitoring. Scrapes the three nodes of docker/compose.yaml.
 global: {scrape_interval: 10s, evaluation_interval: 10s}
 rule_files: [/etc/prometheus/alerts.yaml]
 scrape_configs:

@@ -1,4 +1,4 @@
-# Where Grafana finds the numbers.
+# Grafana's data source for the metrics.
 apiVersion: 1
 datasources:
   - {name: Prometheus, type: prometheus, access: proxy, url: "http://prometheus:9090", isDefault: true}

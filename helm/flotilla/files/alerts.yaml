@@ -1,6 +1,6 @@
-# Prometheus' alert rules. One job is one cluster: they ask by the label "job". What each means, and
-# what to do, is in ALERTS.md beside this file, which runbook_url names as a path in the repository:
-# sed 's|docker/monitoring/ALERTS.md|https://wiki.example/flotilla-alerts|' makes it an address of yours.
+# Prometheus' alert rules. They group by the label "job", so use one job per cluster.
+# ALERTS.md in this folder explains each alert and what to do. runbook_url is its path in the repository. To use
+# your own URL: sed 's|docker/monitoring/ALERTS.md|https://wiki.example/flotilla-alerts|'
 groups:
   - name: flotilla
     rules:
@@ -29,7 +29,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: Node {{ $labels.node }} of {{ $labels.job }} holds damaged replicas.
-          description: "{{ $value }} replicas on node {{ $labels.node }} are not as they were written; its disk is suspect."
+          description: "{{ $value }} replicas on node {{ $labels.node }} are corrupt. Its disk may be faulty."
           runbook_url: docker/monitoring/ALERTS.md#flotillareplicadamaged
 
       - alert: FlotillaDiskFullSoon
@@ -39,8 +39,8 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: The disk of node {{ $labels.node }} of {{ $labels.job }} is nearly full, or soon.
-          description: "Below 0.1 it is the share that is free, otherwise the bytes missing in four hours by the trend of one: {{ $value }}."
+          summary: The disk of node {{ $labels.node }} of {{ $labels.job }} is nearly full, or will be soon.
+          description: "Value: {{ $value }}. From 0 to 0.1, it is the free fraction. If negative, it is the free bytes in four hours at the last hour's trend."
           runbook_url: docker/monitoring/ALERTS.md#flotilladiskfullsoon
 
       - alert: FlotillaPublishFailing
@@ -53,7 +53,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: Publishing to {{ $labels.job }} fails.
-          description: "{{ $value | humanizePercentage }} of what is published fails for reasons that are the cluster's."
+          description: "{{ $value | humanizePercentage }} of publish requests fail because of errors in the cluster."
           runbook_url: docker/monitoring/ALERTS.md#flotillapublishfailing
 
       - alert: FlotillaUnderReplicated
@@ -65,7 +65,7 @@ groups:
         labels: {severity: warn}
         annotations:
           summary: Partitions of {{ $labels.job }} lack a replica.
-          description: "{{ $value }} partitions have a replica that is missing or behind, and it is not being rebuilt, or has been for an hour."
+          description: "{{ $value }} partitions have a replica that is missing or behind. Either no rebuild is running, or this has lasted an hour."
           runbook_url: docker/monitoring/ALERTS.md#flotillaunderreplicated
 
       - alert: FlotillaPublishSlow
@@ -74,7 +74,7 @@ groups:
         labels: {severity: warn}
         annotations:
           summary: Publishing to {{ $labels.job }} is slow.
-          description: "The slowest hundredth of batches takes {{ $value | humanizeDuration }} at the leader."
+          description: "The p99 latency of batches at the leader is {{ $value | humanizeDuration }}."
           runbook_url: docker/monitoring/ALERTS.md#flotillapublishslow
 
       - alert: FlotillaGroupLagging
@@ -93,7 +93,7 @@ groups:
         for: 10m
         labels: {severity: warn}
         annotations:
-          summary: Leaders of {{ $labels.job }} change again and again.
+          summary: Leaders of {{ $labels.job }} change frequently.
           description: "A Raft group has had {{ $value }} leaders within ten minutes."
           runbook_url: docker/monitoring/ALERTS.md#flotillaleadershipflapping
 
@@ -105,7 +105,7 @@ groups:
         labels: {severity: warn}
         annotations:
           summary: The disk of node {{ $labels.node }} of {{ $labels.job }} does not keep up.
-          description: "Either the share of time that RocksDB held writers back, or the seconds of the slowest hundredth of syncs: {{ $value }}."
+          description: "Either the fraction of time that RocksDB stalled writes, or the p99 sync latency in seconds: {{ $value }}."
           runbook_url: docker/monitoring/ALERTS.md#flotillastorestalled
 
       - alert: FlotillaSecurityFault
@@ -113,7 +113,7 @@ groups:
         for: 10m
         labels: {severity: warn}
         annotations:
-          summary: Node {{ $labels.node }} of {{ $labels.job }} has a certificate that ends, or cannot read certificates or keys.
+          summary: Node {{ $labels.node }} of {{ $labels.job }} has an expiring certificate, or cannot read certificates or keys.
           description: "{{ $value }} faults; flotilla security status names them."
           runbook_url: docker/monitoring/ALERTS.md#flotillasecurityfault
 
@@ -123,5 +123,5 @@ groups:
         labels: {severity: warn}
         annotations:
           summary: The nodes of {{ $labels.job }} have different security modes.
-          description: "{{ $value }} nodes only observe. Through them everybody may do everything."
+          description: "{{ $value }} nodes are in observe mode. They let any client do everything."
           runbook_url: docker/monitoring/ALERTS.md#flotillasecuritymodesdiffer

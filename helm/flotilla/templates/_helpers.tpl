@@ -2,7 +2,7 @@
 {{- default .Chart.Name .Values.nameOverride | trunc 50 | trimSuffix "-" -}}
 {{- end -}}
 
-{{/* At most 50 characters: pods and services add to it. */}}
+{{/* At most 50 characters: pod and service names add a suffix. */}}
 {{- define "flotilla.fullname" -}}
 {{- if .Values.fullnameOverride -}}
 {{- .Values.fullnameOverride | trunc 50 | trimSuffix "-" -}}
@@ -13,13 +13,13 @@
 {{- end -}}
 {{- end -}}
 
-{{/* What never changes: selectors are immutable. */}}
+{{/* These labels must never change: selectors are immutable. */}}
 {{- define "flotilla.selector" -}}
 app.kubernetes.io/name: {{ include "flotilla.name" . }}
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 
-{{/* Of pods that run the command line, which no service may take for nodes. */}}
+{{/* Labels of pods that run the command line. They differ from the nodes', so that no Service selects these pods. */}}
 {{- define "flotilla.toolSelector" -}}
 app.kubernetes.io/name: {{ include "flotilla.name" . }}-tool
 app.kubernetes.io/instance: {{ .Release.Name }}
@@ -32,7 +32,7 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 {{- end -}}
 
-{{/* The spec of such a pod: root, name, command (a list), seconds. */}}
+{{/* The spec of such a pod. Arguments: root, name, command (a list), seconds. */}}
 {{- define "flotilla.tool" -}}
 {{- $ := .root -}}
 restartPolicy: Never
@@ -97,15 +97,15 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- end -}}
 {{- end -}}
 
-{{/* id@host:grpcPort:raftPort of the nodes that form the cluster. The others join, so scaling restarts nobody. */}}
+{{/* id@host:grpcPort:raftPort of the nodes that form the cluster. The others join, so scaling restarts no node. */}}
 {{- define "flotilla.nodes" -}}
 {{- $name := include "flotilla.fullname" . -}}
 {{- $nodes := list -}}
 {{- if lt (int .Values.replicas) (int .Values.founders) -}}
-{{- fail (printf "replicas is %d, and founders %d: as many must start for a cluster to begin; set founders to 1 for one that begins with one node" (int .Values.replicas) (int .Values.founders)) -}}
+{{- fail (printf "replicas is %d, and founders %d: all founders must start to form a cluster; for a single node, set founders to 1" (int .Values.replicas) (int .Values.founders)) -}}
 {{- end -}}
 {{- if and (eq (int .Values.founders) 1) (gt (int .Values.replicas) 1) -}}
-{{- fail "founders is 1, and replicas more: a first node that lost its volume would form a cluster of its own; begin with 3" -}}
+{{- fail "founders is 1, but replicas is greater: if the first node lost its volume, it would form a separate cluster; start with 3 founders" -}}
 {{- end -}}
 {{- range $i := until (int .Values.founders) -}}
 {{- $nodes = append $nodes (printf "%d@%s-%d.%s-nodes.%s.svc:9095:9097" (add $i 1) $name $i $name $.Release.Namespace) -}}
@@ -113,7 +113,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- join "," $nodes -}}
 {{- end -}}
 
-{{/* A node's configuration: the user's keys, and those that the chart sets; nothing is set by both. */}}
+{{/* A node's configuration: the user's keys, and those that the chart sets. The user must not set the chart's keys. */}}
 {{- define "flotilla.config" -}}
 {{- $given := list -}}
 {{- range $key, $value := .Values.config -}}
@@ -141,7 +141,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- mustMergeOverwrite (deepCopy .Values.config) $own | toYaml -}}
 {{- end -}}
 
-{{/* Nodes that may be down at once while a majority stays; a node that is alone may be, too, or its machine is never drained. */}}
+{{/* Nodes that may be down at once while a majority remains. At least 1, or a single node's machine could never be drained. */}}
 {{- define "flotilla.maxUnavailable" -}}
 {{- $most := max 1 (div (sub (int .Values.replicas) 1) 2) -}}
 {{- if gt (int .Values.disruption.maxUnavailable) (int $most) -}}
@@ -161,7 +161,7 @@ readOnlyRootFilesystem: true
 capabilities: {drop: [ALL]}
 {{- end -}}
 
-{{/* Of whatever is run from the image. */}}
+{{/* Fields shared by all containers that run the image. */}}
 {{- define "flotilla.container" -}}
 image: {{ include "flotilla.image" . }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}

@@ -2,7 +2,7 @@
 {{- define "flotilla.certificates" -}}
 {{- $s := .Values.security -}}
 {{- if and $s.metricsSecret (not $s.certManager.issuer) -}}
-{{- fail "security.metricsSecret is for security.certManager.issuer alone: a cluster file brings its own token" -}}
+{{- fail "security.metricsSecret is for security.certManager.issuer only: a cluster file has its own token" -}}
 {{- else if eq $s.mode "none" -}}
 {{- if or $s.secret $s.certManager.issuer $s.userCa $s.oidc.issuer $s.serviceAccounts -}}
 {{- fail "security.mode=none and security.secret, certManager, userCa, oidc or serviceAccounts exclude each other: remove one" -}}
@@ -49,7 +49,7 @@ oidc:
 {{- end }}
 {{- end -}}
 
-{{/* Variables, for they also make the command line in a pod an administrator. */}}
+{{/* Set as environment variables, because they also give the command line in a pod administrator access. */}}
 {{- define "flotilla.security" -}}
 {{- $from := include "flotilla.certificates" . -}}
 - {name: FLOTILLA_SECURITY_MODE, value: {{ .Values.security.mode }}}
@@ -62,14 +62,14 @@ oidc:
 {{- end }}
 {{- end -}}
 
-{{/* A folder: a file that is mounted by subPath never changes. */}}
+{{/* Mounted as a folder, because a file mounted by subPath is never updated. */}}
 {{- define "flotilla.secretMount" -}}
 {{- if ne .Values.security.mode "none" -}}
 - {name: secret, mountPath: /etc/flotilla-secret, readOnly: true}
 {{- end -}}
 {{- end -}}
 
-{{/* Takes root, and optional: whether the pod starts while the Secret is missing. */}}
+{{/* Arguments: root, and optional, which says whether the pod starts while the Secret is missing. */}}
 {{- define "flotilla.secretVolume" -}}
 {{- if ne .root.Values.security.mode "none" -}}
 - name: secret
@@ -112,7 +112,7 @@ oidc:
 {{- end }}
 {{- end -}}
 
-{{/* Each pod offers a new cluster file, and Kubernetes takes the first. All get that one from the kubelet. */}}
+{{/* Each pod tries to create the Secret with a new cluster file. The first succeeds. The kubelet mounts that one in all pods. */}}
 {{- define "flotilla.secretContainers" -}}
 {{- if eq (include "flotilla.certificates" .) "auto" -}}
 - name: create-secret
@@ -123,7 +123,7 @@ oidc:
     - |
       [[ ! -e /etc/flotilla-secret/cluster.pem ]] || exit 0
       if [[ -e /var/lib/flotilla/secured ]]; then
-        echo "error: the Secret {{ include "flotilla.secretName" . }} is gone, and no client would know a new CA: restore it, or create it as the chart's README says" >&2
+        echo "error: the Secret {{ include "flotilla.secretName" . }} is gone, and no client would trust a new CA: restore it, or create it as the chart's README says" >&2
         exit 1
       fi
       cd "$(mktemp -d)"
@@ -136,7 +136,7 @@ oidc:
     - {name: new-secret, mountPath: /tmp}
     {{- include "flotilla.secretMount" . | nindent 4 }}
     {{- include "flotilla.accountMount" . | nindent 4 }}
-# A container of its own: the kubelet renews volumes when one has ended, and else only about once a minute.
+# A separate container: the kubelet refreshes volumes when a container exits, and otherwise only about once a minute.
 - name: await-secret
   {{- include "flotilla.container" . | nindent 2 }}
   command:
@@ -147,7 +147,7 @@ oidc:
         [[ ! -e /etc/flotilla-secret/cluster.pem ]] || exec touch /var/lib/flotilla/secured
         sleep 1
       done
-      echo "error: no cluster.pem has come from the Secret {{ include "flotilla.secretName" . }}: check that it has this key" >&2
+      echo "error: cluster.pem was not mounted from the Secret {{ include "flotilla.secretName" . }}: check that it has this key" >&2
       exit 1
   resources: {{- toYaml .Values.resources | nindent 4 }}
   volumeMounts:

@@ -9,7 +9,7 @@
 {{- $names = append $names . }}
 {{- end }}
 {{- end }}
-# One for all nodes. They know each other by the name node.flotilla.
+# One certificate for all nodes. They authenticate each other by the name node.flotilla.
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:

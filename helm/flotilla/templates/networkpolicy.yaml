@@ -16,12 +16,12 @@ spec:
       from:
         - podSelector:
             matchLabels: {{- include "flotilla.selector" $ | nindent 14 }}
-        # helm test, and what removes nodes
+        # The pods of helm test and of the job that removes nodes.
         - podSelector:
             matchLabels: {{- include "flotilla.toolSelector" $ | nindent 14 }}
         {{- toYaml . | nindent 8 }}
       {{- end }}
-    {{- /* Whoever reaches this port can fill it, and make the pods unready. No policy holds for the kubelet. */}}
+    {{- /* Any client of this port can use up its connections and make the pods unready. Policies do not apply to the kubelet. */}}
     {{- if .Values.networkPolicy.httpFrom }}
     - ports:
         - {protocol: TCP, port: http}

@@ -1,8 +1,8 @@
 {{- if eq (include "flotilla.certificates" .) "auto" }}
 {{- if eq (include "flotilla.serviceAccount" .) "default" }}
-{{- fail "the service account default, which other pods have too, would be allowed to create Secrets: set serviceAccount.name, or security.secret" }}
+{{- fail "the service account default, which other pods also use, would be allowed to create Secrets: set serviceAccount.name, or security.secret" }}
 {{- end }}
-# Kubernetes cannot limit create to one name. No Secret can be read or changed by it.
+# Kubernetes cannot limit create to one name. This role cannot read or change any Secret.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

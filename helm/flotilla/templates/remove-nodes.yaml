@@ -5,15 +5,15 @@
 {{- define "flotilla.removeNodes" -}}
 {{- $pods := printf "%s-nodes.%s.svc" (include "flotilla.fullname" .) .Release.Namespace -}}
 flotilla node remove --above {{ int .Values.replicas }} && exit
-# The cluster does not answer. That holds nothing up if there is no pod to delete.
+# Exit code 4: the cluster does not answer. The upgrade may still continue if there is no pod to delete.
 [[ $? = 4 ]] && getent hosts {{ include "flotilla.fullname" . }}-0.{{ $pods }} || exit 1
 for pod in $(seq {{ int .Values.replicas }} 99); do
   ! getent hosts {{ include "flotilla.fullname" . }}-$pod.{{ $pods }} || exit 1
 done
 {{- end -}}
-# Helm deletes the pods that are too many at once. So before that their replicas move to other nodes, and they leave the
-# cluster. When Helm does not wait for so long, the same command later finds it done. A job that is left over from an
-# upgrade that was given up is replaced.
+# On scale-down, the surplus pods are deleted at once. So this job first moves their replicas to other nodes and removes
+# them from the cluster. If Helm times out, the job continues, and the same Helm command can be repeated later.
+# A job left over from an abandoned upgrade is replaced.
 apiVersion: batch/v1
 kind: Job
 metadata:

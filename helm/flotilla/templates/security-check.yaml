@@ -1,9 +1,9 @@
-{{- /* Refuses an upgrade after which a restarted pod could not talk to the others. Makes nothing. */ -}}
+{{- /* Refuses an upgrade after which a restarted pod could not talk to the others. Creates no resources. */ -}}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "flotilla.fullname" .) -}}
 {{- $now := $.Values.security.mode -}}
 {{- range (first .spec.template.spec.containers).env -}}
 {{- if and (eq .name "FLOTILLA_SECURITY_MODE") (has (list .value $now) (list (list "none" "enforce") (list "enforce" "none"))) -}}
-{{- fail (printf "the nodes have security.mode=%s, and do not talk to one with %s: keep that mode, or upgrade with security.mode=observe first" .value $now) -}}
+{{- fail (printf "the nodes have security.mode=%s, and cannot communicate with a node in mode %s: keep that mode, or upgrade with security.mode=observe first" .value $now) -}}
 {{- end -}}
 {{- end -}}
 {{- range .spec.template.spec.volumes -}}

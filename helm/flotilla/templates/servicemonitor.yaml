@@ -10,7 +10,7 @@ metadata:
     {{- end }}
 spec:
   selector:
-    # The one that names every node, ready or not.
+    # Selects the headless Service, which lists every node, ready or not.
     matchLabels:
       {{- include "flotilla.selector" . | nindent 6 }}
       app.kubernetes.io/component: nodes
@@ -26,6 +26,6 @@ spec:
         credentials: {name: {{ default (include "flotilla.secretName" .) .Values.security.metricsSecret | quote }}, key: metrics-token}
       {{- end }}
       relabelings:
-        # The alerts take one job for one cluster, and releases in two namespaces may have one name.
+        # The alerts assume one job per cluster, and releases in different namespaces may have the same name.
         - {targetLabel: job, replacement: {{ printf "%s/%s" .Release.Namespace (include "flotilla.fullname" .) }}}
 {{- end }}

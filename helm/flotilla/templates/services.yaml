@@ -1,4 +1,4 @@
-# Clients begin with this one.
+# The bootstrap Service. Clients connect to it first.
 apiVersion: v1
 kind: Service
 metadata:
@@ -21,7 +21,7 @@ spec:
       nodePort: {{ .Values.service.nodePort }}
       {{- end }}
     {{- if eq .Values.service.type "ClusterIP" }}
-    # Not for whoever is outside.
+    # These ports are never exposed outside Kubernetes.
     - {name: http, port: 9096, targetPort: http}
     - {name: console, port: 9098, targetPort: console}
     {{- end }}
@@ -31,7 +31,7 @@ spec:
   {{- end }}
   {{- end }}
 ---
-# Each node has its name from this one, before it is ready, too: nodes find each other to become so.
+# The headless Service gives each node a DNS name, even before it is ready. Nodes must reach each other to become ready.
 apiVersion: v1
 kind: Service
 metadata:

@@ -29,9 +29,9 @@ spec:
     spec:
       serviceAccountName: {{ include "flotilla.serviceAccount" . }}
       automountServiceAccountToken: false
-      # Services would be told by variables, and that of one called flotilla-http would pass for http.port.
+      # Service links set environment variables. That of a Service named flotilla-http would be read as http.port.
       enableServiceLinks: false
-      # What is waited before SIGTERM counts.
+      # The grace period includes the wait before SIGTERM.
       terminationGracePeriodSeconds: {{ add .Values.stop.waitSeconds .Values.stop.killAfterSeconds }}
       {{- with .Values.pod.priorityClassName }}
       priorityClassName: {{ . }}
@@ -70,8 +70,8 @@ spec:
         {{- end }}
       initContainers:
         {{- include "flotilla.secretContainers" . | nindent 8 }}
-        # A configuration that no node can start with ends here, with its key and line, before any data is touched. What it
-        # may use is what the node may: so it counts once, and the memory plan that it tells is the node's.
+        # Rejects an invalid configuration, with its key and line, before any data is touched. It has the same resources
+        # as the node. So the pod requests no more, and the memory plan that it prints is the node's.
         - name: check
           {{- include "flotilla.container" . | nindent 10 }}
           args: [node, --check]
@@ -95,8 +95,8 @@ spec:
             - {name: http, containerPort: 9096}
             - {name: raft, containerPort: 9097}
             - {name: console, containerPort: 9098}
-          # The process alone, never other nodes: whoever reads its logs, or waits for a majority, must not be killed.
-          # Not by httpGet, which fails while strangers hold all connections of the port.
+          # Checks only this process. A node that replays its logs or waits for a majority must not be killed.
+          # httpGet is not used, because it fails while other clients hold all connections of the port.
           startupProbe:
             exec: {command: [env, FLOTILLA_HTTP_PORT=9096, /opt/flotilla/health, live]}
             periodSeconds: 5
@@ -107,7 +107,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # This node serves, and has caught up once: only then the next one may go.
+          # Ready when this node serves requests and has caught up once. Only then may the next node restart.
           readinessProbe:
             httpGet: {path: /ready, port: http}
             periodSeconds: 5
@@ -115,7 +115,7 @@ spec:
             failureThreshold: 2
           lifecycle:
             preStop:
-              # So that nobody is sent here any more when it begins to leave.
+              # Waits until Services stop routing to this pod, before the node begins to shut down.
               exec: {command: [sleep, {{ .Values.stop.waitSeconds | quote }}]}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:

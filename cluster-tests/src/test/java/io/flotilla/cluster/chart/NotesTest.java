@@ -85,7 +85,7 @@ class NotesTest {
                     "security.mode", "none",
                     "service.type", "LoadBalancer",
                     "monitoring.rules.enabled", "true")))
-        .contains("one node, which is ready", "and those outside", "networkPolicy.allowFrom.")
+        .contains("one node, which is ready", "Clients outside", "networkPolicy.allowFrom.")
         .doesNotContain("port-forward", "monitoring.rules");
   }
 }

@@ -133,8 +133,8 @@ class ValuesTest {
     refused(Map.of("monitoring.rules.enabld", "true"), "enabld");
     refused(Map.of("extra.enviroment[0].name", "A"), "enviroment");
     refused(Map.of("replicas", "101"), "replicas");
-    refused(Map.of("replicas", "1"), "set founders to 1 for one that begins with one node");
-    refused(Map.of("founders", "1"), "begin with 3");
+    refused(Map.of("replicas", "1"), "for a single node, set founders to 1");
+    refused(Map.of("founders", "1"), "start with 3 founders");
     refused(Map.of("updateStrategy", "Recreate"), "updateStrategy");
     refused(Map.of("monitoring.rules.runbookBase", "ALERTS.md"), "runbookBase");
     refused(Map.of("extra.mounts[0].name", "a"), "mountPath");

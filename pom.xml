@@ -7,7 +7,7 @@
   <version>0.1.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Flotilla</name>
-  <description>A clustered event broker: Raft per partition, RocksDB underneath, gRPC on top.</description>
+  <description>A clustered event broker: Raft per partition, RocksDB for storage, a gRPC API.</description>
   <licenses>
     <license>
       <name>Apache License, Version 2.0</name>
@@ -37,8 +37,8 @@
     <ratis-thirdparty.version>1.1.0</ratis-thirdparty.version>
     <grpc.version>1.85.1</grpc.version>
     <protobuf.version>4.36.2</protobuf.version>
-    <!-- Old generators, on purpose: generated code runs on the libraries of its own version and of all newer
-         ones, so applications keep those that their framework brings. See OlderLibrariesTest. -->
+    <!-- Old generators, on purpose. Generated code runs on libraries of the same or a newer version.
+         So applications can keep the versions that their framework uses. See OlderLibrariesTest. -->
     <protoc.version>4.26.1</protoc.version>
     <protoc-gen-grpc.version>1.68.1</protoc-gen-grpc.version>
     <protobuf.oldest>4.28.2</protobuf.oldest>
@@ -47,7 +47,7 @@
     <rocksdb.version>11.8.1</rocksdb.version>
     <micrometer.version>1.17.2</micrometer.version>
     <opentelemetry.version>1.66.0</opentelemetry.version>
-    <!-- As io.flotilla.node.trace.NodeSpanNames has it; only tests need the artefact. -->
+    <!-- The version that io.flotilla.node.trace.NodeSpanNames follows. Only tests need the artefact. -->
     <opentelemetry-semconv.version>1.37.0-alpha</opentelemetry-semconv.version>
     <jackson.version>2.22.4</jackson.version>
     <nimbus.version>10.11.1</nimbus.version>
@@ -294,11 +294,11 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <!-- They mostly wait: for disks, elections and timeouts. -->
+            <!-- Tests mostly wait for disks, elections and timeouts. -->
             <forkCount>${tests.forks}</forkCount>
-            <!-- A test ends before what a second compiler compiles pays. -->
+            <!-- Tests are too short for C2 JIT compilation to pay off. -->
             <argLine>-Xmx1g -XX:+ExitOnOutOfMemoryError -XX:TieredStopAtLevel=1</argLine>
-            <!-- The same on every machine, and the longest classes, in node.grpc, do not come last. -->
+            <!-- The order is the same on every machine, and the slowest classes (node.grpc) do not run last. -->
             <runOrder>alphabetical</runOrder>
             <groups>${tests.groups}</groups>
             <excludedGroups>${tests.groups.excluded}</excludedGroups>
@@ -309,7 +309,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <!-- From 3.6.0 on it takes -DskipTests only where it is told to. -->
+            <!-- Since 3.6.0, Failsafe ignores -DskipTests unless it is configured here. -->
             <skipTests>${skipTests}</skipTests>
             <groups>${tests.groups}</groups>
             <excludedGroups>${tests.groups.excluded}</excludedGroups>
@@ -371,13 +371,13 @@
     <profile>
       <id>long</id>
       <properties>
-        <!-- Each runs several nodes. With three at once on two cores, nodes stood still for seconds. -->
+        <!-- Each runs several nodes. With three at once on two cores, nodes stalled for seconds. -->
         <tests.forks>2</tests.forks>
         <tests.groups>long</tests.groups>
         <tests.groups.excluded>campaign</tests.groups.excluded>
       </properties>
     </profile>
-    <!-- Those of the night. -->
+    <!-- The tests that only the nightly run includes. -->
     <profile>
       <id>campaign</id>
       <properties>
@@ -418,7 +418,7 @@
         </pluginManagement>
       </build>
     </profile>
-    <!-- What a repository takes beside the jars: sources and Javadoc. -->
+    <!-- What a Maven repository requires besides the jars: sources and Javadoc. -->
     <profile>
       <id>release</id>
       <build>

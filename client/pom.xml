@@ -28,7 +28,7 @@
       <groupId>at.yawk.lz4</groupId>
       <artifactId>lz4-java</artifactId>
     </dependency>
-    <!-- Only for io.flotilla.client.tracing, by who brings it. -->
+    <!-- Only for io.flotilla.client.tracing. Applications that use tracing add this dependency themselves. -->
     <dependency>
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-api</artifactId>
@@ -66,7 +66,7 @@
 
   <build>
     <plugins>
-      <!-- The oldest libraries that applications may bring, for OlderLibrariesTest. -->
+      <!-- The oldest library versions that applications may use, for OlderLibrariesTest. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
@@ -131,7 +131,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- The examples live among the tests; cluster-tests runs them against real nodes. -->
+      <!-- The examples are in the test sources. cluster-tests runs them against real nodes. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>

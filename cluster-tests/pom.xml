@@ -9,10 +9,10 @@
   </parent>
   <artifactId>flotilla-cluster-tests</artifactId>
   <name>Flotilla cluster tests</name>
-  <description>Real processes, real disks, real faults.</description>
+  <description>Tests that run nodes as processes on real disks and inject faults.</description>
 
   <properties>
-    <!-- Nobody depends on them. -->
+    <!-- No other artifact depends on this module. -->
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- Byte Buddy's classes carry annotations of a library that nothing else needs. -->
@@ -136,17 +136,17 @@
           <includes>
             <include>**/*Test.java</include>
           </includes>
-          <!-- The nodes need the processors more than a second compiler does. -->
+          <!-- No C2 JIT compilation: the nodes need the CPU time. -->
           <argLine>-XX:TieredStopAtLevel=1</argLine>
           <systemPropertyVariables>
             <flotilla.home>${maven.multiModuleProjectDirectory}</flotilla.home>
             <flotilla.night>${flotilla.night}</flotilla.night>
-            <!-- A test ends before what a second compiler compiles pays. -->
+            <!-- Tests are too short for C2 JIT compilation to pay off. -->
             <flotilla.node.java-opts>-XX:TieredStopAtLevel=1</flotilla.node.java-opts>
-            <!-- An equal share of the processors for each node, as on machines of their own. Not in measurements. -->
+            <!-- An equal share of the processors for each node, as on separate machines. Not used in benchmarks. -->
             <flotilla.node.own-session>true</flotilla.node.own-session>
           </systemPropertyVariables>
-          <!-- No helper container: it would have to be pulled, and what is started here is removed here. -->
+          <!-- No Ryuk container: it would have to be pulled, and the tests remove their own containers. -->
           <environmentVariables>
             <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
             <TESTCONTAINERS_CHECKS_DISABLE>true</TESTCONTAINERS_CHECKS_DISABLE>

@@ -12,7 +12,7 @@ readonly TARGET=docker/target
 readonly STAGE=$TARGET/stage
 readonly DIST=node/target/dist/lib
 readonly LOCAL_BASE=flotilla/java
-# What is one platform's alone in a jar.
+# Matches the native libraries in a jar.
 readonly LIBRARY='\.(so|a|dll|dylib|jnilib)$'
 
 fail() {
@@ -24,9 +24,9 @@ main() {
   local base="${BASE_IMAGE:-}" tag=flotilla/flotilla:latest flags=()
   if [[ "${1:-}" == --stage-only ]]; then
     local folder=${2:-}
-    [[ -n $folder ]] || fail "cannot stage the image" "no folder is named" "docker/build.sh --stage-only DIR"
+    [[ -n $folder ]] || fail "cannot stage the image" "no folder was given" "docker/build.sh --stage-only DIR"
     [[ $folder == /* ]] || folder=$CALLED_IN/$folder
-    [[ ! -e $folder ]] || fail "cannot stage the image in $folder" "that is there already" "name a folder that is not"
+    [[ ! -e $folder ]] || fail "cannot stage the image in $folder" "it already exists" "give a folder that does not exist"
     compgen -G "$DIST/flotilla-node-*.jar" >/dev/null ||
       fail "cannot stage the image" "there is no build in $DIST" "mvn package -DskipTests"
     stage "$folder"
@@ -40,12 +40,12 @@ main() {
   fi
   [[ $# -eq 0 ]] || tag=$1
   docker info >/dev/null 2>&1 ||
-    fail "cannot build the image" "there is no Docker daemon to be reached" "start Docker, or allow this user to use it"
+    fail "cannot build the image" "no Docker daemon is reachable" "start Docker, or allow this user to use it"
   ./flotilla version >/dev/null
-  echo "taking other platforms' libraries out of the jars ..." >&2
+  echo "removing other platforms' native libraries from the jars ..." >&2
   stage "$STAGE"
   echo "building the image, and preparing fast starts in it (about a minute) ..." >&2
-  # BuildKit is a plugin, which not every Docker has; one that is not Docker's own must be told to keep the image.
+  # BuildKit is a plugin that may be missing. Builders other than Docker's default need --load to keep the image.
   if [[ -z "${DOCKER_BUILDKIT:-}" ]]; then
     if docker buildx version >/dev/null 2>&1; then flags+=(--load); else export DOCKER_BUILDKIT=0; fi
   fi
@@ -61,12 +61,12 @@ version() {
   sed -n 's:.*<version>\(.*\)</version>.*:\1:p' pom.xml | head -n 1
 }
 
-# When what is built was committed: the time of all files.
+# The time of the last commit. It becomes the modification time of all files.
 committed() {
   git log -1 --format=%cI 2>/dev/null || echo 2026-01-01T00:00:00Z
 }
 
-# What goes into the image: equal sources and JDKs give equal files, names, rights and times.
+# Stages the image's files. The same sources and JDK give the same contents, names, permissions and times.
 stage() {
   local stage=$1 app=$1/flotilla at
   rm -rf "$stage"
@@ -78,17 +78,17 @@ stage() {
   cp flotilla LICENSE docker/entrypoint docker/health docker/node.yaml "$app"
   cp docker/Dockerfile "$stage"
   at=$(committed)
-  # Whatever umask this user and git had.
+  # Makes the permissions independent of the umask.
   chmod -R u=rwX,go=rX "$stage"
   find "$stage" -exec touch --date="$at" {} +
 }
 
-# One number for all of it.
+# Prints one hash of the whole folder.
 digest() {
   tar -C "$1" --sort=name --owner=0 --group=0 --numeric-owner -c . | sha256sum | cut -d ' ' -f 1
 }
 
-# Jars bring their libraries for up to eighteen platforms, 100 MB more than what one of them needs: this one, with glibc.
+# Jars contain native libraries for up to 18 platforms. Keeping only this platform's (with glibc) saves 100 MB.
 only_this_platform() {
   local jar ours
   case $(uname -m) in
@@ -96,12 +96,12 @@ only_this_platform() {
     *) ours='linux64\.so$|linux_x86_64\.so$|epoll_x86_64\.so$|(^|/)linux/amd64/' ;;
   esac
   for jar in "$@"; do
-    # Not -q: it would end unzip, and the pipe with it, at the first.
+    # No grep -q: it exits at the first match, so unzip would get SIGPIPE and the pipeline would fail.
     if unzip -Z1 "$jar" | grep -E "$LIBRARY" >/dev/null; then lighten "$jar" "$ours"; fi
   done
 }
 
-# lighten JAR PATTERN: of its libraries only those that match stay. Written again with the names in order and one time.
+# lighten JAR PATTERN: keeps only the native libraries that match. Repacks the jar with sorted names and a fixed time.
 lighten() {
   local jar work
   jar=$(readlink -f "$1")
@@ -112,7 +112,7 @@ lighten() {
     find . -type f | sed 's:^\./::' | grep -E "$LIBRARY" | { grep -vE "$2" || true; } | xargs -r rm
     find . -type f | grep -E "$LIBRARY" >/dev/null ||
       fail "cannot build the image" "${jar##*/} lacks libraries for $(uname -m)" "build it on x86-64 or aarch64"
-    # The manifest as it is, and first, where Java looks for it.
+    # The manifest stays unchanged and comes first, where Java expects it.
     {
       echo META-INF/MANIFEST.MF
       find . -type f ! -path ./META-INF/MANIFEST.MF | sed 's:^\./::' | LC_ALL=C sort
@@ -123,7 +123,7 @@ lighten() {
   rm -rf "$work" "$work.files"
 }
 
-# Where packages come from: as named, or else as this machine's own do; debootstrap has a default.
+# Prints the Debian mirror: DEBIAN_MIRROR, or else this machine's. Without either, debootstrap uses its default.
 mirror() {
   if [[ -n "${DEBIAN_MIRROR:-}" ]]; then
     echo "$DEBIAN_MIRROR"
@@ -136,18 +136,18 @@ mirror() {
 
 local_base() {
   if docker image inspect "$LOCAL_BASE" >/dev/null 2>&1; then
-    echo "using the base image $LOCAL_BASE that is there; docker rmi $LOCAL_BASE has it made anew" >&2
+    echo "using the existing base image $LOCAL_BASE; to rebuild it, first run docker rmi $LOCAL_BASE" >&2
     return
   fi
   local root=$TARGET/root java=${JAVA_HOME:-$(dirname "$(dirname "$(readlink -f "$(command -v javac)")")")}
   command -v debootstrap >/dev/null ||
     fail "cannot make a base image" "there is no debootstrap" "install it, or build without --local-base"
-  echo "making a base image out of Debian and $("$java/bin/java" --version | head -n 1) ..." >&2
+  echo "making a base image from Debian and $("$java/bin/java" --version | head -n 1) ..." >&2
   rm -rf "$root"
   mkdir -p "$TARGET"
-  # shellcheck disable=SC2046 # no mirror, no argument
+  # shellcheck disable=SC2046 # without a mirror, no argument must be passed
   debootstrap --variant=minbase bookworm "$root" $(mirror) >"$TARGET/debootstrap.log" 2>&1 ||
-    fail "cannot make a base image" "debootstrap failed; what it said is in $TARGET/debootstrap.log" \
+    fail "cannot make a base image" "debootstrap failed; its output is in $TARGET/debootstrap.log" \
       "fix that, or name another mirror in DEBIAN_MIRROR"
   rm -rf "$root"/var/cache/apt/* "$root"/var/lib/apt/lists/* "$root"/usr/share/{doc,man,locale}/*
   "$java/bin/jlink" --output "$root/opt/java" --generate-cds-archive --strip-debug --no-header-files --no-man-pages --compress 2 \

@@ -53,7 +53,7 @@
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-registry-otlp</artifactId>
     </dependency>
-    <!-- Over the JDK's own HTTP client instead of another library's. -->
+    <!-- Uses the JDK's HTTP client instead of OkHttp. -->
     <dependency>
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-exporter-otlp</artifactId>
@@ -145,7 +145,7 @@
       <resource>
         <directory>src/main/resources</directory>
       </resource>
-      <!-- What flotilla generate writes; the repository's files are the one source. -->
+      <!-- The files that flotilla generate prints. They are packaged from docker/monitoring, not duplicated. -->
       <resource>
         <directory>../docker/monitoring</directory>
         <includes>
@@ -156,7 +156,7 @@
       </resource>
     </resources>
     <plugins>
-      <!-- The web console, with the machine's npm; seconds when something in it has changed, else nothing. -->
+      <!-- Builds the web console with the installed npm. Takes seconds, and is skipped if nothing changed. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>

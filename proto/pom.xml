@@ -9,7 +9,7 @@
   </parent>
   <artifactId>flotilla-proto</artifactId>
   <name>Flotilla protocol</name>
-  <description>The only thing node and client share: generated code, nothing by hand.</description>
+  <description>Generated protocol code. It is the only code that node and client share.</description>
 
   <dependencies>
     <dependency>
@@ -60,7 +60,7 @@
         <!-- The Eclipse compiler needs a third of javac's time for the 300,000 generated lines. -->
         <configuration>
           <compilerId>eclipse</compilerId>
-          <!-- Generated code is not ours to lint. -->
+          <!-- Generated code is not linted. -->
           <showWarnings>false</showWarnings>
           <compilerArgs combine.self="override"/>
           <annotationProcessorPaths combine.self="override"/>

@@ -10,10 +10,10 @@
   </parent>
   <artifactId>flotilla-testing</artifactId>
   <name>Flotilla testing</name>
-  <description>A JUnit extension: real nodes in the process of the tests.</description>
+  <description>A JUnit extension: runs real nodes in the test process.</description>
 
   <properties>
-    <!-- CI runs these tests with older ones, too. -->
+    <!-- CI runs these tests with older JUnit versions, too. -->
     <testing.junit.version>${junit.version}</testing.junit.version>
   </properties>
 
@@ -52,7 +52,7 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
-      <!-- Whoever writes tests has a JUnit of their own: ours must not decide its version. -->
+      <!-- Users bring their own JUnit. This dependency must not determine its version. -->
       <scope>provided</scope>
     </dependency>
     <dependency>

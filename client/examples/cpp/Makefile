@@ -18,7 +18,7 @@ $(OUT)/generated: $(wildcard $(PROTOS)/flotilla/v1/*.proto)
 	  --plugin=protoc-gen-grpc="$$(command -v grpc_cpp_plugin)" $(FILES)
 	touch $@
 
-# All services in one piece: each by itself would compile gRPC's templates again.
+# All services in one translation unit. Separate units would each compile gRPC's templates again.
 $(OUT)/services.o: $(OUT)/generated
 	cat $(SERVICES:%.proto=$(OUT)/%.grpc.pb.cc) > $(OUT)/services.cc
 	$(CXX) $(CXXFLAGS) -c -o $@ $(OUT)/services.cc

@@ -21,7 +21,7 @@ int main(int, char** args) {
   grpc::ClientContext call;
   call.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(10));
   PublishResponse answer;
-  // Answers when the events are on the disks of a majority: their positions, in their order.
+  // Returns the events' positions, in order, once a majority has them on disk.
   grpc::Status status = producer->Publish(&call, request, &answer);
   if (!status.ok()) {
     std::cerr << status.error_code() << ": " << status.error_message() << std::endl;

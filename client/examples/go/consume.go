@@ -19,7 +19,7 @@ func main() {
 	join := &pb.JoinGroup{Group: group, Topics: []string{topic}, From: &pb.Position{From: pb.StartFrom_START_FROM_EARLIEST}}
 	session.Send(&pb.ConsumeRequest{Request: &pb.ConsumeRequest_Join{Join: join}})
 	for left != 0 {
-		events := must(session.Recv()).GetDelivery().GetEvents() // of other answers: none
+		events := must(session.Recv()).GetDelivery().GetEvents() // empty for other responses
 		for i := 0; i < len(events) && left != 0; i, left = i+1, left-1 {
 			e := events[i]
 			fmt.Printf("%s-%d@%d: %s %s\n", topic, e.Partition, e.Offset, e.Event.Key, e.Event.Value)

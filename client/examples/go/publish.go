@@ -9,7 +9,7 @@ import (
 	"time"
 
 	pb "flotilla/v1"
-	_ "google.golang.org/genproto/googleapis/rpc/errdetails" // to tell the reason of a refusal
+	_ "google.golang.org/genproto/googleapis/rpc/errdetails" // to decode the error's reason
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/status"
 )
@@ -26,7 +26,7 @@ func main() {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	// Answers when the events are on the disks of a majority: their positions, in their order.
+	// Returns the events' positions, in order, once a majority has them on disk.
 	answer, err := pb.NewProducerServiceClient(connection).Publish(ctx, request)
 	if err != nil {
 		log.Fatal(err, status.Convert(err).Details())

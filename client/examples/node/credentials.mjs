@@ -1,5 +1,5 @@
-// How the readers here connect: by FLOTILLA_TOKEN and the CA in GRPC_DEFAULT_SSL_ROOTS_FILE_PATH,
-// or else by the server's saved login, as publish.mjs does, or else to an open cluster.
+// Credentials for the consumer examples: uses FLOTILLA_TOKEN and the CA in GRPC_DEFAULT_SSL_ROOTS_FILE_PATH,
+// or else the server's saved login, as publish.mjs does, or else no TLS and no token.
 import fs from 'node:fs';
 import grpc from '@grpc/grpc-js';
 
@@ -16,7 +16,7 @@ export function credentials(server) {
   });
 }
 
-// Asks for the token at each call: a saved one may be renewed.
+// Reads the token for each call, because a saved token may be renewed.
 function secured(ca, token) {
   const headers = () => grpc.Metadata.fromHttp2Headers({ authorization: `Bearer ${token()}` });
   const user = grpc.credentials.createFromMetadataGenerator((call, done) => done(null, headers()));

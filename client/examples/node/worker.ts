@@ -1,5 +1,5 @@
-// node --import tsx worker.ts SERVER TOPIC GROUP   works on events as a member of a group, one after the other.
-// SERVER may name several nodes: ipv4:10.0.0.1:9095,10.0.0.2:9095 or, where a name stands for all, dns:///flotilla:9095.
+// node --import tsx worker.ts SERVER TOPIC GROUP   processes events one at a time as a member of a group.
+// SERVER may name several nodes: ipv4:10.0.0.1:9095,10.0.0.2:9095 or, if one name resolves to all, dns:///flotilla:9095.
 import { setTimeout } from 'node:timers/promises';
 import grpc from '@grpc/grpc-js';
 import loader from '@grpc/proto-loader';
@@ -12,14 +12,14 @@ const [server, topic, group] = process.argv.slice(2);
 const protos = new URL('../../../proto/src/main/proto', import.meta.url).pathname;
 const definition = loader.loadSync('flotilla/v1/group_service.proto', { includeDirs: [protos], longs: String });
 const { GroupConsumerService } = (grpc.loadPackageDefinition(definition) as any).flotilla.v1;
-const pings = { 'grpc.keepalive_time_ms': 10_000, 'grpc.keepalive_timeout_ms': 5_000 }; // leaves a node that hangs
+const pings = { 'grpc.keepalive_time_ms': 10_000, 'grpc.keepalive_timeout_ms': 5_000 }; // detects a hung node
 const client = new GroupConsumerService(server, credentials(server), pings);
 
 async function handle(event: Event): Promise<void> {
   console.log(`${topic}: ${event.key} ${event.value}`);
 }
 
-const join = { group, topics: [topic], from: { from: 'START_FROM_EARLIEST' }, maxUnackedEvents: 50 }; // few, for slow work
+const join = { group, topics: [topic], from: { from: 'START_FROM_EARLIEST' }, maxUnackedEvents: 50 }; // low, for slow work
 for (;;) {
   const session = client.Consume();
   session.write({ join });

@@ -8,13 +8,13 @@ from flotilla.v1.group_service_pb2 import Acknowledge, ConsumeRequest, EventPosi
 from flotilla.v1.group_service_pb2_grpc import GroupConsumerServiceStub
 
 server, topic, group, count = (sys.argv[1:] + ["inf"])[:4]
-# "from" is a word of Python's, so this field is given by its name in a dictionary.
+# "from" is a Python keyword, so this field is given by its name in a dictionary.
 join = JoinGroup(group=group, topics=[topic], **{"from": {"from": "START_FROM_EARLIEST"}})
 left = float(count)
 
 with grpc.insecure_channel(server) as channel:
     while left:
-        # What is put here is sent. None ends the session: what was acknowledged is committed, the group left.
+        # The queue of requests to send. None ends the session: it commits acknowledged events and leaves the group.
         requests = queue.SimpleQueue()
         requests.put(ConsumeRequest(join=join))
         try:

@@ -26,7 +26,7 @@ def until_answered(call, request, attempts=6):
 with grpc.insecure_channel(server) as channel:
     stub = ProducerServiceStub(channel)
     producer = until_answered(stub.OpenProducer, OpenProducerRequest()).producer
-    # Numbered, a request can be repeated: its events are stored once, and the answer is the same.
+    # With sequence numbers, a request can be retried: its events are stored once, and the answer is the same.
     # The next request would begin at first_sequence=len(events).
     request = PublishRequest(topic=topic, events=events, producer=producer, first_sequence=0)
     answer = until_answered(stub.Publish, request)

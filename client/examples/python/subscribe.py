@@ -8,7 +8,7 @@ from flotilla.v1.consumer_service_pb2_grpc import ConsumerServiceStub
 from flotilla.v1.event_pb2 import PartitionOffset
 
 server, topic, count = (sys.argv[1:] + ["0"])[:3]
-# "from" is a word of Python's, so this field is given by its name in a dictionary.
+# "from" is a Python keyword, so this field is given by its name in a dictionary.
 start = {"from": {"from": "START_FROM_EARLIEST"}}
 left, after = int(count), {}
 
@@ -33,5 +33,5 @@ with grpc.insecure_channel(server) as channel:
         except grpc.RpcError as end:
             if end.code() != grpc.StatusCode.UNAVAILABLE:
                 sys.exit(f"{end.code().name}: {end.details()}")
-            print(f"going on in a second: {end.details()}", file=sys.stderr)
+            print(f"resuming in a second: {end.details()}", file=sys.stderr)
             time.sleep(1)

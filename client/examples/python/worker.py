@@ -1,5 +1,5 @@
-"""python3 worker.py SERVER TOPIC GROUP   works on events as a member of a group, one after the other.
-SERVER may name several nodes: ipv4:10.0.0.1:9095,10.0.0.2:9095 or, where a name stands for all, dns:///flotilla:9095."""
+"""python3 worker.py SERVER TOPIC GROUP   processes events one at a time as a member of a group.
+SERVER may name several nodes: ipv4:10.0.0.1:9095,10.0.0.2:9095 or, if one name resolves to all, dns:///flotilla:9095."""
 import asyncio
 import sys
 
@@ -9,8 +9,8 @@ from flotilla.v1.group_service_pb2_grpc import GroupConsumerServiceStub
 
 server, topic, group = sys.argv[1:]
 start = {"from": {"from": "START_FROM_EARLIEST"}}
-join = JoinGroup(group=group, topics=[topic], max_unacked_events=50, **start)  # few at once, for slow work
-pings = [("grpc.keepalive_time_ms", 10_000), ("grpc.keepalive_timeout_ms", 5_000)]  # leaves a node that hangs
+join = JoinGroup(group=group, topics=[topic], max_unacked_events=50, **start)  # a low limit, for slow work
+pings = [("grpc.keepalive_time_ms", 10_000), ("grpc.keepalive_timeout_ms", 5_000)]  # detects a hung node
 
 
 async def handle(event):
@@ -32,7 +32,7 @@ async def main():
             call = GroupConsumerServiceStub(channel).Consume()
             try:
                 await work(call)
-            except (grpc.RpcError, asyncio.InvalidStateError):  # the latter: written to what has ended
+            except (grpc.RpcError, asyncio.InvalidStateError):  # the latter: a write after the call ended
                 if await call.code() not in (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.ABORTED):
                     raise
                 await asyncio.sleep(1)

@@ -6,7 +6,7 @@ $stdout.sync = true
 server, topic, group, count = ARGV
 left = count ? count.to_i : Float::INFINITY
 
-# What is put here is sent. Closing it ends the session: what was acknowledged is committed, the group left.
+# The queue of requests to send. Closing it ends the session: it commits acknowledged events and leaves the group.
 requests = Queue.new
 requests << ConsumeRequest.new(join: { group: group, topics: [topic], from: { from: :START_FROM_EARLIEST } })
 sent = Enumerator.new do |stream|

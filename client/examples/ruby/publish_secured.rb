@@ -11,7 +11,7 @@ producer = Flotilla::V1::ProducerService::Stub.new(server, tls.compose(user))
 events = values.map { |value| Flotilla::V1::Event.new(key: key, value: value) }
 request = Flotilla::V1::PublishRequest.new(topic: topic, events: events)
 begin
-  # Answers when the events are on the disks of a majority: their positions, in their order.
+  # Returns the events' positions, in order, once a majority has them on disk.
   answer = producer.publish(request, deadline: Time.now + 10)
   answer.positions.each { |position| puts "#{topic}-#{position.partition}@#{position.offset}" }
 rescue GRPC::BadStatus => e

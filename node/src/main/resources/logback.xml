@@ -4,7 +4,7 @@
       <pattern>%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level [%thread] %logger{0} %msg%n</pattern>
     </encoder>
   </appender>
-  <!-- A collector that is away fails each push, and forty lines of stack say no more than its cause.
+  <!-- Each push to an unreachable collector fails. Log only the cause, without forty lines of stack trace.
        Micrometer logs the collector's URL, so its user info and query are hidden. -->
   <appender name="brief" class="ch.qos.logback.core.ConsoleAppender">
     <encoder>
@@ -13,7 +13,7 @@
   </appender>
   <logger name="io.micrometer" additivity="false"><appender-ref ref="brief"/></logger>
   <logger name="org.apache.ratis" level="${FLOTILLA_LOG_RAFT:-WARN}"/>
-  <!-- Repeats itself for every group and every second that a peer is away. -->
+  <!-- Logs the same message for every Raft group every second while a peer is unreachable. -->
   <logger name="org.apache.ratis.grpc.server" level="${FLOTILLA_LOG_RAFT:-ERROR}"/>
   <logger name="io.grpc" level="WARN"/>
   <root level="${FLOTILLA_LOG:-INFO}">

@@ -106,7 +106,7 @@ class StagingTest {
     Script.Result result =
         Script.in(ROOT).run(SOON, "docker/build.sh", "--stage-only", mine.toString());
     assertThat(result.exitCode()).isEqualTo(1);
-    assertThat(result.output()).contains("that is there already");
+    assertThat(result.output()).contains("it already exists");
     assertThat(file).exists();
   }
 }

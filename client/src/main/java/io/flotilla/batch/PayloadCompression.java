@@ -71,10 +71,10 @@ final class PayloadCompression {
   private static ByteString openZstd(byte[] payload, int declared) {
     ZstdCode.demand();
     // Most frames state their size (0 = not stated). Check it before allocating the array.
-    long said = Zstd.getFrameContentSize(payload, 0, payload.length, false);
-    if (said > 0 && said != declared) {
+    long frameSize = Zstd.getFrameContentSize(payload, 0, payload.length, false);
+    if (frameSize > 0 && frameSize != declared) {
       throw BadBatchException.corrupt(
-          "zstd frame of " + said + " bytes, uncompressed_bytes says " + declared);
+          "zstd frame of " + frameSize + " bytes, uncompressed_bytes says " + declared);
     }
     byte[] plain = new byte[declared];
     long found;

@@ -36,7 +36,7 @@ final class IssuedCertificate implements Supplier<CertifiedKey> {
 
   /** A certificate, the names it was issued for, and when it was last checked. */
   private record Issued(
-      List<X509Certificate> chain, Set<String> names, Instant at, Instant looked) {}
+      List<X509Certificate> chain, Set<String> names, Instant at, Instant namesCheckedAt) {}
 
   /**
    * @param names the node's current DNS names and addresses
@@ -56,7 +56,7 @@ final class IssuedCertificate implements Supplier<CertifiedKey> {
     Instant now = clock.instant();
     Issued known =
         issued != null && issued.chain.contains(cluster.get().authorities().get(0)) ? issued : null;
-    if (known != null && fits(known.looked, now, NAMES_EVERY)) {
+    if (known != null && fits(known.namesCheckedAt, now, NAMES_EVERY)) {
       return known;
     }
     Set<String> called = names.get();

@@ -155,8 +155,8 @@ public record GroupOptions(
       return this;
     }
 
-    public Builder listener(GroupListener told) {
-      this.listener = told;
+    public Builder listener(GroupListener groupListener) {
+      this.listener = groupListener;
       return this;
     }
 

@@ -51,7 +51,7 @@ public record NodeDescription(
    * @param replicasMax replicas that it may hold
    * @param openFiles files and sockets that it has open; 0 when it is not known there
    * @param openFilesMax files and sockets that it may have open; 0 when it is not known there
-   * @param doings its election counters and console address; null for an older node, which reports
+   * @param activity its election counters and console address; null for an older node, which reports
    *     neither
    */
   public record Load(
@@ -61,7 +61,7 @@ public record NodeDescription(
       int replicasMax,
       long openFiles,
       long openFilesMax,
-      @Nullable Doings doings) {}
+      @Nullable Activity activity) {}
 
   /**
    * A node's Raft election counters and its console address.
@@ -72,7 +72,7 @@ public record NodeDescription(
    * @param consoleAddress the address of its web console, as {@code host:port}; a loopback address:
    *     reachable only from its own machine; empty: it has no console
    */
-  public record Doings(long elections, long leaderships, String consoleAddress) {}
+  public record Activity(long elections, long leaderships, String consoleAddress) {}
 
   /** How full a node's disk is. */
   public enum DiskState {

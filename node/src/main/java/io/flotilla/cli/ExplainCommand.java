@@ -32,6 +32,6 @@ final class ExplainCommand {
             "error",
             "Explains an error reason: why it happens and what to do.",
             () -> new ExplainErrorCommand())
-        .unsaid("error");
+        .defaultCommand("error");
   }
 }

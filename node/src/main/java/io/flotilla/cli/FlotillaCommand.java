@@ -41,8 +41,8 @@ final class FlotillaCommand {
   private FlotillaCommand() {}
 
   /** Inserts default subcommands: {@code explain REASON} is {@code explain error REASON}. */
-  static List<String> spelledOut(String... args) {
-    return table().spelledOut(List.of(args));
+  static List<String> withDefaultCommands(String... args) {
+    return table().withDefaultCommands(List.of(args));
   }
 
   /** Builds the parser for these arguments. */

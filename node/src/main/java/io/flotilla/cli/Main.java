@@ -55,7 +55,7 @@ public final class Main {
       Welcome.LINES.forEach(terminal::line);
       return ExitCode.DONE.number();
     }
-    List<String> words = FlotillaCommand.spelledOut(args);
+    List<String> words = FlotillaCommand.withDefaultCommands(args);
     CommandLine root = FlotillaCommand.parser(words, terminal);
     try {
       ParseResult parsed = root.parseArgs(words.toArray(String[]::new));

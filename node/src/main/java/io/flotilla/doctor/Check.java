@@ -85,7 +85,7 @@ public enum Check {
   }
 
   /** The command that runs this check again. */
-  List<String> lookAgain() {
+  List<String> rerunCommand() {
     return List.of("flotilla", "doctor", "--only", label);
   }
 

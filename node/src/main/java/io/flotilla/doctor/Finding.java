@@ -14,7 +14,7 @@ import java.util.List;
 public record Finding(Check check, Verdict verdict, List<String> what, List<String> command) {
 
   /** The maximum number of sentences shown. The rest are only counted. */
-  private static final int TOLD_MAX = 5;
+  private static final int LISTED_MAX = 5;
 
   public Finding {
     what = List.copyOf(what);
@@ -27,11 +27,11 @@ public record Finding(Check check, Verdict verdict, List<String> what, List<Stri
   }
 
   static Finding ok(Check check, String seen) {
-    return new Finding(check, Verdict.OK, List.of(seen), check.lookAgain());
+    return new Finding(check, Verdict.OK, List.of(seen), check.rerunCommand());
   }
 
   static Finding unknown(Check check, String why) {
-    return new Finding(check, Verdict.UNKNOWN, List.of(why), check.lookAgain());
+    return new Finding(check, Verdict.UNKNOWN, List.of(why), check.rerunCommand());
   }
 
   /** Collects the problems that one check finds. The check passes if there are none. */
@@ -44,7 +44,7 @@ public record Finding(Check check, Verdict verdict, List<String> what, List<Stri
 
     Collector(Check check) {
       this.check = check;
-      command = check.lookAgain();
+      command = check.rerunCommand();
     }
 
     /** Sets the command that shows more details. */
@@ -74,11 +74,11 @@ public record Finding(Check check, Verdict verdict, List<String> what, List<Stri
       }
       List<String> all = new ArrayList<>(failures);
       all.addAll(warnings);
-      List<String> told = new ArrayList<>(all.subList(0, Math.min(TOLD_MAX, all.size())));
-      if (all.size() > TOLD_MAX) {
-        told.add("and " + (all.size() - TOLD_MAX) + " more");
+      List<String> listed = new ArrayList<>(all.subList(0, Math.min(LISTED_MAX, all.size())));
+      if (all.size() > LISTED_MAX) {
+        listed.add("and " + (all.size() - LISTED_MAX) + " more");
       }
-      return new Finding(check, failures.isEmpty() ? Verdict.WARN : Verdict.FAIL, told, command);
+      return new Finding(check, failures.isEmpty() ? Verdict.WARN : Verdict.FAIL, listed, command);
     }
   }
 }

@@ -103,18 +103,18 @@ public final class NodeChecks {
       Load load = node.load();
       if (load != null) {
         most = max(most, load.clockAhead().abs());
-        told(found, name(node), load.clockAhead(), "node " + cluster.answeredBy());
+        reportClockSkew(found, name(node), load.clockAhead(), "node " + cluster.answeredBy());
       }
     }
     if (ahead != null) {
       most = max(most, ahead.abs());
-      told(found, "node " + cluster.answeredBy(), ahead, "this machine");
+      reportClockSkew(found, "node " + cluster.answeredBy(), ahead, "this machine");
     }
     return found.orOk(
         "clocks differ by " + DisplayFormat.duration(most) + " at most, as far as asking tells");
   }
 
-  private static void told(Finding.Collector found, String who, Duration ahead, String ofWhom) {
+  private static void reportClockSkew(Finding.Collector found, String who, Duration ahead, String ofWhom) {
     Duration off = ahead.abs();
     String what =
         who

@@ -38,9 +38,9 @@ public final class ReplicaChecks {
   }
 
   /** Describes how many partitions were checked. A response holds at most 10,000 replicas. */
-  private static String seen(ClusterDescription cluster, int looked) {
-    int left = cluster.partitionCount() - looked;
-    return DisplayFormat.count(looked, "partition")
+  private static String seen(ClusterDescription cluster, int checked) {
+    int left = cluster.partitionCount() - checked;
+    return DisplayFormat.count(checked, "partition")
         + " looked at"
         + (left > 0 ? ", " + DisplayFormat.count(left) + " more are not told by one call" : "");
   }

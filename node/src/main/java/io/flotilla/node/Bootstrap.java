@@ -47,13 +47,13 @@ final class Bootstrap {
   private static final Logger LOG = LoggerFactory.getLogger(Bootstrap.class);
   private static final long ASK_TIMEOUT_MS = 1_000;
   private static final GrowingPause PAUSE = new GrowingPause(100, 250);
-  private static final long SAY_EVERY_MS = 10_000;
+  private static final long LOG_INTERVAL_MS = 10_000;
 
   private final NodeIdentity self;
   private final List<ClusterNode> nodes;
   private final AddressBook addresses;
   private final PeerChannels channels;
-  private long saidAt = System.nanoTime();
+  private long loggedAt = System.nanoTime();
   private int recoveries;
   private int retries;
 
@@ -170,7 +170,7 @@ final class Bootstrap {
     if (other == null) {
       return false;
     }
-    if (isTimeToSay()) {
+    if (isLogDue()) {
       LOG.warn(
           "node {} runs already, at {}: this process waits until the other one exits. Each"
               + " node needs its own id and its own data folder",
@@ -184,11 +184,11 @@ final class Bootstrap {
     TimeUnit.MILLISECONDS.sleep(PAUSE.afterMs(++retries));
   }
 
-  private boolean isTimeToSay() {
+  private boolean isLogDue() {
     long now = System.nanoTime();
-    boolean isTime = now - saidAt > TimeUnit.MILLISECONDS.toNanos(SAY_EVERY_MS);
+    boolean isTime = now - loggedAt > TimeUnit.MILLISECONDS.toNanos(LOG_INTERVAL_MS);
     if (isTime) {
-      saidAt = now;
+      loggedAt = now;
     }
     return isTime;
   }
@@ -212,8 +212,8 @@ final class Bootstrap {
       if (silent.isEmpty() && formed.isEmpty()) {
         return found(answers);
       }
-      if (isTimeToSay()) {
-        say(silent, formed);
+      if (isLogDue()) {
+        logWaiting(silent, formed);
       }
       pause();
     }
@@ -231,7 +231,7 @@ final class Bootstrap {
       if (agree >= mostOthers() && answers.stream().allMatch(HelloResponse::getSettled)) {
         return;
       }
-      if (isTimeToSay()) {
+      if (isLogDue()) {
         LOG.warn(
             "rebuild is delayed until most other nodes respond and none is rebuilding"
                 + " unreachable={} rebuilding={}",
@@ -298,7 +298,7 @@ final class Bootstrap {
         FeatureLevel.demandKnown(answer.getFeatureLevel());
         if (strict && node.id() != self.nodeId()) {
           demandExpected(node, answer);
-          AddressExchange.heard(answer, addresses);
+          AddressExchange.onReport(answer, addresses);
         }
         answers.put(node, answer);
       } catch (ExecutionException e) {
@@ -339,7 +339,7 @@ final class Bootstrap {
     return new NodeIdentity(self.nodeId(), self.incarnation(), id.toString(), founders);
   }
 
-  private static void say(List<Integer> silent, List<HelloResponse> formed) {
+  private static void logWaiting(List<Integer> silent, List<HelloResponse> formed) {
     if (formed.isEmpty()) {
       LOG.info("cluster is not formed yet, waiting for nodes={}", silent);
     } else {

@@ -92,11 +92,11 @@ final class Consoles {
   /** Whether browsers may make changes without a login. Extra host names mean a proxy. */
   static boolean allowsActions(HttpConfig http) {
     return http.console().actions()
-        || (thisMachineAlone(http.host()) && http.console().hosts().isEmpty());
+        || (isLoopback(http.host()) && http.console().hosts().isEmpty());
   }
 
   /** Whether the host is a loopback address. */
-  static boolean thisMachineAlone(String host) {
+  static boolean isLoopback(String host) {
     try {
       return InetAddress.getByName(host).isLoopbackAddress();
     } catch (UnknownHostException e) {

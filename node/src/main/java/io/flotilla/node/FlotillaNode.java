@@ -47,11 +47,11 @@ import io.flotilla.node.router.AddressExchange;
 import io.flotilla.node.router.CoordinatorRoutes;
 import io.flotilla.node.router.LeaderReports;
 import io.flotilla.node.router.MetadataFeed;
-import io.flotilla.node.router.MetadataGroup;
+import io.flotilla.node.router.MetadataRaftGroup;
 import io.flotilla.node.router.MetadataImages;
 import io.flotilla.node.router.MetadataObserver;
 import io.flotilla.node.router.PeerChannels;
-import io.flotilla.node.router.PeerGroupSource;
+import io.flotilla.node.router.PeerRaftGroupSource;
 import io.flotilla.node.router.PeerReports;
 import io.flotilla.node.router.RaftGroupSizes;
 import io.flotilla.node.router.Recovery;
@@ -179,8 +179,8 @@ public final class FlotillaNode implements AutoCloseable {
     Controller controller =
         new Controller(raft, proposer, images::get, partitionConfig, entryBytesMax, disks, watch);
     observer = new MetadataObserver(raft, store, images, book, channels, config.dir());
-    MetadataGroup group =
-        new MetadataGroup(raft, images, observer, new MetadataFeed(raft, store, images));
+    MetadataRaftGroup group =
+        new MetadataRaftGroup(raft, images, observer, new MetadataFeed(raft, store, images));
     router = new Router(config.id(), raft, partitions, group, channels, proposer, book);
     partitions.leaveWhen(router::isCaughtUp);
     members = new MemberRepair(raft, images::get, command -> router.propose(command, REPORT_MAX));
@@ -189,7 +189,7 @@ public final class FlotillaNode implements AutoCloseable {
     addresses =
         new AddressExchange(
             () -> identity, book, group, channels, config.topics(), recovery, peers);
-    raft.rebuildFrom(new PeerGroupSource(router));
+    raft.rebuildFrom(new PeerRaftGroupSource(router));
     router.readiness().whenReady(health::whole);
     reports = new LeaderReports(router, raft);
     registration = new Registration(router, config.self(), identity, config.rack(), Version.get());

@@ -42,7 +42,7 @@ final class HostNames {
     for (Map.Entry<String, String> each : listening.entrySet()) {
       await(each.getKey(), each.getValue());
     }
-    String doubt = doubt();
+    String doubt = reachabilityWarning();
     if (!doubt.isEmpty()) {
       LOG.warn("{}", doubt);
     }
@@ -60,7 +60,7 @@ final class HostNames {
   /**
    * Why other nodes may not reach this node at its advertised host; empty if no reason is known.
    */
-  String doubt() {
+  String reachabilityWarning() {
     ClusterNode self = config.self();
     InetAddress here = address(self.host());
     if (here == null) {

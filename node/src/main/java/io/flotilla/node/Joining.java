@@ -39,7 +39,7 @@ public final class Joining {
   private static final Logger LOG = LoggerFactory.getLogger(Joining.class);
   private static final long ASK_TIMEOUT_MS = 5_000;
   private static final GrowingPause PAUSE = new GrowingPause(100, 700);
-  private static final long SAY_EVERY = 20;
+  private static final long ATTEMPTS_PER_LOG = 20;
 
   /** An address that no host has, reserved for documentation by RFC 5737. */
   private static final InetSocketAddress ELSEWHERE = new InetSocketAddress("192.0.2.1", 9);
@@ -75,7 +75,7 @@ public final class Joining {
         new PeerChannels(config.grpc().messageBytesMax(), new NodeSecurity(config))) {
       JoinResponse answer = ask(known, channels);
       for (int asked = 1; answer == null && !known.formed(); asked++) {
-        if (asked % SAY_EVERY == 1) {
+        if (asked % ATTEMPTS_PER_LOG == 1) {
           LOG.info("waiting to join the cluster: {}", refusal);
         }
         TimeUnit.MILLISECONDS.sleep(PAUSE.afterMs(asked));

@@ -56,7 +56,7 @@ final class LocalMetadata {
     boolean observes = observer.isObserving();
     if ((open || !observes) && recoveries > raft.recoveries(RaftGroupIds.METADATA)) {
       raft.copies().joinRecovered(RaftGroupIds.METADATA, recoveries);
-    } else if (!observes && (!open || isStillborn(raft, identity))) {
+    } else if (!observes && (!open || hasNoConfiguration(raft, identity))) {
       // With an empty member list the node cannot vote, and waits until the leader adds it.
       raft.addGroup(RaftGroupIds.METADATA, identity.founder() ? identity.founders() : List.of());
     }
@@ -65,10 +65,10 @@ final class LocalMetadata {
     publish(image());
   }
 
-  private static boolean isStillborn(RaftHost raft, NodeIdentity identity) {
+  private static boolean hasNoConfiguration(RaftHost raft, NodeIdentity identity) {
     return identity.founder()
         && raft.recoveries(RaftGroupIds.METADATA) == 0
-        && raft.isStillborn(RaftGroupIds.METADATA);
+        && raft.hasNoConfiguration(RaftGroupIds.METADATA);
   }
 
   void publish(MetadataImage image) {

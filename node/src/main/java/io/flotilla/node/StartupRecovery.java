@@ -126,7 +126,7 @@ final class StartupRecovery {
     }
     MetadataImage known = copy.orNewer(MetadataReader.open(store));
     requireOthers(known, damaged.get(0).what());
-    takeAnotherName(known, damaged.get(0).what());
+    switchPeerId(known, damaged.get(0).what());
     List<Long> groups = damaged.stream().map(DamagedReplica::group).toList();
     keepOnly(groups);
     for (long group : groups) {
@@ -165,7 +165,7 @@ final class StartupRecovery {
         "the store is damaged; all replicas on this node will be rebuilt from the other nodes",
         damage);
     String what = String.valueOf(damage.getMessage());
-    takeAnotherName(requireOthers(what), what);
+    switchPeerId(requireOthers(what), what);
     try {
       List<Long> groups = folders.onDisk();
       keepOnly(groups);
@@ -208,7 +208,7 @@ final class StartupRecovery {
   /**
    * Switches to a new peer id, so that no replica here votes. Durable before any data is removed.
    */
-  private void takeAnotherName(MetadataImage known, String what) {
+  private void switchPeerId(MetadataImage known, String what) {
     List<ClusterNode> nodes = Bootstrap.nodes(config, known);
     require(RaftGroupIds.METADATA, nodes.size(), what);
     try {

@@ -57,9 +57,9 @@ public record ClusterSample(
       ClusterDescription cluster,
       List<TopicDescription> topics,
       List<GroupDescription> groups) {
-    Map<String, Map<Integer, List<ReplicaDescription>>> told = new HashMap<>();
+    Map<String, Map<Integer, List<ReplicaDescription>>> reported = new HashMap<>();
     for (ReplicaDescription replica : cluster.replicas()) {
-      told.computeIfAbsent(replica.topic(), name -> new TreeMap<>())
+      reported.computeIfAbsent(replica.topic(), name -> new TreeMap<>())
           .computeIfAbsent(replica.partition(), number -> new ArrayList<>())
           .add(replica);
     }
@@ -71,7 +71,7 @@ public record ClusterSample(
         earlier = null;
       }
       List<PartitionSample> partitions = new ArrayList<>();
-      for (var each : told.getOrDefault(topic.name(), Map.of()).entrySet()) {
+      for (var each : reported.getOrDefault(topic.name(), Map.of()).entrySet()) {
         partitions.add(partition(each.getKey(), each.getValue(), earlier, seconds));
       }
       byName.put(topic.name(), new TopicSample(topic, partitions));

@@ -133,7 +133,7 @@ public final class EventSearch {
             unread.values(),
             events -> {
               take(events, receiver);
-              return found < query.max() && !timeIsUp();
+              return found < query.max() && !isTimedOut();
             });
     if (all) {
       // Offsets without an event also count as read.
@@ -213,7 +213,7 @@ public final class EventSearch {
             events -> {
               events.stream().filter(query.filter()).forEach(here::add);
               receiver.found(List.of());
-              return !timeIsUp();
+              return !isTimedOut();
             });
     if (all) {
       fitting.addAll(here);
@@ -245,7 +245,7 @@ public final class EventSearch {
     }
   }
 
-  private boolean timeIsUp() {
+  private boolean isTimedOut() {
     return System.nanoTime() - began > timeMax;
   }
 

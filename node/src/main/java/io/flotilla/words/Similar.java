@@ -13,7 +13,7 @@ public final class Similar {
   private static final int MISTAKES_MAX = 3;
 
   /** The edit distance of one typo, in which two letters are swapped. */
-  private static final int SLIP = 2;
+  private static final int TYPO_DISTANCE = 2;
 
   private Similar() {}
 
@@ -33,8 +33,8 @@ public final class Similar {
   }
 
   /** Whether the text is probably this name with a typo. */
-  public static boolean isSlip(String written, String name) {
-    return Math.abs(written.length() - name.length()) <= SLIP && distance(written, name) <= SLIP;
+  public static boolean isTypo(String written, String name) {
+    return Math.abs(written.length() - name.length()) <= TYPO_DISTANCE && distance(written, name) <= TYPO_DISTANCE;
   }
 
   /** The Levenshtein distance: the number of letters to insert, delete or replace. */

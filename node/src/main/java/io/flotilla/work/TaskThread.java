@@ -22,7 +22,7 @@ public final class TaskThread implements Executor, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TaskThread.class);
   private static final Duration END_MAX = Duration.ofSeconds(10);
   private static final Duration FINISH_MAX = Duration.ofSeconds(30);
-  private static final Duration TELL_EVERY = Duration.ofMinutes(1);
+  private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
 
   private final String name;
   private final String failure;
@@ -33,7 +33,7 @@ public final class TaskThread implements Executor, AutoCloseable {
   /** The last exception's text; empty after a successful task. Confined to the thread. */
   private String thrown = "";
 
-  private long toldNanos;
+  private long loggedNanos;
 
   /**
    * @param failure what is logged when a task throws
@@ -87,13 +87,13 @@ public final class TaskThread implements Executor, AutoCloseable {
       task.run();
       thrown = "";
     } catch (RuntimeException | Error e) {
-      boolean told =
-          thrown.equals(e.toString()) && System.nanoTime() - toldNanos < TELL_EVERY.toNanos();
-      if (interrupted || told) {
+      boolean logged =
+          thrown.equals(e.toString()) && System.nanoTime() - loggedNanos < LOG_INTERVAL.toNanos();
+      if (interrupted || logged) {
         LOG.debug(failure, e);
       } else {
         LOG.error(failure, e);
-        toldNanos = System.nanoTime();
+        loggedNanos = System.nanoTime();
       }
       thrown = e.toString();
     }

@@ -14,7 +14,7 @@ class HostNamesTest {
 
   @TempDir Path folder;
 
-  private String doubt(String first, String second) throws IOException {
+  private String reachabilityWarning(String first, String second) throws IOException {
     Path file = folder.resolve("node.yaml");
     Files.writeString(
         file,
@@ -23,19 +23,19 @@ class HostNamesTest {
         cluster: {nodes: ["1@%s:1:2", "2@%s:3:4", "3@%s:5:6"]}
         """
             .formatted(first, second, second));
-    return new HostNames(ConfigLoader.load(file, Map.of("FLOTILLA_SECURITY_MODE", "none"))).doubt();
+    return new HostNames(ConfigLoader.load(file, Map.of("FLOTILLA_SECURITY_MODE", "none"))).reachabilityWarning();
   }
 
   @Test
   void aNameThatIsLoopbackHereIsDoubtedWhenOthersAreElsewhere() throws IOException {
-    assertThat(doubt("localhost", "192.0.2.7")).contains("localhost").contains("cannot reach");
-    assertThat(doubt("localhost", "127.0.0.1")).isEmpty();
-    assertThat(doubt("192.0.2.1", "192.0.2.7")).isEmpty();
+    assertThat(reachabilityWarning("localhost", "192.0.2.7")).contains("localhost").contains("cannot reach");
+    assertThat(reachabilityWarning("localhost", "127.0.0.1")).isEmpty();
+    assertThat(reachabilityWarning("192.0.2.1", "192.0.2.7")).isEmpty();
   }
 
   @Test
   void aNameThatNobodyKnowsHereIsToldAndDoesNotKeepTheNodeFromListening() throws IOException {
-    assertThat(doubt("node-1.invalid", "192.0.2.7"))
+    assertThat(reachabilityWarning("node-1.invalid", "192.0.2.7"))
         .contains("node-1.invalid")
         .contains("cannot be resolved");
   }

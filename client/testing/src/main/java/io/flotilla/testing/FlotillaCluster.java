@@ -57,7 +57,7 @@ public final class FlotillaCluster {
       throw new IllegalArgumentException("a cluster has 1, 3 or 5 nodes, not " + nodes);
     }
     for (int attempt = 1; ; attempt++) {
-      FlotillaCluster cluster = laidOut(nodes, secure);
+      FlotillaCluster cluster = configure(nodes, secure);
       try {
         cluster.startAll();
         return cluster;
@@ -70,7 +70,7 @@ public final class FlotillaCluster {
     }
   }
 
-  private static FlotillaCluster laidOut(int size, boolean secure) {
+  private static FlotillaCluster configure(int size, boolean secure) {
     try {
       Path folder = Files.createTempDirectory("flotilla-test");
       TestSecurity security = secure ? TestSecurity.createIn(folder) : null;
@@ -188,7 +188,7 @@ public final class FlotillaCluster {
   }
 
   /** A topic was made. */
-  void topicMade() {
+  void topicCreated() {
     topics.incrementAndGet();
   }
 

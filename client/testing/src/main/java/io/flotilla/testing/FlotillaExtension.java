@@ -172,13 +172,13 @@ public final class FlotillaExtension
     context
         .getExecutionException()
         .filter(failure -> !failure.getClass().getName().equals(ABORTED))
-        .ifPresent(failure -> tell(context.getDisplayName(), cluster));
+        .ifPresent(failure -> reportFailure(context.getDisplayName(), cluster));
     cluster.startAll();
     scope.close();
     cluster.check();
   }
 
-  private static void tell(String test, FlotillaCluster cluster) {
+  private static void reportFailure(String test, FlotillaCluster cluster) {
     cluster.keepFolder();
     List<String> lines = NodeLogs.lines();
     System.err.println("--- flotilla: " + test + " failed; the nodes' last log lines:");
@@ -228,12 +228,12 @@ public final class FlotillaExtension
   /** What the annotation says, or else the parameter's name. */
   private static <A extends Annotation> String name(
       ParameterContext context, Optional<A> annotation, Function<A, String> value) {
-    String said = annotation.map(value).orElseThrow();
+    String declared = annotation.map(value).orElseThrow();
     Parameter parameter = context.getParameter();
-    if (said.isEmpty() && !parameter.isNamePresent()) {
+    if (declared.isEmpty() && !parameter.isNamePresent()) {
       throw new ParameterResolutionException(
           "compile tests with -parameters, or name it: @Topic(\"orders\"), @Group(\"billing\")");
     }
-    return said.isEmpty() ? parameter.getName() : said;
+    return declared.isEmpty() ? parameter.getName() : declared;
   }
 }

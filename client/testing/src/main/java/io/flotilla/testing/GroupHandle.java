@@ -39,7 +39,7 @@ public final class GroupHandle {
    */
   public long lag() {
     return Waiting.until(
-        LEADERS_MAX, () -> lag(described()), () -> "the lag is not known: " + told(described()));
+        LEADERS_MAX, () -> lag(described()), () -> "the lag is not known: " + summary(described()));
   }
 
   /**
@@ -51,7 +51,7 @@ public final class GroupHandle {
     Waiting.until(
         timeout,
         () -> caughtUp(described()) ? true : null,
-        () -> "%s is not caught up after %s: %s".formatted(name, timeout, told(described())));
+        () -> "%s is not caught up after %s: %s".formatted(name, timeout, summary(described())));
   }
 
   private @Nullable GroupDescription described() {
@@ -104,7 +104,7 @@ public final class GroupHandle {
   }
 
   /** For whoever waited in vain. */
-  private static String told(@Nullable GroupDescription group) {
+  private static String summary(@Nullable GroupDescription group) {
     if (group == null) {
       return "nobody has joined it";
     }

@@ -16,7 +16,7 @@ final class LogProvider {
 
   /** Initialises SLF4J without its warning about a missing provider, which is normal in tests. */
   static synchronized void begin() {
-    if (System.getProperty(VERBOSITY) != null || isThere()) {
+    if (System.getProperty(VERBOSITY) != null || isAvailable()) {
       return;
     }
     System.setProperty(VERBOSITY, "ERROR");
@@ -27,7 +27,7 @@ final class LogProvider {
     }
   }
 
-  private static boolean isThere() {
+  private static boolean isAvailable() {
     return System.getProperty(PROVIDER) != null
         || ServiceLoader.load(SLF4JServiceProvider.class, LoggerFactory.class.getClassLoader())
             .stream()

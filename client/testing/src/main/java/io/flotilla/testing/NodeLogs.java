@@ -38,7 +38,7 @@ final class NodeLogs {
     taken = true;
     RATIS_NETWORK.setLevel(java.util.logging.Level.OFF);
     if (LoggerFactory.getILoggerFactory().getClass().getName().equals(LOGBACK)) {
-      Taker.attach();
+      CapturingAppender.attach();
     }
   }
 
@@ -55,13 +55,13 @@ final class NodeLogs {
   }
 
   /** A separate class, so that Logback's classes are loaded only when Logback is used. */
-  private static final class Taker extends AppenderBase<ILoggingEvent> {
+  private static final class CapturingAppender extends AppenderBase<ILoggingEvent> {
 
     private final PatternLayoutEncoder encoder = new PatternLayoutEncoder();
 
     static void attach() {
       LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
-      Taker taker = new Taker();
+      CapturingAppender taker = new CapturingAppender();
       taker.setContext(context);
       taker.encoder.setContext(context);
       taker.encoder.setPattern("%d{HH:mm:ss.SSS} %-5level [%thread] %logger{0} %msg%n%ex{10}");

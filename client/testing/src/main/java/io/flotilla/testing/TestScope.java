@@ -76,7 +76,7 @@ final class TestScope {
                   .createTopic(
                       NewTopic.of(names.topic(name), wanted.partitions())
                           .withReplicationFactor(wanted.replicas()));
-          cluster.topicMade();
+          cluster.topicCreated();
           return new TopicHandle(made.name(), wanted.partitions(), client(), producer());
         });
   }

@@ -8,20 +8,20 @@ import org.jspecify.annotations.Nullable;
 /** Waits for a condition by polling. */
 final class Waiting {
 
-  private static final long LOOK_EVERY_MS = 20;
+  private static final long POLL_INTERVAL_MS = 20;
 
   private Waiting() {}
 
   /**
    * Polls until {@code look} returns a value, and returns that value. Fails after the timeout.
    *
-   * @param look returns null while the condition is not met
+   * @param probe returns null while the condition is not met
    * @param found describes the actual state, for the {@link AssertionError}
    */
-  static <T> T until(Duration timeout, Supplier<@Nullable T> look, Supplier<String> found) {
+  static <T> T until(Duration timeout, Supplier<@Nullable T> probe, Supplier<String> found) {
     long deadline = System.nanoTime() + timeout.toNanos();
     while (true) {
-      T seen = look.get();
+      T seen = probe.get();
       if (seen != null) {
         return seen;
       }
@@ -29,7 +29,7 @@ final class Waiting {
         throw new AssertionError(found.get());
       }
       try {
-        TimeUnit.MILLISECONDS.sleep(LOOK_EVERY_MS);
+        TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new IllegalStateException("interrupted while waiting: " + found.get(), e);

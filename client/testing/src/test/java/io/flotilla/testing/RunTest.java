@@ -162,7 +162,7 @@ class RunTest {
     void passes(FlotillaCluster cluster) {
       FOLDERS.add(cluster.folder());
       for (int i = 0; i < 100; i++) {
-        cluster.topicMade();
+        cluster.topicCreated();
       }
     }
   }

@@ -39,7 +39,7 @@ final class AclListCommand extends WatchableAction {
   }
 
   @Override
-  protected void look(FlotillaClient client, Printer printer) {
+  protected void queryAndPrint(FlotillaClient client, Printer printer) {
     List<RuleAction.Row> rows =
         client.access().listUsers().stream()
             .filter(user -> who.isEmpty() || user.name().equals(who))

@@ -88,7 +88,7 @@ final class SecurityStatusCommand extends WatchableAction {
   }
 
   @Override
-  protected void look(FlotillaClient client, Printer printer) {
+  protected void queryAndPrint(FlotillaClient client, Printer printer) {
     Instant from = Instant.now().minus(since);
     List<SecurityDescription> nodes = client.access().describeSecurity();
     Map<List<String>, Refused> refused = new LinkedHashMap<>();

@@ -45,7 +45,7 @@ final class UserDeleteCommand extends ClusterAction {
   protected ExitCode run(FlotillaClient client, Printer printer) throws IOException {
     if (!yes) {
       TypedName sure = TypedName.of("user", name, "delete", "deleted");
-      sure.requireSomebody(printer.terminal());
+      sure.requireTerminal(printer.terminal());
       sure.ask(printer.terminal());
     }
     client.access().deleteUser(name);

@@ -41,7 +41,7 @@ final class UserListCommand extends WatchableAction {
   }
 
   @Override
-  protected void look(FlotillaClient client, Printer printer) {
+  protected void queryAndPrint(FlotillaClient client, Printer printer) {
     List<Row> rows =
         client.access().listUsers().stream()
             .filter(user -> !user.name().matches("role:.*|\\*") || !user.quota().equals(Quota.NONE))

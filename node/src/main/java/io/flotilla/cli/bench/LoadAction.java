@@ -47,7 +47,7 @@ abstract class LoadAction extends ClusterAction {
   }
 
   final LoadGenerator load(
-      FlotillaClient client, LoadGenerator.Plan plan, LoadGenerator.Maker maker) {
+      FlotillaClient client, LoadGenerator.Plan plan, LoadGenerator.EventFactory maker) {
     return new LoadGenerator(() -> client.producer(what.options()), plan, maker).start();
   }
 

@@ -40,12 +40,12 @@ public final class LoadGenerator implements AutoCloseable {
   public record Plan(String topic, int producers, int inFlight, long ratePerSecond) {}
 
   /** Creates the n-th event, given its scheduled or actual send time from System.nanoTime. */
-  public interface Maker {
+  public interface EventFactory {
     Event event(long n, long nanos);
   }
 
   private final Plan plan;
-  private final Maker maker;
+  private final EventFactory maker;
   private final List<Producer> producers = new ArrayList<>();
   private final List<Thread> threads = new ArrayList<>();
   private final LongAdder acknowledged = new LongAdder();
@@ -62,7 +62,7 @@ public final class LoadGenerator implements AutoCloseable {
    *
    * @param opened creates a producer
    */
-  public LoadGenerator(Supplier<Producer> opened, Plan plan, Maker maker) {
+  public LoadGenerator(Supplier<Producer> opened, Plan plan, EventFactory maker) {
     this.plan = plan;
     this.maker = maker;
     for (int i = 0; i < plan.producers(); i++) {

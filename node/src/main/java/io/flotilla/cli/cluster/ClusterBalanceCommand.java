@@ -83,20 +83,20 @@ final class ClusterBalanceCommand extends ClusterAction {
   protected ExitCode run(FlotillaClient client, Printer printer) throws InterruptedException {
     List<ReplicaMove> moves = client.admin().balanceReplicas(dryRun);
     try (Progress progress = new Progress(printer.terminal())) {
-      while (!dryRun && canGo(moves)) {
-        progress.showAndPause(going(moves), "");
+      while (!dryRun && anyCanMove(moves)) {
+        progress.showAndPause(progressText(moves), "");
         moves = client.admin().balanceReplicas(false);
       }
     }
     printer.one(new Answer(moves.stream().map(Move::of).toList()), ClusterBalanceCommand::text);
-    return dryRun && canGo(moves) ? ExitCode.WOULD_CHANGE : ExitCode.DONE;
+    return dryRun && anyCanMove(moves) ? ExitCode.WOULD_CHANGE : ExitCode.DONE;
   }
 
-  private static boolean canGo(List<ReplicaMove> moves) {
+  private static boolean anyCanMove(List<ReplicaMove> moves) {
     return moves.stream().anyMatch(move -> move.obstacle().isEmpty());
   }
 
-  private static String going(List<ReplicaMove> moves) {
+  private static String progressText(List<ReplicaMove> moves) {
     long going = moves.stream().filter(move -> move.obstacle().isEmpty()).count();
     return "replicas of "
         + Text.count(going, "Raft group")

@@ -34,7 +34,7 @@ final class ClusterDescribeCommand extends WatchableAction {
   }
 
   @Override
-  protected void look(FlotillaClient client, Printer printer) {
+  protected void queryAndPrint(FlotillaClient client, Printer printer) {
     ClusterDetail cluster = ClusterDetail.of(client.admin().describeCluster(true));
     printer.one(cluster, c -> text(c, printer.wide()));
   }

@@ -39,6 +39,6 @@ public final class NodeCommand {
             "replace",
             "Rebuilds the replicas of a lost node on other nodes now, and removes the node.",
             () -> new NodeReplaceCommand())
-        .unsaid("run");
+        .defaultCommand("run");
   }
 }

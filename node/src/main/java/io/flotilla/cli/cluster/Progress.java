@@ -13,7 +13,7 @@ final class Progress implements AutoCloseable {
   private static final long ASK_EVERY_MS = 1_000;
 
   private final Terminal terminal;
-  private String told = "";
+  private String lastLine = "";
 
   Progress(Terminal terminal) {
     this.terminal = terminal;
@@ -26,10 +26,10 @@ final class Progress implements AutoCloseable {
    */
   void showAndPause(String left, String obstacle) throws InterruptedException {
     String line = Text.printable(obstacle.isEmpty() ? left : left + "; waits: " + obstacle);
-    if (!terminal.errIsLive() && !line.equals(told)) {
+    if (!terminal.errIsLive() && !line.equals(lastLine)) {
       terminal.note(line);
     }
-    told = line;
+    lastLine = line;
     terminal.progress(line);
     TimeUnit.MILLISECONDS.sleep(ASK_EVERY_MS);
   }

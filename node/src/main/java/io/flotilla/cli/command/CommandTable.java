@@ -26,7 +26,7 @@ public final class CommandTable {
   private final List<String> examples;
   private final List<String> seeAlso;
   private final List<Entry> entries = new ArrayList<>();
-  private @Nullable String unsaid;
+  private @Nullable String defaultCommand;
 
   public CommandTable(List<String> examples, List<String> seeAlso) {
     this.examples = examples;
@@ -40,13 +40,13 @@ public final class CommandTable {
   }
 
   /** Sets the default command, used when the argument after the group's name is not a command. */
-  public CommandTable unsaid(String command) {
-    unsaid = command;
+  public CommandTable defaultCommand(String command) {
+    defaultCommand = command;
     return this;
   }
 
   /** The arguments with default commands inserted. */
-  public List<String> spelledOut(List<String> words) {
+  public List<String> withDefaultCommands(List<String> words) {
     String first = words.isEmpty() ? "" : words.get(0);
     Entry named =
         entries.stream().filter(entry -> entry.name().equals(first)).findFirst().orElse(null);
@@ -55,10 +55,10 @@ public final class CommandTable {
       if (named.maker().get() instanceof CommandTable group) {
         List<String> behind = words.subList(1, words.size());
         all.subList(1, all.size()).clear();
-        all.addAll(group.spelledOut(behind));
+        all.addAll(group.withDefaultCommands(behind));
       }
-    } else if (unsaid != null && !HELP.contains(first)) {
-      all.add(0, unsaid);
+    } else if (defaultCommand != null && !HELP.contains(first)) {
+      all.add(0, defaultCommand);
     }
     return all;
   }

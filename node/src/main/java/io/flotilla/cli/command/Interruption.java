@@ -6,12 +6,12 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Handles Ctrl-C and SIGTERM for a command that has to clean up. The command's thread polls {@link
- * #came}, cleans up, and calls {@link #close}. A shutdown hook waits for that with a timeout, since
+ * #isSignalled}, cleans up, and calls {@link #close}. A shutdown hook waits for that with a timeout, since
  * the thread may be blocked on a pipe. The exit code is 130 after Ctrl-C and 143 after SIGTERM.
  */
 public final class Interruption implements AutoCloseable {
 
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
   private final CountDownLatch finished = new CountDownLatch(1);
   private volatile boolean came;
@@ -19,23 +19,23 @@ public final class Interruption implements AutoCloseable {
   private Interruption() {}
 
   /** Installs the shutdown hook. */
-  public static Interruption heeded() {
+  public static Interruption install() {
     Interruption interruption = new Interruption();
-    Runtime.getRuntime().addShutdownHook(new Thread(interruption::come, "interruption"));
+    Runtime.getRuntime().addShutdownHook(new Thread(interruption::onSignal, "interruption"));
     return interruption;
   }
 
-  private void come() {
+  private void onSignal() {
     came = true;
     try {
-      var unused = finished.await(PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+      var unused = finished.await(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
   /** Whether the signal has arrived, so the command must stop. */
-  public boolean came() {
+  public boolean isSignalled() {
     return came;
   }
 

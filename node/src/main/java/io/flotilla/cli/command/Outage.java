@@ -25,9 +25,9 @@ public final class Outage {
    * Polls once, and returns true if the cluster responded. Throws errors that are not transient,
    * and any error before the first response.
    */
-  public boolean outlive(Runnable look) {
+  public boolean tryPoll(Runnable query) {
     try {
-      look.run();
+      query.run();
     } catch (FlotillaClientException e) {
       if (!seen || !PASSES.contains(e.kind())) {
         throw e;

@@ -24,7 +24,7 @@ public record TypedName(String what, String typed, String verb, String participl
   }
 
   /** Throws if standard input is not a terminal. Call it before prompting. */
-  public void requireSomebody(Terminal terminal) {
+  public void requireTerminal(Terminal terminal) {
     if (!terminal.inIsTerminal()) {
       throw CliException.usage(
           "cannot " + verb + " " + what + " without being sure",

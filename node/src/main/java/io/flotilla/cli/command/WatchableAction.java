@@ -20,21 +20,21 @@ public abstract class WatchableAction extends ClusterAction {
   boolean watch;
 
   /** Queries the cluster and prints the result once. */
-  protected abstract void look(FlotillaClient client, Printer printer);
+  protected abstract void queryAndPrint(FlotillaClient client, Printer printer);
 
   @Override
   protected final ExitCode run(FlotillaClient client, Printer printer) throws InterruptedException {
     if (!watch) {
-      look(client, printer);
+      queryAndPrint(client, printer);
       return ExitCode.DONE;
     }
     Printer shown = printer.watching();
     Outage outage = new Outage(printer.terminal());
     while (true) {
-      outage.outlive(
+      outage.tryPoll(
           () -> {
             shown.sample();
-            look(client, shown);
+            queryAndPrint(client, shown);
           });
       TimeUnit.SECONDS.sleep(WATCH_SECONDS);
     }

@@ -37,7 +37,7 @@ public final class DemoCommand extends Action {
     ClusterFolder folder = ClusterFolder.create(temporary, NODES, 0);
     DemoAnswer answer;
     try {
-      answer = play(folder, printer);
+      answer = runDemo(folder, printer);
     } catch (Exception e) {
       printer.terminal().note("the demo failed; logs and data are kept in " + temporary);
       throw e;
@@ -51,7 +51,7 @@ public final class DemoCommand extends Action {
     return answer.success() ? ExitCode.DONE : ExitCode.NO;
   }
 
-  private static DemoAnswer play(ClusterFolder folder, Printer printer) throws Exception {
+  private static DemoAnswer runDemo(ClusterFolder folder, Printer printer) throws Exception {
     try (LocalCluster cluster = new LocalCluster(folder, printer.terminal().environment());
         FlotillaClient client = folder.client(ASK_TIMEOUT)) {
       return new DemoSteps(folder, cluster, client, printer).run();

@@ -20,7 +20,7 @@ final class DemoEvents {
           "Emma", "Bruno", "Chloé", "Dario", "Elif", "Farid", "Greta", "Hugo", "Ines", "Jonas",
           "Kira", "Luca");
 
-  private static final List<String> DEEDS =
+  private static final List<String> ACTIONS =
       List.of(
           "started following you.",
           "liked your photo.",
@@ -39,7 +39,7 @@ final class DemoEvents {
   }
 
   /** Formats the event for display. */
-  static String tell(ReceivedEvent event) {
+  static String format(ReceivedEvent event) {
     int user = Integer.parseInt(String.valueOf(event.keyText())) - 1;
     return USERS.get(user) + " (key " + event.keyText() + ") reads: " + event.valueText();
   }
@@ -60,6 +60,6 @@ final class DemoEvents {
   private static String text(long number) {
     long round = number / USERS.size();
     int actor = (int) ((recipient(number) + 1 + round % (USERS.size() - 1)) % USERS.size());
-    return USERS.get(actor) + " " + DEEDS.get((int) (number % DEEDS.size()));
+    return USERS.get(actor) + " " + ACTIONS.get((int) (number % ACTIONS.size()));
   }
 }

@@ -35,7 +35,7 @@ final class DemoSteps {
 
   private static final int PARTITIONS = 3;
   private static final int REPLICAS = 3;
-  private static final int EVENTS_TOLD_AT_ONCE = 3;
+  private static final int EVENTS_PRINTED_PER_STEP = 3;
   private static final Duration ACT = Duration.ofSeconds(3);
   private static final Duration ELECTION_LIMIT = Duration.ofSeconds(30);
   private static final Duration CATCH_UP_LIMIT = Duration.ofMinutes(2);
@@ -46,7 +46,7 @@ final class DemoSteps {
   private final FlotillaClient client;
   private final Printer printer;
   private final Ledger ledger = new Ledger();
-  private final AtomicInteger toTell = new AtomicInteger();
+  private final AtomicInteger toPrint = new AtomicInteger();
   private final long started = System.nanoTime();
 
   DemoSteps(ClusterFolder folder, LocalCluster cluster, FlotillaClient client, Printer printer) {
@@ -61,29 +61,29 @@ final class DemoSteps {
     createTopic();
     try (Producer producer = client.producer();
         Subscriber subscriber = client.subscribe(fromTheBeginning())) {
-      LiveReader reader = new LiveReader(subscriber, ledger, this::tell);
+      LiveReader reader = new LiveReader(subscriber, ledger, this::printEvent);
       reader.start();
       try (SteadyPublisher publisher = new SteadyPublisher(producer, ledger)) {
         stream(publisher);
       }
-      say("the publisher has stopped; waiting for the last events");
+      print("the publisher has stopped; waiting for the last events");
       Await.until(
           "the subscriber has received everything",
           LAST_EVENTS_LIMIT,
           () -> ledger.missing() == 0 || reader.failed());
       reader.stop();
     }
-    return ledger.judgement();
+    return ledger.result();
   }
 
   private void startNodes() throws Exception {
-    say("starting three nodes as three processes in " + folder.path());
+    print("starting three nodes as three processes in " + folder.path());
     for (NodeAddresses place : folder.nodes()) {
       NodeProcess node = cluster.start(place);
-      say("  node " + place.id() + ": pid " + node.pid() + ", " + place.address());
+      print("  node " + place.id() + ": pid " + node.pid() + ", " + place.address());
     }
     ClusterDescription up = awaitReady();
-    say("the cluster is ready; node " + up.metadataLeader() + " leads the metadata");
+    print("the cluster is ready; node " + up.metadataLeader() + " leads the metadata");
   }
 
   private ClusterDescription awaitReady() throws InterruptedException {
@@ -99,7 +99,7 @@ final class DemoSteps {
     client
         .admin()
         .createTopic(NewTopic.of(DemoEvents.TOPIC, PARTITIONS).withReplicationFactor(REPLICAS));
-    say("created topic notifications: 3 partitions, 3 replicas each");
+    print("created topic notifications: 3 partitions, 3 replicas each");
   }
 
   private static SubscribeOptions fromTheBeginning() {
@@ -111,14 +111,14 @@ final class DemoSteps {
 
   /** Publishes, kills a leader, continues, restarts the node, and waits until it has caught up. */
   private void stream(SteadyPublisher publisher) throws Exception {
-    toTell.set(EVENTS_TOLD_AT_ONCE);
-    say("publishing 200 notifications a second; a subscriber follows:");
+    toPrint.set(EVENTS_PRINTED_PER_STEP);
+    print("publishing 200 notifications a second; a subscriber follows:");
     int partition = publisher.start().get(ELECTION_LIMIT.toSeconds(), TimeUnit.SECONDS).partition();
     Uninterruptibles.sleepUninterruptibly(ACT);
     Leader before = leaderOf(partition);
     NodeAddresses victim = folder.node(before.nodeId());
     long acknowledgedBefore = ledger.acknowledgedEvents();
-    say(
+    print(
         "SIGKILL to node "
             + victim.id()
             + ", the leader of partition "
@@ -127,20 +127,20 @@ final class DemoSteps {
             + Text.count(acknowledgedBefore, "acknowledged event"));
     cluster.process(victim.id()).kill();
     awaitNewLeader(partition, before);
-    toTell.set(EVENTS_TOLD_AT_ONCE);
+    toPrint.set(EVENTS_PRINTED_PER_STEP);
     Uninterruptibles.sleepUninterruptibly(ACT);
-    say(
+    print(
         "two of three nodes went on: "
             + Text.count(ledger.acknowledgedEvents() - acknowledgedBefore)
             + " more events acknowledged since the kill");
     cluster.awaitEnded();
     NodeProcess again = cluster.start(victim);
-    say("started node " + victim.id() + " again, pid " + again.pid() + "; publishing goes on");
+    print("started node " + victim.id() + " again, pid " + again.pid() + "; publishing goes on");
     awaitCaughtUp(victim);
-    toTell.set(EVENTS_TOLD_AT_ONCE);
+    toPrint.set(EVENTS_PRINTED_PER_STEP);
     Uninterruptibles.sleepUninterruptibly(ACT);
     if (publisher.failed() > 0) {
-      say("note: " + Text.count(publisher.failed(), "event") + " could not be published");
+      print("note: " + Text.count(publisher.failed(), "event") + " could not be published");
     }
   }
 
@@ -164,7 +164,7 @@ final class DemoSteps {
           if (now == null || now.nodeId() == before.nodeId()) {
             return false;
           }
-          say(
+          print(
               "node "
                   + now.nodeId()
                   + " leads partition "
@@ -182,7 +182,7 @@ final class DemoSteps {
     long restarted = System.nanoTime();
     Await.until(
         "node " + victim.id() + " has caught up", CATCH_UP_LIMIT, () -> caughtUp(victim.id()));
-    say(
+    print(
         "node "
             + victim.id()
             + " has caught up on all its replicas after "
@@ -209,13 +209,13 @@ final class DemoSteps {
                             >= ends.getOrDefault(replica.partition(), Long.MAX_VALUE));
   }
 
-  private void tell(ReceivedEvent event) {
-    if (toTell.get() > 0 && toTell.getAndDecrement() > 0) {
-      say("    " + event + "  " + DemoEvents.tell(event));
+  private void printEvent(ReceivedEvent event) {
+    if (toPrint.get() > 0 && toPrint.getAndDecrement() > 0) {
+      print("    " + event + "  " + DemoEvents.format(event));
     }
   }
 
-  private void say(String text) {
+  private void print(String text) {
     String line = String.format(Locale.ROOT, "%5.1f s  %s", since(started).toMillis() / 1e3, text);
     if (printer.format().structured()) {
       printer.terminal().note(line);

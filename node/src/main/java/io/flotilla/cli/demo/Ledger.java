@@ -59,7 +59,7 @@ final class Ledger {
         .count();
   }
 
-  synchronized DemoAnswer judgement() {
+  synchronized DemoAnswer result() {
     return new DemoAnswer(
         published,
         acknowledged.size(),

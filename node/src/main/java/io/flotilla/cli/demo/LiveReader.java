@@ -13,18 +13,18 @@ final class LiveReader {
 
   private final Subscriber subscriber;
   private final Ledger ledger;
-  private final Consumer<ReceivedEvent> teller;
+  private final Consumer<ReceivedEvent> listener;
   private final Thread thread = new Thread(this::read, "demo-reader");
   private volatile boolean stopped;
   private volatile @Nullable RuntimeException failure;
 
   /**
-   * @param teller called for each event; shows some of them
+   * @param listener called for each event; shows some of them
    */
-  LiveReader(Subscriber subscriber, Ledger ledger, Consumer<ReceivedEvent> teller) {
+  LiveReader(Subscriber subscriber, Ledger ledger, Consumer<ReceivedEvent> listener) {
     this.subscriber = subscriber;
     this.ledger = ledger;
-    this.teller = teller;
+    this.listener = listener;
   }
 
   void start() {
@@ -53,7 +53,7 @@ final class LiveReader {
           Long number = DemoEvents.number(event);
           if (number != null) {
             ledger.received(number, event);
-            teller.accept(event);
+            listener.accept(event);
           }
         }
       }

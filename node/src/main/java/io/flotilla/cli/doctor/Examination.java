@@ -105,11 +105,11 @@ final class Examination {
               .map(ServerAttempt::reached)
               .max(Enum::compareTo)
               .orElse(e.reason() == null ? Reached.NOTHING : Reached.GRPC_ANSWERED);
-      return ladder(furthest) + ": " + e.getMessage();
+      return connectionSteps(furthest) + ": " + e.getMessage();
     }
   }
 
-  private static String ladder(Reached reached) {
+  private static String connectionSteps(Reached reached) {
     return switch (reached) {
       case NOTHING -> "its name cannot be resolved";
       case NAME_RESOLVED -> "name resolved, nobody accepts a connection";

@@ -47,20 +47,20 @@ public final class ExplainGroupCommand extends ClusterAction {
 
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) throws InterruptedException {
-    GroupCase found = judge(client.admin());
+    GroupCase found = diagnose(client.admin());
     printer.one(found, answer -> answer.text(printer.wide(), utc()));
     return found.result().equals(Verdict.OK.text()) ? ExitCode.DONE : ExitCode.NO;
   }
 
-  private GroupCase judge(Admin admin) throws InterruptedException {
+  private GroupCase diagnose(Admin admin) throws InterruptedException {
     GroupDescription first = admin.describeGroup(name);
-    if (!GroupDiagnoser.wantsSecondLook(first)) {
-      return new GroupDiagnoser(null, first, Duration.ZERO, Instant.now()).judge();
+    if (!GroupDiagnoser.needsSecondSample(first)) {
+      return new GroupDiagnoser(null, first, Duration.ZERO, Instant.now()).diagnose();
     }
-    long looked = System.nanoTime();
+    long sampledAt = System.nanoTime();
     TimeUnit.MILLISECONDS.sleep(APART.toMillis());
     GroupDescription second = admin.describeGroup(name);
-    Duration apart = Duration.ofNanos(System.nanoTime() - looked);
-    return new GroupDiagnoser(first, second, apart, Instant.now()).judge();
+    Duration apart = Duration.ofNanos(System.nanoTime() - sampledAt);
+    return new GroupDiagnoser(first, second, apart, Instant.now()).diagnose();
   }
 }

@@ -57,7 +57,7 @@ public final class ExplainPartitionCommand extends ClusterAction {
                         "it has " + Text.count(topic.partitionCount(), "partition") + ", from 0 on",
                         "see its partitions: flotilla topic describe " + which.topic()));
     PartitionCase found =
-        new PartitionDiagnoser(which, partition, admin.describeCluster(true)).judge(which);
+        new PartitionDiagnoser(which, partition, admin.describeCluster(true)).diagnose(which);
     printer.one(found, answer -> answer.text(printer.wide()));
     return found.result().equals(Verdict.OK.text()) ? ExitCode.DONE : ExitCode.NO;
   }

@@ -57,7 +57,7 @@ final class GroupDiagnoser {
   }
 
   /** Whether a second sample is useful: the group has lag, and it has members. */
-  static boolean wantsSecondLook(GroupDescription first) {
+  static boolean needsSecondSample(GroupDescription first) {
     return !GroupCheck.hasNoMembers(first)
         && first.partitions().stream()
             .anyMatch(
@@ -67,7 +67,7 @@ final class GroupDiagnoser {
                         || each.progress().lagEvents() > 0);
   }
 
-  GroupCase judge() {
+  GroupCase diagnose() {
     Map<LagStatus, List<PartitionLag>> wrong =
         lags.stream()
             .filter(lag -> lag.status().isWrong())
@@ -91,10 +91,10 @@ final class GroupDiagnoser {
       return group.name() + " has members that do not commit";
     }
     String headline = GroupText.headline(group);
-    boolean said = headline.contains("catching up") || headline.contains("falling behind");
+    boolean mentioned = headline.contains("catching up") || headline.contains("falling behind");
     List<Duration> catchUp =
         lags.stream().map(PartitionLag::catchUp).filter(Objects::nonNull).toList();
-    if (said || !well || catchUp.isEmpty()) {
+    if (mentioned || !well || catchUp.isEmpty()) {
       return headline;
     }
     Duration longest = catchUp.stream().max(Comparator.naturalOrder()).orElseThrow();

@@ -41,7 +41,7 @@ record Health(
 
   static Health of(Evidence evidence) {
     List<Reason> problems =
-        Checks.all(evidence).stream().filter(Health::isInTheWay).map(Reason::of).toList();
+        Checks.all(evidence).stream().filter(Health::isBlocking).map(Reason::of).toList();
     ClusterDescription cluster = evidence.cluster();
     int nodes = cluster == null ? 0 : cluster.nodes().size();
     int partitions = cluster == null ? 0 : cluster.partitionCount();
@@ -66,7 +66,7 @@ record Health(
         false, "not healthy: " + because, List.of(Reason.of(Check.CONNECTION, because)), 0, 0, 0);
   }
 
-  private static boolean isInTheWay(Finding finding) {
+  private static boolean isBlocking(Finding finding) {
     Verdict limit = LIMITS.get(finding.check());
     return limit != null && finding.verdict().compareTo(limit) >= 0;
   }

@@ -54,33 +54,33 @@ public final class HealthCommand extends ClusterAction {
 
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) throws InterruptedException {
-    Health health = wait ? await(client, printer.terminal()) : look(client);
+    Health health = wait ? await(client, printer.terminal()) : check(client);
     printer.one(health, Health::text);
     return health.healthy() ? ExitCode.DONE : ExitCode.NO;
   }
 
   private Health await(FlotillaClient client, Terminal terminal) throws InterruptedException {
     long started = System.nanoTime();
-    String told = "";
+    String lastLine = "";
     while (true) {
-      Health health = look(client);
+      Health health = check(client);
       Duration waited = Duration.ofNanos(System.nanoTime() - started);
       if (health.healthy() || waited.plus(ASK_EVERY).compareTo(timeout()) > 0) {
         terminal.progress("");
-        return health.after(told.isEmpty() ? Duration.ZERO : waited);
+        return health.after(lastLine.isEmpty() ? Duration.ZERO : waited);
       }
       String line = Text.printable(health.message());
       if (terminal.errIsLive()) {
         terminal.progress("waiting for " + Text.duration(waited) + ": " + line);
-      } else if (!told.equals(line)) {
+      } else if (!lastLine.equals(line)) {
         terminal.note("waiting: " + line);
       }
-      told = line;
+      lastLine = line;
       TimeUnit.MILLISECONDS.sleep(ASK_EVERY.toMillis());
     }
   }
 
-  private Health look(FlotillaClient client) {
+  private Health check(FlotillaClient client) {
     try {
       return Health.of(new Examination(client, timeout(), false, false).run());
     } catch (FlotillaClientException e) {

@@ -41,7 +41,7 @@ final class PartitionDiagnoser {
   private final String name;
   private final PartitionDescription partition;
   private final ClusterDescription cluster;
-  private final boolean told;
+  private final boolean hasReports;
   private final List<ReplicaDescription> replicas;
   private final @Nullable ReplicaDescription leader;
   private final long voting;
@@ -59,9 +59,9 @@ final class PartitionDiagnoser {
             .filter(each -> each.topic().equals(which.topic()))
             .filter(each -> each.partition() == which.partition())
             .toList();
-    this.told = !known.isEmpty();
+    this.hasReports = !known.isEmpty();
     this.cluster =
-        alone(cluster, partition.group(), told ? known : guessed(which, partition, cluster));
+        alone(cluster, partition.group(), hasReports ? known : guessed(which, partition, cluster));
     this.replicas = this.cluster.replicas();
     this.leader =
         replicas.stream()
@@ -130,7 +130,7 @@ final class PartitionDiagnoser {
     return replicas;
   }
 
-  PartitionCase judge(TopicPartition which) {
+  PartitionCase diagnose(TopicPartition which) {
     List<Reason> reasons = reasons();
     boolean writable = leader != null && voting >= majority && full().isEmpty();
     Verdict verdict = !writable ? Verdict.FAIL : reasons.isEmpty() ? Verdict.OK : Verdict.WARN;
@@ -180,7 +180,7 @@ final class PartitionDiagnoser {
     return "node "
         + cluster.answeredBy()
         + ", and by it "
-        + (told
+        + (hasReports
             ? "every node that holds a replica"
             : "all nodes; more than 10,000 replicas are not told by one call, and those of "
                 + name
@@ -217,7 +217,7 @@ final class PartitionDiagnoser {
             + " of its "
             + Text.count(replicas.size(), "replica")
             + (silent.size() == 1 ? " is silent: " : " are silent: ")
-            + silent.stream().map(PartitionDiagnoser::told).collect(Collectors.joining(", "));
+            + silent.stream().map(PartitionDiagnoser::nodeText).collect(Collectors.joining(", "));
     long needed = majority - voting;
     if (needed <= 0) {
       return Reason.of(
@@ -239,7 +239,7 @@ final class PartitionDiagnoser {
             + Check.NODE_DOWN.remedy());
   }
 
-  private static String told(NodeDescription node) {
+  private static String nodeText(NodeDescription node) {
     Duration silent = node.silent();
     return "node "
         + node.nodeId()
@@ -295,7 +295,7 @@ final class PartitionDiagnoser {
     ReplicaDescription replica =
         replicas.stream().filter(each -> each.nodeId() == node).findFirst().orElse(null);
     Role role = replica == null ? Role.UNKNOWN : replica.role();
-    ReplicaDescription said = told && role != Role.UNKNOWN ? replica : null;
+    ReplicaDescription said = hasReports && role != Role.UNKNOWN ? replica : null;
     Duration silent = holder == null ? null : holder.silent();
     return new ReplicaRow(
         node,

@@ -166,19 +166,19 @@ public final class Failures {
   private static String where(String servers, Duration waited, FlotillaClientException failure) {
     String asked =
         failure.attempts().isEmpty()
-            ? servers + ladder(failure.reason())
+            ? servers + connectionSteps(failure.reason())
             : failure.attempts().stream()
-                .map(attempt -> attempt.server() + " (" + ladder(attempt.reached()) + ")")
+                .map(attempt -> attempt.server() + " (" + connectionSteps(attempt.reached()) + ")")
                 .collect(Collectors.joining(", "));
     return asked + " for " + Text.duration(waited);
   }
 
-  private static String ladder(@Nullable ErrorReason reason) {
-    return reason == null ? "" : " (" + ladder(Reached.GRPC_ANSWERED) + ")";
+  private static String connectionSteps(@Nullable ErrorReason reason) {
+    return reason == null ? "" : " (" + connectionSteps(Reached.GRPC_ANSWERED) + ")";
   }
 
   /** Describes how far the connection got. */
-  static String ladder(Reached reached) {
+  static String connectionSteps(Reached reached) {
     return switch (reached) {
       case NOTHING -> "name not resolved";
       case NAME_RESOLVED -> "name resolved, not connected";

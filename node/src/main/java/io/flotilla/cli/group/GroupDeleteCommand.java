@@ -78,7 +78,7 @@ final class GroupDeleteCommand extends ClusterAction {
     TypedName sure = TypedName.of("consumer group", name, "delete", "deleted");
     Terminal terminal = printer.terminal();
     if (!yes && !dryRun) {
-      sure.requireSomebody(terminal);
+      sure.requireTerminal(terminal);
     }
     delete(client.admin(), true);
     long partitions =

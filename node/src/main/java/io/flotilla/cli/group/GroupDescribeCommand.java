@@ -36,7 +36,7 @@ final class GroupDescribeCommand extends WatchableAction {
   }
 
   @Override
-  protected void look(FlotillaClient client, Printer printer) {
+  protected void queryAndPrint(FlotillaClient client, Printer printer) {
     GroupDetail detail = GroupDetail.of(client.admin().describeGroup(name));
     printer.one(detail, group -> new GroupTables(utc(), printer.wide()).of(group));
   }

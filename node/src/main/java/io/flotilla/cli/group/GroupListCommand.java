@@ -48,7 +48,7 @@ final class GroupListCommand extends WatchableAction {
   }
 
   @Override
-  protected void look(FlotillaClient client, Printer printer) {
+  protected void queryAndPrint(FlotillaClient client, Printer printer) {
     List<Row> rows = client.admin().listGroups(prefix).stream().map(GroupListCommand::row).toList();
     Table<Row> table =
         new Table<Row>()

@@ -114,7 +114,7 @@ final class GroupResetCommand extends ClusterAction {
   protected ExitCode run(FlotillaClient client, Printer printer) throws IOException {
     TypedName sure = TypedName.of("consumer group", name, "reset", "reset");
     if (!yes && !dryRun) {
-      sure.requireSomebody(printer.terminal());
+      sure.requireTerminal(printer.terminal());
     }
     List<Row> rows = reset(client.admin(), true);
     boolean changes = rows.stream().anyMatch(Row::changes);

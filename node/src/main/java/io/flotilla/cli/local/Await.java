@@ -9,7 +9,7 @@ import java.util.function.BooleanSupplier;
 /** Waits for a condition of a local cluster, with a timeout. Stateless. */
 public final class Await {
 
-  private static final long LOOK_AGAIN_NANOS = 100_000_000L;
+  private static final long POLL_INTERVAL_NANOS = 100_000_000L;
 
   private Await() {}
 
@@ -25,7 +25,7 @@ public final class Await {
       } catch (FlotillaClientException notYet) {
         last = ": " + notYet.getMessage();
       }
-      LockSupport.parkNanos(LOOK_AGAIN_NANOS);
+      LockSupport.parkNanos(POLL_INTERVAL_NANOS);
     }
     throw CliException.local(
         "waited in vain until " + what,

@@ -25,7 +25,7 @@ final class DevNode {
   private static final int DEFAULT_PORT = 9095;
 
   /** The polling interval. Polling is cheap, and users notice each tenth of a second. */
-  private static final int LOOK_AGAIN_MS = 20;
+  private static final int POLL_INTERVAL_MS = 20;
 
   private static final String JAVA_OPTS = "FLOTILLA_JAVA_OPTS";
 
@@ -82,7 +82,7 @@ final class DevNode {
       NodeProcess node = local.start(place);
       opened.login(List.of(place), new Logins(terminal.environment()));
       awaitReady(local, place.httpPort());
-      say(Started.of(node, folder), place, folder, data == null);
+      printStarted(Started.of(node, folder), place, folder, data == null);
       LocalCluster.Ended ended = local.awaitEnded();
       if (local.closed()) {
         return ExitCode.INTERRUPTED;
@@ -134,7 +134,7 @@ final class DevNode {
 
   private void awaitReady(LocalCluster local, int http) throws InterruptedException {
     try {
-      local.awaitReady(LOOK_AGAIN_MS, terminal::note, () -> obstacle(http));
+      local.awaitReady(POLL_INTERVAL_MS, terminal::note, () -> obstacle(http));
     } catch (CliException e) {
       failed = true;
       local.showLogs(terminal);
@@ -150,7 +150,7 @@ final class DevNode {
     }
   }
 
-  private void say(Started node, NodeAddresses place, ClusterFolder folder, boolean gone) {
+  private void printStarted(Started node, NodeAddresses place, ClusterFolder folder, boolean gone) {
     Path dir = folder.path();
     String address = "localhost:" + place.grpcPort();
     String console = node.console().replace("127.0.0.1", "localhost").replaceFirst("/$", "");

@@ -30,11 +30,11 @@ import org.jspecify.annotations.Nullable;
 public final class LocalCluster implements AutoCloseable {
 
   private static final Duration READY_WITHIN = Duration.ofMinutes(2);
-  private static final long LOOK_AGAIN_MS = 100;
-  private static final Duration TELL_EVERY = Duration.ofSeconds(5);
+  private static final long POLL_INTERVAL_MS = 100;
+  private static final Duration REPORT_INTERVAL = Duration.ofSeconds(5);
 
   /** The delay before reporting nodes that are not running. A majority is often ready by then. */
-  private static final Duration SAY_AFTER = Duration.ofSeconds(3);
+  private static final Duration REPORT_AFTER = Duration.ofSeconds(3);
 
   /** A process that exited without being stopped. */
   public record Ended(NodeProcess node, int exitCode) {}
@@ -105,7 +105,7 @@ public final class LocalCluster implements AutoCloseable {
       throws InterruptedException {
     AtomicReference<@Nullable ClusterDescription> found = new AtomicReference<>();
     awaitReady(
-        LOOK_AGAIN_MS,
+        POLL_INTERVAL_MS,
         note,
         () -> {
           try {
@@ -134,7 +134,7 @@ public final class LocalCluster implements AutoCloseable {
     long began = System.nanoTime();
     long deadline = began + READY_WITHIN.toNanos();
     String last = "no answer yet";
-    List<Integer> told = List.of();
+    List<Integer> reported = List.of();
     while (System.nanoTime() - deadline < 0) {
       Ended early = ended.poll(everyMs, TimeUnit.MILLISECONDS);
       if (early != null) {
@@ -148,9 +148,9 @@ public final class LocalCluster implements AutoCloseable {
       if (!absent.isEmpty()) {
         deadline = System.nanoTime() + READY_WITHIN.toNanos();
       }
-      boolean lasts = System.nanoTime() - began > SAY_AFTER.toNanos();
-      if (lasts && !absent.isEmpty() && !absent.equals(told)) {
-        told = absent;
+      boolean lasts = System.nanoTime() - began > REPORT_AFTER.toNanos();
+      if (lasts && !absent.isEmpty() && !absent.equals(reported)) {
+        reported = absent;
         note.accept("waiting for other nodes, which do not run yet: " + absent);
       }
     }
@@ -171,16 +171,16 @@ public final class LocalCluster implements AutoCloseable {
    * @param note periodically receives what is being waited for
    */
   void awaitWhole(List<NodeAddresses> places, Consumer<String> note) throws InterruptedException {
-    long told = System.nanoTime();
+    long reported = System.nanoTime();
     for (NodeAddresses place : places) {
       for (String what = obstacle(place);
           !what.isEmpty() && !isRemoved(place);
           what = obstacle(place)) {
-        if (System.nanoTime() - told > TELL_EVERY.toNanos()) {
-          told = System.nanoTime();
+        if (System.nanoTime() - reported > REPORT_INTERVAL.toNanos()) {
+          reported = System.nanoTime();
           note.accept("node " + place.id() + " is not ready yet: " + what);
         }
-        Ended early = ended.poll(LOOK_AGAIN_MS, TimeUnit.MILLISECONDS);
+        Ended early = ended.poll(POLL_INTERVAL_MS, TimeUnit.MILLISECONDS);
         if (early != null) {
           demandRemoved(early, note);
         }

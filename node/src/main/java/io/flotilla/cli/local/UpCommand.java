@@ -114,7 +114,7 @@ public final class UpCommand extends Action {
       List<Started> started = new ArrayList<>();
       for (NodeAddresses place : places) {
         started.add(Started.of(cluster.start(place), folder));
-        say(started.get(started.size() - 1).text(), printer);
+        printLine(started.get(started.size() - 1).text(), printer);
       }
       folder.login(places, new Logins(terminal.environment()));
       try {
@@ -125,11 +125,11 @@ public final class UpCommand extends Action {
         }
         throw e;
       }
-      say("ready: " + ClusterFolder.open(dir()).servers(), printer);
+      printLine("ready: " + ClusterFolder.open(dir()).servers(), printer);
       if (!started.get(0).console().isEmpty()) {
-        say("console: " + started.get(0).console(), printer);
+        printLine("console: " + started.get(0).console(), printer);
         if (folder.isSecured()) {
-          say(started.get(0).login(), printer);
+          printLine(started.get(0).login(), printer);
         }
       }
       if (printer.format().structured()) {
@@ -260,7 +260,7 @@ public final class UpCommand extends Action {
     }
   }
 
-  private static void say(String line, Printer printer) {
+  private static void printLine(String line, Printer printer) {
     if (!printer.format().structured()) {
       printer.terminal().line(line);
       printer.terminal().flush();

@@ -70,7 +70,7 @@ interface PipeReader {
     public int untaken() {
       try {
         return out.available();
-      } catch (IOException notTold) {
+      } catch (IOException unknown) {
         return 0;
       }
     }

@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 final class WaitNote implements AutoCloseable {
 
   private static final Duration SILENT = Duration.ofSeconds(2);
-  private static final long LOOK_MS = 250;
+  private static final long CHECK_INTERVAL_MS = 250;
 
   private final Tally tally;
   private final Admin admin;
@@ -40,16 +40,16 @@ final class WaitNote implements AutoCloseable {
   }
 
   private void watch() {
-    boolean said = false;
+    boolean reported = false;
     try {
-      while (!closed.await(LOOK_MS, TimeUnit.MILLISECONDS)) {
+      while (!closed.await(CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS)) {
         boolean silent = tally.silence().compareTo(SILENT) >= 0;
-        if (silent && !said) {
+        if (silent && !reported) {
           terminal.note(
               "note: waiting for an acknowledgement, %s at most (--timeout): %s"
                   .formatted(Text.duration(patience), obstacle()));
         }
-        said = silent;
+        reported = silent;
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -58,7 +58,7 @@ public final class Settings {
     for (String variable : environment.keySet()) {
       if (variable.startsWith(PREFIX) && !names.contains(variable)) {
         String nearest = Similar.nearest(variable, names);
-        if (Similar.isSlip(variable, nearest)) {
+        if (Similar.isTypo(variable, nearest)) {
           meant.put(variable, nearest);
         }
       }

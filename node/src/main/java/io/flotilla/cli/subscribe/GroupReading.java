@@ -29,7 +29,7 @@ final class GroupReading implements GroupListener {
    * The interval between checks of the pipe. If the reader exits within an interval, as head does,
    * the events that it read in that interval are not committed.
    */
-  private static final Duration LOOK = Duration.ofMillis(200);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
   /** After this time without a partition, a note explains why no events arrive. */
   private static final Duration IDLE = Duration.ofSeconds(3);
@@ -43,9 +43,9 @@ final class GroupReading implements GroupListener {
   private final Map<TopicPartition, Long> due = new HashMap<>(); // to be committed
   private long left;
   private long taken;
-  private long nextLook = System.nanoTime();
+  private long nextCheck = System.nanoTime();
   private long idleSince = System.nanoTime();
-  private boolean idleTold;
+  private boolean idleReported;
 
   /**
    * @param max stops after this many events
@@ -69,19 +69,19 @@ final class GroupReading implements GroupListener {
   }
 
   void run() {
-    try (Interruption interruption = Interruption.heeded();
+    try (Interruption interruption = Interruption.install();
         consumer) {
       writer.begin();
-      while (left > 0 && !interruption.came()) {
-        for (ReceivedEvent event : consumer.poll(LOOK)) {
-          if (left > 0 && !interruption.came()) {
+      while (left > 0 && !interruption.isSignalled()) {
+        for (ReceivedEvent event : consumer.poll(POLL_INTERVAL)) {
+          if (left > 0 && !interruption.isSignalled()) {
             left--;
             writer.write(event);
             uncommitted.add(event, terminal.written());
-            look();
+            commitConsumed();
           }
         }
-        look();
+        commitConsumed();
       }
       writer.end();
       terminal.flush();
@@ -90,24 +90,24 @@ final class GroupReading implements GroupListener {
   }
 
   /** Commits the events that were consumed from the pipe at the last check, if it is still open. */
-  private void look() {
+  private void commitConsumed() {
     long now = System.nanoTime();
-    if (now - nextLook >= 0) {
+    if (now - nextCheck >= 0) {
       long takenNow = terminal.taken();
       commit(uncommitted.within(taken));
       taken = takenNow;
-      nextLook = now + LOOK.toNanos();
-      tellIdle(now);
+      nextCheck = now + POLL_INTERVAL.toNanos();
+      reportIdle(now);
     }
   }
 
   /** Notes that no partition is assigned, as when a group has more members than partitions. */
-  private void tellIdle(long now) {
+  private void reportIdle(long now) {
     if (!consumer.assignment().isEmpty() || consumer.memberId().isEmpty()) {
       idleSince = now;
-      idleTold = false;
-    } else if (!idleTold && now - idleSince > IDLE.toNanos()) {
-      idleTold = true;
+      idleReported = false;
+    } else if (!idleReported && now - idleSince > IDLE.toNanos()) {
+      idleReported = true;
       note("no partition is assigned to this reader: others have them all, or the topic is gone");
     }
   }
@@ -149,7 +149,7 @@ final class GroupReading implements GroupListener {
 
   @Override
   public void missing(String topic, @Nullable String similar) {
-    idleTold = true;
+    idleReported = true;
     terminal.note(
         "there is no topic "
             + topic

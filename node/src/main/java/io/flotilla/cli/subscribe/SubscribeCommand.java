@@ -131,14 +131,14 @@ public final class SubscribeCommand extends ClusterAction {
     SubscribeOptions options = options();
     String topic = topics.get(0);
     demand(client, topic);
-    try (Interruption interruption = Interruption.heeded();
+    try (Interruption interruption = Interruption.install();
         Subscriber subscriber = client.subscribe(options)) {
       if (printer.terminal().outIsTerminal() && !untilEnd && max == NO_MAX) {
         printer.terminal().note("following \"" + topic + "\"; Ctrl-C ends");
       }
       writer.begin();
       long missed = 0;
-      while (!subscriber.atEnd() && !interruption.came()) {
+      while (!subscriber.atEnd() && !interruption.isSignalled()) {
         for (ReceivedEvent event : subscriber.poll(POLL)) {
           writer.write(event);
         }

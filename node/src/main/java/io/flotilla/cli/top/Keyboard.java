@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Keyboard implements AutoCloseable {
 
-  private static final long LOOK_NANOS = 50_000_000L;
+  private static final long POLL_INTERVAL_NANOS = 50_000_000L;
   private static final File TTY = new File("/dev/tty");
 
   private final Terminal terminal;
@@ -40,7 +40,7 @@ final class Keyboard implements AutoCloseable {
   }
 
   /** Whether single keys can be read. */
-  boolean hears() {
+  boolean canReadKeys() {
     return before != null;
   }
 
@@ -48,12 +48,12 @@ final class Keyboard implements AutoCloseable {
   boolean quitWithin(Duration time) throws IOException {
     long deadline = System.nanoTime() + time.toNanos();
     while (System.nanoTime() - deadline < 0) {
-      while (hears() && terminal.in().available() > 0) {
+      while (canReadKeys() && terminal.in().available() > 0) {
         if (terminal.in().read() == 'q') {
           return true;
         }
       }
-      LockSupport.parkNanos(LOOK_NANOS);
+      LockSupport.parkNanos(POLL_INTERVAL_NANOS);
     }
     return false;
   }
@@ -71,8 +71,8 @@ final class Keyboard implements AutoCloseable {
     command.addAll(List.of(words));
     try {
       Process process = new ProcessBuilder(command).redirectInput(TTY).start();
-      String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      return process.waitFor() == 0 ? said.strip() : null;
+      String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      return process.waitFor() == 0 ? output.strip() : null;
     } catch (IOException notThere) {
       return null;
     } catch (InterruptedException e) {

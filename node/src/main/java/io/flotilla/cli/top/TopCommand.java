@@ -65,11 +65,11 @@ public final class TopCommand extends ClusterAction {
     Printer shown = printer.watching();
     GroupSampler groups = new GroupSampler(GROUPS_AT_ONCE, Integer.MAX_VALUE);
     try (Keyboard keyboard = Keyboard.of(printer.terminal())) {
-      String hint = keyboard.hears() ? "  q quits" : "  Ctrl-C ends";
+      String hint = keyboard.canReadKeys() ? "  q quits" : "  Ctrl-C ends";
       Outage outage = new Outage(printer.terminal());
       long taken = 0;
       while (true) {
-        taken += outage.outlive(() -> show(sample(client.admin(), groups), shown, hint)) ? 1 : 0;
+        taken += outage.tryPoll(() -> show(sample(client.admin(), groups), shown, hint)) ? 1 : 0;
         if (taken == max || keyboard.quitWithin(every)) {
           return ExitCode.DONE;
         }

@@ -69,7 +69,7 @@ record TopSample(
   private static final int ROWS = 10;
 
   /** The maximum number of replicas in a cluster description. */
-  private static final int REPLICAS_TOLD_MAX = 10_000;
+  private static final int REPLICAS_REPORTED_MAX = 10_000;
 
   /**
    * Builds the output from the samples.
@@ -91,7 +91,7 @@ record TopSample(
             .map(topic -> topic(topic, sample))
             .toList(),
         cluster.topicCount(),
-        cluster.replicas().size() >= REPLICAS_TOLD_MAX,
+        cluster.replicas().size() >= REPLICAS_REPORTED_MAX,
         groups.all().stream()
             .sorted(
                 Comparator.comparingLong(GroupSample::lagMs)

@@ -123,7 +123,7 @@ final class TopicAlterCommand extends ClusterAction {
 
   private void confirm(int now, Terminal terminal) throws IOException {
     TypedName sure = TypedName.of("topic", name, "add partitions to", "altered");
-    sure.requireSomebody(terminal);
+    sure.requireTerminal(terminal);
     terminal.note(
         "Topic "
             + name

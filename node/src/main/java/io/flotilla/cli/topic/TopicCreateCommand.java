@@ -104,7 +104,7 @@ final class TopicCreateCommand extends ClusterAction {
     TopicRefusals refusals = new TopicRefusals(results);
     refusals.throwOnly();
     printer.list(results.stream().map(this::answer).toList(), TopicCreateCommand::text);
-    return refusals.tell(printer.terminal(), "create") ? ExitCode.NO : ExitCode.DONE;
+    return refusals.report(printer.terminal(), "create") ? ExitCode.NO : ExitCode.DONE;
   }
 
   private Answer answer(TopicResult result) {

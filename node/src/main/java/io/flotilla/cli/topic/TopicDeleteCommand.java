@@ -81,7 +81,7 @@ final class TopicDeleteCommand extends ClusterAction {
     Terminal terminal = printer.terminal();
     names = names.stream().distinct().toList();
     if (!yes && !dryRun) {
-      sure(names.size()).requireSomebody(terminal);
+      confirmation(names.size()).requireTerminal(terminal);
     }
     Map<String, TopicDescription> known = known(client.admin());
     if (!yes && !dryRun && !known.isEmpty()) {
@@ -94,7 +94,7 @@ final class TopicDeleteCommand extends ClusterAction {
     printer.list(
         results.stream().map(result -> answer(result, known.get(result.name()))).toList(),
         TopicDeleteCommand::text);
-    boolean refused = refusals.tell(terminal, "delete");
+    boolean refused = refusals.report(terminal, "delete");
     return refused ? ExitCode.NO : dryRun ? ExitCode.WOULD_CHANGE : ExitCode.DONE;
   }
 
@@ -143,10 +143,10 @@ final class TopicDeleteCommand extends ClusterAction {
             + " with "
             + Text.count(partitions, "partition")
             + " and all events, for good.");
-    sure(topics.size()).ask(terminal);
+    confirmation(topics.size()).ask(terminal);
   }
 
-  private TypedName sure(int topics) {
+  private TypedName confirmation(int topics) {
     String typed = names.size() == 1 ? names.get(0) : String.valueOf(topics);
     return new TypedName(TopicRefusals.named(names), typed, "delete", "deleted");
   }

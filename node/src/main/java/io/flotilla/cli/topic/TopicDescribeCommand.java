@@ -45,7 +45,7 @@ final class TopicDescribeCommand extends WatchableAction {
   }
 
   @Override
-  protected void look(FlotillaClient client, Printer printer) {
+  protected void queryAndPrint(FlotillaClient client, Printer printer) {
     Admin admin = client.admin();
     TopicDescription topic = admin.describeTopic(name);
     Map<Integer, Long> starts = offsets(admin, StartPosition.earliest(), printer);

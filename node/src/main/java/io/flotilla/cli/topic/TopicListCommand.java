@@ -44,7 +44,7 @@ final class TopicListCommand extends WatchableAction {
   }
 
   @Override
-  protected void look(FlotillaClient client, Printer printer) {
+  protected void queryAndPrint(FlotillaClient client, Printer printer) {
     List<Row> rows =
         client.admin().listTopics(prefix).stream()
             .map(

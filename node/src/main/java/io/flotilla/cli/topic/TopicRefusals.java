@@ -30,7 +30,7 @@ record TopicRefusals(List<TopicResult> results) {
   }
 
   /** Prints each rejected topic and the cause. Returns whether there are any. */
-  boolean tell(Terminal terminal, String verb) {
+  boolean report(Terminal terminal, String verb) {
     boolean any = false;
     for (TopicResult result : results) {
       FlotillaClientException refusal = result.refusal();

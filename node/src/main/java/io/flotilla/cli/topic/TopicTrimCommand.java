@@ -86,7 +86,7 @@ final class TopicTrimCommand extends ClusterAction {
     Terminal terminal = printer.terminal();
     TypedName sure = TypedName.of("topic", name, "trim", "trimmed");
     if (!yes && !dryRun) {
-      sure.requireSomebody(terminal);
+      sure.requireTerminal(terminal);
     }
     List<Row> plan = plan(client.admin());
     long events = plan.stream().mapToLong(Row::events).sum();

@@ -18,7 +18,7 @@ import java.util.Locale;
 final class SearchStream {
 
   private static final Duration TIME_MAX = Duration.ofSeconds(20);
-  private static final long TELL_NANOS = Duration.ofMillis(250).toNanos();
+  private static final long PROGRESS_INTERVAL_NANOS = Duration.ofMillis(250).toNanos();
 
   /**
    * The progress of a search.
@@ -35,7 +35,7 @@ final class SearchStream {
 
   private final EventSearch search;
   private final EventStream stream;
-  private long toldAt = System.nanoTime();
+  private long progressSentAt = System.nanoTime();
 
   SearchStream(FlotillaClient client, EventRequest request, EventStream stream) {
     this.search = new EventSearch(client, request.query(), request.resume(), TIME_MAX);
@@ -45,20 +45,20 @@ final class SearchStream {
   void run() throws IOException {
     EventSearch.End end = search.run(this::send);
     String resume = end == EventSearch.End.DONE ? "" : EventRequest.resumeText(search.positions());
-    tell(end.name().toLowerCase(Locale.ROOT), resume);
+    sendProgress(end.name().toLowerCase(Locale.ROOT), resume);
   }
 
   private void send(List<ReceivedEvent> events) throws IOException {
     if (!events.isEmpty()) {
       stream.send("rows", events.stream().map(EventRow::of).toList());
     }
-    if (System.nanoTime() - toldAt > TELL_NANOS) {
-      toldAt = System.nanoTime();
-      tell("", "");
+    if (System.nanoTime() - progressSentAt > PROGRESS_INTERVAL_NANOS) {
+      progressSentAt = System.nanoTime();
+      sendProgress("", "");
     }
   }
 
-  private void tell(String ended, String resume) throws IOException {
+  private void sendProgress(String ended, String resume) throws IOException {
     SearchProgress now = search.progress();
     Instant reached = now.reached();
     stream.send(

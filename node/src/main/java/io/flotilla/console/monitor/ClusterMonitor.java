@@ -68,10 +68,10 @@ public final class ClusterMonitor implements AutoCloseable {
   private @Nullable RuntimeException problem;
   private long problems;
   private long failedAt;
-  private long lookedAt;
+  private long requestedAt;
   private long sampledAt;
   private long pace;
-  private long hurryTo;
+  private long awaitedNumber;
   private boolean taking;
   private volatile boolean closed;
 
@@ -85,7 +85,7 @@ public final class ClusterMonitor implements AutoCloseable {
     pace = this.interval;
     // Sample on the first request, but not immediately at startup, when the node is busy.
     sampledAt = System.nanoTime() - pace;
-    lookedAt = System.nanoTime() - LINGER.toNanos();
+    requestedAt = System.nanoTime() - LINGER.toNanos();
     scheduleNext();
   }
 
@@ -115,13 +115,13 @@ public final class ClusterMonitor implements AutoCloseable {
   }
 
   /** Waits for a sample that starts after this call, so it includes all earlier changes. */
-  public ClusterSample anew() throws InterruptedException {
+  public ClusterSample freshSample() throws InterruptedException {
     lock.lock();
     try {
       long last = latest == null ? 0 : latest.number();
       // A sample in progress started too early.
       long after = taking ? last + 1 : last;
-      hurryTo = Math.max(hurryTo, after + 1);
+      awaitedNumber = Math.max(awaitedNumber, after + 1);
       return await(after, ANSWER_MAX, problems);
     } finally {
       lock.unlock();
@@ -136,7 +136,7 @@ public final class ClusterMonitor implements AutoCloseable {
       throws InterruptedException {
     lock.lock();
     try {
-      lookedAt = System.nanoTime();
+      requestedAt = System.nanoTime();
       scheduleNext();
       long left = ANSWER_MAX.toNanos();
       while (true) {
@@ -167,8 +167,8 @@ public final class ClusterMonitor implements AutoCloseable {
     try {
       if (!taking) {
         long now = System.nanoTime();
-        boolean watched = now - lookedAt < LINGER.toNanos();
-        boolean urgent = latest != null && latest.number() < hurryTo;
+        boolean watched = now - requestedAt < LINGER.toNanos();
+        boolean urgent = latest != null && latest.number() < awaitedNumber;
         long left = urgent ? 0 : sampledAt + (watched ? pace : IDLE_TIMES * pace) - now;
         cancelNext.run();
         cancelNext = thread.after(Duration.ofNanos(left), this::sample);
@@ -209,7 +209,7 @@ public final class ClusterMonitor implements AutoCloseable {
       } else {
         problems++;
         failedAt = System.nanoTime();
-        hurryTo = 0; // Waiting callers get the failure.
+        awaitedNumber = 0; // Waiting callers get the failure.
       }
       long replicas = sample == null ? 0 : sample.cluster().replicas().size();
       pace = Math.max(interval, TimeUnit.SECONDS.toNanos(replicas) / REPLICAS_PER_SECOND);
@@ -287,7 +287,7 @@ public final class ClusterMonitor implements AutoCloseable {
   }
 
   /** Lists the groups now, to include recent changes. */
-  public void groupsAnew() {
+  public void refreshGroups() {
     groups.list(admin.get());
   }
 

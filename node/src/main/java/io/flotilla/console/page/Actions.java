@@ -82,7 +82,7 @@ public final class Actions {
             .withReplicationFactor(integer(wish, "replicas", 0, REPLICAS_MAX))
             .withSettings(settings(wish.path("settings")));
     var created = admin().createTopic(topic);
-    monitor.anew();
+    monitor.freshSample();
     return done(
         "created topic %s: %d partitions, %d replicas"
             .formatted(created.name(), created.partitionCount(), created.replicationFactor()));
@@ -93,7 +93,7 @@ public final class Actions {
     Set<TopicSettings.Name> reset = EnumSet.noneOf(TopicSettings.Name.class);
     wish.path("reset").forEach(each -> reset.add(setting(each.asText())));
     admin().alterTopic(TopicChange.of(name, settings(wish.path("settings"))).withReset(reset));
-    monitor.anew();
+    monitor.freshSample();
     return done("changed settings of topic " + name);
   }
 
@@ -102,7 +102,7 @@ public final class Actions {
     int partition = integer(wish, "partition", 0, PARTITIONS_MAX);
     int node = integer(wish, "node", 1, Integer.MAX_VALUE);
     boolean leads = admin().moveLeader(topic, partition, node, false).leads();
-    monitor.anew();
+    monitor.freshSample();
     return done(
         leads
             ? "node %d leads %s-%d".formatted(node, topic, partition)
@@ -114,7 +114,7 @@ public final class Actions {
     String name = text(wish, "name");
     confirmed(wish, name);
     admin().deleteTopic(name);
-    monitor.anew();
+    monitor.freshSample();
     return done("deleted topic " + name + ": its name is free");
   }
 
@@ -127,7 +127,7 @@ public final class Actions {
     List<GroupReset> moved =
         admin().resetGroup(group, topic, partitions, position(wish.path("to")), preview);
     if (!preview) {
-      monitor.groupsAnew();
+      monitor.refreshGroups();
     }
     Map<String, Object> answer =
         done((preview ? "would move " : "moved ") + group + " in " + moved.size() + " partitions");
@@ -143,7 +143,7 @@ public final class Actions {
     String group = text(wish, "group");
     confirmed(wish, group);
     admin().deleteGroup(group);
-    monitor.groupsAnew();
+    monitor.refreshGroups();
     return done("deleted group " + group);
   }
 

@@ -74,15 +74,15 @@ record DoctorPage(String result, long atMs, List<Row> checks) {
 
   /** The findings, worst first. */
   static List<Finding> findings(ClusterSample sample, ClusterMonitor monitor) {
-    Collection<GroupSample> looks = monitor.groups().all();
+    Collection<GroupSample> samples = monitor.groups().all();
     return Checks.all(
         new Evidence(
             Collections.singletonMap("node " + sample.cluster().answeredBy(), null),
             Map.of(),
             sample.cluster(),
             null,
-            looks.stream().map(GroupSample::group).toList(),
-            Math.max(0, monitor.groups().listed().size() - looks.size()),
+            samples.stream().map(GroupSample::group).toList(),
+            Math.max(0, monitor.groups().listed().size() - samples.size()),
             monitor.groupsProblem()));
   }
 }

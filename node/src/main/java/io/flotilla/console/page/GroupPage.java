@@ -75,8 +75,8 @@ record GroupPage(
   /** A past value of the group's lag. */
   record Lag(long atMs, long lagMs) {}
 
-  static GroupPage of(GroupSample look, Params params) {
-    GroupDescription group = look.group();
+  static GroupPage of(GroupSample sample, Params params) {
+    GroupDescription group = sample.group();
     Map<String, String> names = new HashMap<>();
     Map<String, Long> lags = new HashMap<>();
     group.members().forEach(each -> names.put(each.memberId(), name(each)));
@@ -101,13 +101,13 @@ record GroupPage(
         String.valueOf(group.generation()),
         group.assignor().name().toLowerCase(Locale.ROOT),
         coordinator == null ? 0 : coordinator,
-        look.atMs(),
-        look.lagEvents(),
-        look.lagMs(),
-        look.consumed(),
-        look.published(),
-        look.fallingBehind(),
-        look.catchUpMs(),
+        sample.atMs(),
+        sample.lagEvents(),
+        sample.lagMs(),
+        sample.consumed(),
+        sample.published(),
+        sample.fallingBehind(),
+        sample.catchUpMs(),
         List.copyOf(topics),
         Paging.of(rows, params),
         group.members().stream().limit(MEMBERS_MAX).map(each -> member(each, lags)).toList(),
@@ -119,7 +119,7 @@ record GroupPage(
                     new Change(
                         String.valueOf(each.generation()), each.time().toEpochMilli(), each.what()))
             .toList(),
-        look.history().points().stream().map(at -> new Lag(at.atMs(), at.lagMs())).toList());
+        sample.history().points().stream().map(at -> new Lag(at.atMs(), at.lagMs())).toList());
   }
 
   /** A short display name: the client id or host, then the instance id or part of the member id. */

@@ -32,15 +32,15 @@ record GroupRow(
         .toList();
   }
 
-  private static GroupRow of(GroupDescription group, @Nullable GroupSample look) {
+  private static GroupRow of(GroupDescription group, @Nullable GroupSample sample) {
     return new GroupRow(
         group.name(),
         group.state().name().toLowerCase(Locale.ROOT),
         group.memberCount(),
-        look == null ? null : look.lagEvents(),
-        look == null ? null : look.lagMs(),
-        look == null ? null : look.consumed(),
-        look == null ? null : look.fallingBehind(),
-        look == null ? null : look.atMs());
+        sample == null ? null : sample.lagEvents(),
+        sample == null ? null : sample.lagMs(),
+        sample == null ? null : sample.consumed(),
+        sample == null ? null : sample.fallingBehind(),
+        sample == null ? null : sample.atMs());
   }
 }

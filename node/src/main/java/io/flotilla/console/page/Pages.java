@@ -149,7 +149,7 @@ public final class Pages {
     String name = params.required("name");
     TopicSample topic = sample.topics().get(name);
     if (topic == null) {
-      topic = monitor.anew().topics().get(name);
+      topic = monitor.freshSample().topics().get(name);
     }
     if (topic == null) {
       throw Refusal.notFound("there is no topic \"" + name + "\"");

@@ -1,7 +1,7 @@
 package io.flotilla.console.page;
 
 import io.flotilla.client.NodeDescription;
-import io.flotilla.client.NodeDescription.Doings;
+import io.flotilla.client.NodeDescription.Activity;
 import io.flotilla.client.NodeDescription.Load;
 import io.flotilla.client.ReplicaDescription;
 import io.flotilla.client.ReplicaDescription.Role;
@@ -41,7 +41,7 @@ record ReplicaSum(
     long leads = replicas.stream().filter(each -> each.role() == Role.LEADER).count();
     long follows = replicas.stream().filter(each -> each.role() == Role.FOLLOWER).count();
     Load load = node.load();
-    Doings doings = load == null ? null : load.doings();
+    Activity activity = load == null ? null : load.activity();
     return new ReplicaSum(
         node.nodeId(),
         leads,
@@ -49,7 +49,7 @@ record ReplicaSum(
         replicas.size() - leads - follows,
         replicas.stream().mapToLong(ReplicaDescription::lagEvents).sum(),
         replicas.stream().mapToLong(ReplicaDescription::term).max().orElse(0),
-        doings == null ? null : doings.elections(),
-        doings == null ? null : doings.leaderships());
+        activity == null ? null : activity.elections(),
+        activity == null ? null : activity.leaderships());
   }
 }

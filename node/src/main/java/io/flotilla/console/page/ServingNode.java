@@ -2,7 +2,7 @@ package io.flotilla.console.page;
 
 import io.flotilla.client.ClusterDescription;
 import io.flotilla.client.NodeDescription;
-import io.flotilla.client.NodeDescription.Doings;
+import io.flotilla.client.NodeDescription.Activity;
 import io.flotilla.client.NodeDescription.Load;
 import io.flotilla.sampler.ClusterSample;
 import java.util.List;
@@ -41,20 +41,20 @@ public record ServingNode(int node, String version, boolean actions, List<Other>
             .filter(each -> each.nodeId() != node)
             .map(each -> other(each, here))
             .toList();
-    List<Other> told = all.subList(0, Math.min(OTHERS_MAX, all.size()));
-    return new ServingNode(node, version, actions, told, all.size() - told.size());
+    List<Other> listed = all.subList(0, Math.min(OTHERS_MAX, all.size()));
+    return new ServingNode(node, version, actions, listed, all.size() - listed.size());
   }
 
   private static Other other(NodeDescription node, String here) {
     Load load = node.load();
-    Doings doings = load == null ? null : load.doings();
+    Activity activity = load == null ? null : load.activity();
     if (!ClusterSample.up(node)) {
       return new Other(node.nodeId(), "", "does not answer");
     }
-    if (doings == null) {
+    if (activity == null) {
       return new Other(node.nodeId(), "", "did not tell where its console is");
     }
-    String at = doings.consoleAddress();
+    String at = activity.consoleAddress();
     if (at.isEmpty()) {
       return new Other(node.nodeId(), "", "has no console");
     }

@@ -53,14 +53,14 @@ final class ConfigFile {
     } catch (JsonProcessingException e) {
       throw new ConfigException(
           path.toString(),
-          List.of("not readable as YAML: " + said(e) + at(e.getLocation().getLineNr())));
+          List.of("not readable as YAML: " + messageOf(e) + at(e.getLocation().getLineNr())));
     } catch (IOException e) {
       throw new ConfigException(path.toString(), List.of("cannot be read: " + e));
     }
   }
 
   /** The parser's error message, without its multi-line excerpt of the file. */
-  private static String said(JsonProcessingException e) {
+  private static String messageOf(JsonProcessingException e) {
     return e.getOriginalMessage()
         .lines()
         .filter(line -> !line.startsWith(" ") && !line.isBlank())

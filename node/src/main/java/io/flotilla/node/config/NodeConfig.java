@@ -124,8 +124,8 @@ public record NodeConfig(
     faults.addAll(disk.validate());
     faults.addAll(http.validate());
     if (http.port() != 0
-        && (meet(http.host(), http.port(), grpc.host(), grpc.port())
-            || meet(http.host(), http.port(), raft.host(), raft.port()))) {
+        && (conflicts(http.host(), http.port(), grpc.host(), grpc.port())
+            || conflicts(http.host(), http.port(), raft.host(), raft.port()))) {
       faults.add("http.port is " + http.port() + ", where this node listens for gRPC or Raft");
     }
     faults.addAll(groups.validate());
@@ -136,7 +136,7 @@ public record NodeConfig(
   }
 
   /** Whether two listen addresses conflict. */
-  private static boolean meet(String host, int port, String otherHost, int otherPort) {
+  private static boolean conflicts(String host, int port, String otherHost, int otherPort) {
     return port == otherPort
         && (host.equals(otherHost) || isEveryAddress(host) || isEveryAddress(otherHost));
   }

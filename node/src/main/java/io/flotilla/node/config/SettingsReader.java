@@ -230,18 +230,18 @@ final class SettingsReader {
                 .formatted(key, Similar.nearest(key, known), file.origin(key)));
       }
     }
-    environment.keySet().stream().map(this::mistaken).flatMap(Optional::stream).forEach(all::add);
+    environment.keySet().stream().map(this::unknownVariableError).flatMap(Optional::stream).forEach(all::add);
     return all;
   }
 
   /** An error for an unknown variable that has a setting's prefix or looks like a typo of one. */
-  private Optional<String> mistaken(String variable) {
+  private Optional<String> unknownVariableError(String variable) {
     List<String> names = known.stream().map(SettingsReader::environmentName).toList();
     boolean section =
         known.stream()
             .map(key -> environmentName(key.substring(0, key.indexOf('.') + 1)))
             .anyMatch(variable::startsWith);
-    boolean meant = section || names.stream().anyMatch(name -> Similar.isSlip(variable, name));
+    boolean meant = section || names.stream().anyMatch(name -> Similar.isTypo(variable, name));
     return names.contains(variable) || !meant
         ? Optional.empty()
         : Optional.of(

@@ -185,7 +185,7 @@ public final class Controller {
     if (!command.hasCreateCoordinators()) {
       return command;
     }
-    int replicas = Math.min(REPLICATION_FACTOR_DEFAULT, roomy(now, 0).size());
+    int replicas = Math.min(REPLICATION_FACTOR_DEFAULT, eligibleNodes(now, 0).size());
     Placement placement = placement(now);
     CreateCoordinators.Builder placed = CreateCoordinators.newBuilder();
     for (CoordinatorPlacement wanted : command.getCreateCoordinators().getCoordinatorsList()) {
@@ -232,7 +232,7 @@ public final class Controller {
    * @param wanted 0 = the default
    */
   private int replicas(MetadataImage now, int wanted) {
-    int roomy = roomy(now, wanted).size();
+    int roomy = eligibleNodes(now, wanted).size();
     int replicas = wanted == 0 ? Math.min(REPLICATION_FACTOR_DEFAULT, roomy) : wanted;
     int replicasMax = Math.min(REPLICATION_FACTOR_MAX, roomy);
     if (replicas < 1 || replicas > replicasMax) {
@@ -250,22 +250,22 @@ public final class Controller {
   }
 
   private Placement placement(MetadataImage now) {
-    List<NodeInfo> silent = new ArrayList<>(roomy(now));
+    List<NodeInfo> silent = new ArrayList<>(eligibleNodes(now));
     List<NodeInfo> alive = silent.stream().filter(node -> nodes.answers(node, now)).toList();
     silent.removeAll(alive);
     return new Placement(now, alive, silent, config);
   }
 
   /** The nodes that may get replicas: not drained, and with free disk space. */
-  private List<NodeInfo> roomy(MetadataImage now) {
+  private List<NodeInfo> eligibleNodes(MetadataImage now) {
     return now.nodes().values().stream()
         .filter(node -> !node.draining() && !disks.isFull(node.nodeId()))
         .toList();
   }
 
   /** The same nodes. Fails if full disks leave too few. */
-  private List<NodeInfo> roomy(MetadataImage now, int replicationFactor) {
-    List<NodeInfo> roomy = roomy(now);
+  private List<NodeInfo> eligibleNodes(MetadataImage now, int replicationFactor) {
+    List<NodeInfo> roomy = eligibleNodes(now);
     int needed =
         replicationFactor == 0
             ? Math.min(REPLICATION_FACTOR_DEFAULT, now.nodes().size())
@@ -315,7 +315,7 @@ public final class Controller {
     if (SettingRules.added(topic, change) == 0) {
       return change;
     }
-    var unused = roomy(now, topic.replicationFactor()); // Throws if too few nodes have space.
+    var unused = eligibleNodes(now, topic.replicationFactor()); // Throws if too few have space.
     boolean own = requireNonNull(now.group(topic, 0)).exclusive();
     Placement placement = placement(now);
     return change.toBuilder()

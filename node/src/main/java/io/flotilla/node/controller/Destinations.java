@@ -126,7 +126,7 @@ record Destinations(
     return isSettled(to) && (isSettled(from) || isSettled(from, state(to.id()).isNew()));
   }
 
-  static String unrelieved(int node) {
+  static String whyDiskStaysFull(int node) {
     return "node "
         + node
         + " uses over "

@@ -86,7 +86,7 @@ final class DiskRoom {
    * The groups whose move would free the node's disk. Those closest in size to the excess are
    * first.
    */
-  List<RaftGroupInfo> relieving(int node, List<RaftGroupInfo> held) {
+  List<RaftGroupInfo> moveCandidates(int node, List<RaftGroupInfo> held) {
     double excess = excess(node);
     return held.stream()
         .filter(group -> excess > 0 && size(group) > 0)

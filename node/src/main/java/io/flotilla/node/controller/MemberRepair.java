@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 public final class MemberRepair implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(MemberRepair.class);
-  private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
   /** A report to the metadata leader is retried after this timeout. */
   private static final Duration ANSWER_MAX = Duration.ofSeconds(60);
@@ -67,10 +67,10 @@ public final class MemberRepair implements AutoCloseable {
   }
 
   public void start() {
-    thread.repeat(LOOK_EVERY, LOOK_EVERY, () -> raft.groups().forEach(this::look));
+    thread.repeat(CHECK_INTERVAL, CHECK_INTERVAL, () -> raft.groups().forEach(this::checkMembers));
   }
 
-  private void look(long group) {
+  private void checkMembers(long group) {
     Replica replica = raft.replica(group);
     if (replica == null || !replica.isLeaderReady()) {
       underWay.remove(group); // Raft aborts the changes that this node began as leader.
@@ -99,7 +99,7 @@ public final class MemberRepair implements AutoCloseable {
     if (index < 0 || !members.equals(raft.members().of(group))) {
       return; // A membership change is still in progress.
     }
-    if (info != null && info.moves() && isNews(now, info, members)) {
+    if (info != null && info.moves() && needsReport(now, info, members)) {
       report(group, members, index);
     } else if (!Set.copyOf(members).equals(Set.copyOf(wanted))) {
       // A founder of the cluster keeps its vote even if it has not registered yet.
@@ -108,7 +108,7 @@ public final class MemberRepair implements AutoCloseable {
           members,
           wanted,
           members.stream()
-              .filter(peer -> info == null ? hasLostItsVote(now, peer) : !wanted.contains(peer))
+              .filter(peer -> info == null ? isNonVoting(now, peer) : !wanted.contains(peer))
               .toList());
     }
   }
@@ -121,7 +121,7 @@ public final class MemberRepair implements AutoCloseable {
         .toList();
   }
 
-  private static boolean hasLostItsVote(MetadataImage now, String peer) {
+  private static boolean isNonVoting(MetadataImage now, String peer) {
     return now.removed().contains(peer) || now.isObserver(NodeIdentity.nodeIdOf(peer));
   }
 
@@ -129,7 +129,7 @@ public final class MemberRepair implements AutoCloseable {
    * Whether the members must be reported: the metadata lists other members, or does not yet show
    * that the move is complete.
    */
-  private static boolean isNews(MetadataImage now, RaftGroupInfo group, List<String> members) {
+  private static boolean needsReport(MetadataImage now, RaftGroupInfo group, List<String> members) {
     Set<String> these = Set.copyOf(members);
     boolean named =
         members.stream()
@@ -184,7 +184,7 @@ public final class MemberRepair implements AutoCloseable {
     } else if (adds
         && members.size() > 1
         && 2 * caughtUp <= members.size() + 1
-        && isSomebodyAwaited(replica, members)) {
+        && isMemberAwaited(replica, members)) {
       // If the new member failed before it serves, there would be no majority.
       LOG.debug("not adding a member: too many members are down group={}", group);
     } else if (adds) {
@@ -195,7 +195,7 @@ public final class MemberRepair implements AutoCloseable {
   }
 
   /** Whether a member is down and may come back, because its node is not being drained. */
-  private boolean isSomebodyAwaited(Replica replica, List<String> members) {
+  private boolean isMemberAwaited(Replica replica, List<String> members) {
     MetadataImage now = image.get();
     return members.stream()
         .filter(peer -> !peer.equals(raft.peerId()) && !replica.isCaughtUp(peer))
@@ -226,7 +226,7 @@ public final class MemberRepair implements AutoCloseable {
         fault -> {
           if (fault == null) {
             LOG.info("Raft membership changed group={} member={}", group, member);
-            thread.execute(() -> look(group)); // More changes may be needed.
+            thread.execute(() -> checkMembers(group)); // More changes may be needed.
           } else {
             // Try another missing member next, since this one may be down.
             failedAt.put(member, System.nanoTime() - started);

@@ -89,7 +89,7 @@ final class MovePlan {
     groups.stream()
         .filter(group -> group.moves() && awaited(group, group.wantedNodes()) == 0)
         .forEach(group -> take(group.nodeIds(), group.wantedNodes()));
-    groups.forEach(this::heal);
+    groups.forEach(this::repair);
     groups.stream().filter(this::isSteady).forEach(this::spread);
     if (!limits.balanceAfter().isZero()) {
       balance();
@@ -120,7 +120,7 @@ final class MovePlan {
     return destinations.state(node);
   }
 
-  private void heal(RaftGroupInfo group) {
+  private void repair(RaftGroupInfo group) {
     List<Integer> placed = group.wantedNodes();
     List<Integer> next = new ArrayList<>(placed);
     Map<Integer, String> stuck = new HashMap<>();
@@ -262,7 +262,7 @@ final class MovePlan {
                     .nodeIds()
                     .forEach(
                         node -> held.computeIfAbsent(node, n -> new ArrayList<>()).add(group)));
-    loads.values().forEach(load -> relieve(load, held.getOrDefault(load.id(), List.of())));
+    loads.values().forEach(load -> freeDisk(load, held.getOrDefault(load.id(), List.of())));
     boolean joins = states.values().stream().anyMatch(NodeState::isNew);
     boolean moved = true;
     while (moved) {
@@ -283,9 +283,9 @@ final class MovePlan {
   }
 
   /** Each plan moves one replica off a node whose disk is too full. */
-  private void relieve(NodeLoad from, List<RaftGroupInfo> held) {
+  private void freeDisk(NodeLoad from, List<RaftGroupInfo> held) {
     List<RaftGroupInfo> groups =
-        disks.relieving(from.id(), held).stream().filter(this::isSteady).toList();
+        disks.moveCandidates(from.id(), held).stream().filter(this::isSteady).toList();
     for (RaftGroupInfo group : groups) {
       NodeLoad to =
           loads.values().stream()
@@ -300,7 +300,7 @@ final class MovePlan {
       }
     }
     if (!groups.isEmpty()) {
-      obstacles.put(groups.get(0).group(), Destinations.unrelieved(from.id()));
+      obstacles.put(groups.get(0).group(), Destinations.whyDiskStaysFull(from.id()));
     }
   }
 

@@ -27,7 +27,7 @@ public final class NodeWatch {
   private final Time time;
   private final Map<String, Seen> seen = new ConcurrentHashMap<>();
   private final Map<Integer, Long> joinedNanos = new ConcurrentHashMap<>();
-  private volatile @Nullable MetadataImage looked;
+  private volatile @Nullable MetadataImage lastImage;
 
   /**
    * @param silence the time since a node last responded to a Hello; null if it has not since
@@ -57,9 +57,9 @@ public final class NodeWatch {
   }
 
   /** Updates each node's history with its current state. */
-  void look(MetadataImage now) {
-    MetadataImage last = looked;
-    looked = now;
+  void update(MetadataImage now) {
+    MetadataImage last = lastImage;
+    lastImage = now;
     for (NodeInfo node : now.nodes().values()) {
       if (last != null && !last.groups().isEmpty() && last.node(node.nodeId()) == null) {
         joinedNanos.put(node.nodeId(), time.nanos());
@@ -78,7 +78,7 @@ public final class NodeWatch {
   void forget() {
     seen.clear();
     joinedNanos.clear();
-    looked = null;
+    lastImage = null;
   }
 
   /**

@@ -62,7 +62,7 @@ final class RaftGroupTraffic {
    *
    * @param groups the existing Raft groups
    */
-  void look(Set<Long> groups) {
+  void sample(Set<Long> groups) {
     double seconds = (time.nanos() - lastNanos) / 1e9;
     if (asked && seconds < Math.min(ASK_EVERY, Math.max(ASK_AGAIN, watched))) {
       return;

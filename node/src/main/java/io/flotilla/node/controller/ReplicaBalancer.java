@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
 public final class ReplicaBalancer implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaBalancer.class);
-  private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
   private static final Duration ANSWER_MAX = Duration.ofSeconds(10);
   private static final int OBSTACLES_MAX = 100;
   private static final int MOVES_MAX = 1_000;
@@ -103,10 +103,10 @@ public final class ReplicaBalancer implements AutoCloseable {
   }
 
   public void start() {
-    thread.repeat(LOOK_EVERY, LOOK_EVERY, this::look);
+    thread.repeat(CHECK_INTERVAL, CHECK_INTERVAL, this::check);
   }
 
-  private void look() {
+  private void check() {
     Replica metadata = raft.replica(RaftGroupIds.METADATA);
     if (metadata == null || !metadata.isLeaderReady()) {
       nodes.forget();
@@ -116,11 +116,11 @@ public final class ReplicaBalancer implements AutoCloseable {
       return;
     }
     MetadataImage now = image.get();
-    nodes.look(now);
+    nodes.update(now);
     new VoterPlan(now, states(now), raft.members().of(RaftGroupIds.METADATA), limits.replaceAfter())
         .next()
         .ifPresent(change -> await(MetadataCommand.newBuilder().setChangeVoters(change)));
-    traffic.look(now.groups().keySet());
+    traffic.sample(now.groups().keySet());
     MovePlan plan = plan(now);
     stuck = obstacles(now, now.groups().values(), plan);
     stuckGroups = plan.obstacles().size();

@@ -311,12 +311,12 @@ final class Coordinator {
     }
     for (Session session : List.copyOf(sessions.values())) {
       if (names.contains(session.group())) {
-        tell(session);
+        notifyMember(session);
       }
     }
   }
 
-  private void tell(Session session) {
+  private void notifyMember(Session session) {
     GroupImage image = groups().get(session.group());
     MemberState member = member(session.group(), session.memberId());
     if (image != null && member != null) {
@@ -344,7 +344,7 @@ final class Coordinator {
       return;
     }
     for (Map.Entry<String, GroupImage> entry : groups().entrySet()) {
-      UpdateTopics news = Subscriptions.news(metadata.get(), entry.getValue());
+      UpdateTopics news = Subscriptions.changes(metadata.get(), entry.getValue());
       boolean none = news.getTopicsCount() == 0 && news.getGoneCount() == 0;
       if (!none && updating.putIfAbsent(entry.getKey(), news) == null) {
         var unused =

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CoordinatorSet implements AutoCloseable {
 
-  private static final Duration LOOK_EVERY = Duration.ofSeconds(5);
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
 
   /** A refresh checks all topics for each consumer group, too costly to run for every new topic. */
   private static final Duration TOPICS_EVERY_MIN = Duration.ofSeconds(1);
@@ -51,7 +51,7 @@ public final class CoordinatorSet implements AutoCloseable {
   private final AtomicBoolean topicsDue = new AtomicBoolean();
 
   /** The image of the last topic refresh, and its time. Confined to the thread. */
-  private MetadataImage looked = MetadataImage.EMPTY;
+  private MetadataImage checkedImage = MetadataImage.EMPTY;
 
   private long topicsNanos = System.nanoTime() - TOPICS_EVERY_MIN.toNanos();
   private RebalanceTimes rebalanceTimes = new RebalanceTimes((duration, unit) -> {});
@@ -77,7 +77,7 @@ public final class CoordinatorSet implements AutoCloseable {
     // Check roles again, for groups that got their leader before Raft had finished starting.
     thread.execute(() -> coordinators.forEach(this::roleChanged));
     repeat(AGREE_EVERY, () -> time.agree(metadata.get().nodes().keySet()));
-    repeat(LOOK_EVERY, () -> coordinators.values().forEach(Coordinator::refreshTopics));
+    repeat(CHECK_INTERVAL, () -> coordinators.values().forEach(Coordinator::refreshTopics));
     repeat(
         retention.compareTo(FORGET_EVERY_MAX) < 0 ? retention : FORGET_EVERY_MAX,
         this::forgetUnused);
@@ -150,7 +150,7 @@ public final class CoordinatorSet implements AutoCloseable {
           Coordinator coordinator = coordinators.get(group);
           if (coordinator != null) {
             coordinator.changed(names);
-            rebalanceTimes.look(coordinator, names);
+            rebalanceTimes.update(coordinator, names);
           }
         });
   }
@@ -166,20 +166,20 @@ public final class CoordinatorSet implements AutoCloseable {
   /** Called when the metadata has changed, since topics may have been created or deleted. */
   public void metadataChanged() {
     if (topicsDue.compareAndSet(false, true)) {
-      thread.execute(this::lookAtTopics);
+      thread.execute(this::checkTopics);
     }
   }
 
-  private void lookAtTopics() {
+  private void checkTopics() {
     long waitMs = (topicsNanos + TOPICS_EVERY_MIN.toNanos() - System.nanoTime()) / 1_000_000;
     if (waitMs > 0) {
-      after(waitMs, this::lookAtTopics);
+      after(waitMs, this::checkTopics);
       return;
     }
     topicsDue.set(false);
     MetadataImage now = metadata.get();
-    if (!now.sharesTopics(looked)) {
-      looked = now;
+    if (!now.sharesTopics(checkedImage)) {
+      checkedImage = now;
       topicsNanos = System.nanoTime();
       coordinators.values().forEach(Coordinator::refreshTopics);
     }

@@ -21,7 +21,7 @@ final class RebalanceTimes {
   }
 
   /** Updates the measurements of the consumer groups that changed. */
-  void look(Coordinator coordinator, Collection<String> names) {
+  void update(Coordinator coordinator, Collection<String> names) {
     for (String name : names) {
       GroupImage image = coordinator.groups().get(name);
       if (coordinator.leads() && image != null && image.isRebalancing()) {

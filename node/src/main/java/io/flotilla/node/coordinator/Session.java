@@ -14,7 +14,7 @@ final class Session {
   private final MemberLink link;
   private String memberId = "";
   private String instanceId = "";
-  private @Nullable SessionAssignment told;
+  private @Nullable SessionAssignment lastSent;
   private boolean over;
   private boolean leaves;
 
@@ -65,8 +65,8 @@ final class Session {
 
   /** Sends the assignment to the member, if it has changed. */
   void assign(SessionAssignment assignment) {
-    if (told == null || !told.getPartitionsList().equals(assignment.getPartitionsList())) {
-      told = assignment;
+    if (lastSent == null || !lastSent.getPartitionsList().equals(assignment.getPartitionsList())) {
+      lastSent = assignment;
       link.send(OpenSessionResponse.newBuilder().setAssignment(assignment).build());
     }
   }

@@ -66,7 +66,7 @@ final class Subscriptions {
   }
 
   /** The new, changed and deleted topics of a consumer group; empty if the group is up to date. */
-  static UpdateTopics news(MetadataImage image, GroupImage group) {
+  static UpdateTopics changes(MetadataImage image, GroupImage group) {
     TreeSet<String> wanted = new TreeSet<>();
     group.members().values().forEach(member -> wanted.addAll(member.getTopicsList()));
     Map<Integer, GroupTopic> known = new HashMap<>();

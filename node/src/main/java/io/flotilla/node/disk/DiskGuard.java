@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 public final class DiskGuard implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(DiskGuard.class);
-  private static final Duration LOOK_EVERY = Duration.ofMillis(250);
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
   private static final String RESERVE = "disk-reserve";
 
   private final DiskConfig config;
@@ -49,7 +49,7 @@ public final class DiskGuard implements AutoCloseable {
       this.folders = Stream.concat(Stream.of(dir), parts.stream().map(dir::resolve)).toList();
       this.reserve = new ReserveFile(dir.resolve(RESERVE));
       this.status = tightest(DiskLevel.NORMAL);
-      said(DiskLevel.NORMAL);
+      logLevelChange(DiskLevel.NORMAL);
       releaseIfNeeded();
     } catch (IOException e) {
       throw new UncheckedIOException("cannot ask how much is free in " + dir, e);
@@ -58,18 +58,18 @@ public final class DiskGuard implements AutoCloseable {
 
   /** Starts polling. */
   public void start() {
-    thread.repeat(Duration.ZERO, LOOK_EVERY, this::look);
+    thread.repeat(Duration.ZERO, CHECK_INTERVAL, this::check);
   }
 
   public DiskStatus status() {
     return status;
   }
 
-  private void look() {
+  private void check() {
     try {
       DiskLevel before = status.state();
       status = tightest(before);
-      said(before);
+      logLevelChange(before);
       releaseIfNeeded();
       if (status.state() == DiskLevel.NORMAL) {
         reserve.grow(config.reserve(status.totalBytes()));
@@ -105,7 +105,7 @@ public final class DiskGuard implements AutoCloseable {
     return disk.freeBytes() - disk.refuseBelow();
   }
 
-  private void said(DiskLevel before) {
+  private void logLevelChange(DiskLevel before) {
     if (status.state() == before) {
       return;
     }

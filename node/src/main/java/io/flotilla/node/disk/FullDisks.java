@@ -33,7 +33,7 @@ public final class FullDisks {
   }
 
   /** Records another node's disk status. Null means that it has not reported for a while. */
-  public synchronized void told(int node, @Nullable DiskStatus status) { // serialises updates
+  public synchronized void update(int node, @Nullable DiskStatus status) { // serialises updates
     Map<Integer, DiskStatus> next = new TreeMap<>(others);
     next.remove(node);
     if (status != null && status.state() == DiskLevel.FULL) {

@@ -116,7 +116,7 @@ public final class RequestMeters {
     private final Map<String, LongAdder> ends = new ConcurrentHashMap<>();
     private final LongAdder open = new LongAdder();
     private volatile @Nullable Latency latency;
-    private boolean told; // guarded by this
+    private boolean registered; // guarded by this
 
     private Rpc(String name) {
       this.name = name;
@@ -148,9 +148,9 @@ public final class RequestMeters {
     }
 
     public void opened() {
-      synchronized (this) { // guards told
-        if (!told) {
-          told = true;
+      synchronized (this) { // guards registered
+        if (!registered) {
+          registered = true;
           meters.gauge(STREAMS, open::sum, name);
         }
       }

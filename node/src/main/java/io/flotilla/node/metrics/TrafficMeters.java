@@ -120,7 +120,7 @@ public final class TrafficMeters {
   }
 
   /** An instance that counts, but is not exported. */
-  public static TrafficMeters untold() {
+  public static TrafficMeters unexported() {
     return new TrafficMeters(new NodeMeters(), 0, Time.SYSTEM);
   }
 
@@ -157,21 +157,21 @@ public final class TrafficMeters {
     Map<Integer, TopicTraffic.Sum> sums = new HashMap<>();
     topics.forEach((topic, traffic) -> sums.put(topic, traffic.sum()));
     rank(sums);
-    Map<String, TopicTraffic.Sum> told = new HashMap<>();
+    Map<String, TopicTraffic.Sum> reported = new HashMap<>();
     sums.forEach(
         (topic, sum) -> {
           String name = nameOf.apply(topic);
           if (name != null && shown.contains(topic)) {
-            told.put(name, sum);
+            reported.put(name, sum);
           } else {
             addToOthers(topic, sum);
           }
         });
-    told.put(OTHER, others);
+    reported.put(OTHER, others);
     series.forEach(
         (one, number) -> {
           Map<String, Double> values = new HashMap<>();
-          told.forEach((name, sum) -> values.put(name, (double) number.applyAsLong(sum)));
+          reported.forEach((name, sum) -> values.put(name, (double) number.applyAsLong(sum)));
           one.set(values);
         });
   }

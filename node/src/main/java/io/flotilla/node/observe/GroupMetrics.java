@@ -57,7 +57,7 @@ final class GroupMetrics {
       List.of(LAG_EVENTS, LAG_SECONDS, MEMBERS, REBALANCES, REBALANCE_TIME);
 
   private final int groupsMax;
-  private final LagSampler look;
+  private final LagSampler sampler;
   private final Supplier<Collection<GroupImage>> groups;
   private final Time time;
   private final SeriesByLabel lagEvents;
@@ -72,11 +72,11 @@ final class GroupMetrics {
   GroupMetrics(
       NodeMeters meters,
       int groupsMax,
-      LagSampler look,
+      LagSampler sampler,
       Supplier<Collection<GroupImage>> groups,
       Time time) {
     this.groupsMax = groupsMax;
-    this.look = look;
+    this.sampler = sampler;
     this.groups = groups;
     this.time = time;
     lagEvents = meters.series(LAG_EVENTS);
@@ -87,13 +87,13 @@ final class GroupMetrics {
   }
 
   private void refresh() {
-    tellLag(look.lags());
-    tellMembers(groups.get());
+    reportLag(sampler.lags());
+    reportMembers(groups.get());
   }
 
-  private void tellLag(Map<String, LagSampler.Lag> lags) {
+  private void reportLag(Map<String, LagSampler.Lag> lags) {
     long now = time.unixMs();
-    Map<String, LagSampler.Lag> told = new HashMap<>();
+    Map<String, LagSampler.Lag> reported = new HashMap<>();
     Comparator<Map.Entry<String, LagSampler.Lag>> worst =
         Comparator.<Map.Entry<String, LagSampler.Lag>>comparingDouble(
                 one -> one.getValue().seconds(now))
@@ -103,13 +103,13 @@ final class GroupMetrics {
         .sorted(worst.thenComparing(Map.Entry.comparingByKey()))
         .forEach(
             one ->
-                told.merge(
-                    told.size() < groupsMax ? one.getKey() : TrafficMeters.OTHER,
+                reported.merge(
+                    reported.size() < groupsMax ? one.getKey() : TrafficMeters.OTHER,
                     one.getValue(),
                     LagSampler.Lag::plus));
     Map<String, Double> events = new HashMap<>();
     Map<String, Double> seconds = new HashMap<>();
-    told.forEach(
+    reported.forEach(
         (group, lag) -> {
           events.put(group, (double) lag.events());
           seconds.put(group, lag.seconds(now));
@@ -118,7 +118,7 @@ final class GroupMetrics {
     lagSeconds.set(seconds);
   }
 
-  private void tellMembers(Collection<GroupImage> images) {
+  private void reportMembers(Collection<GroupImage> images) {
     Map<String, Double> count = new HashMap<>();
     Map<String, Double> generations = new HashMap<>();
     Comparator<GroupImage> most = Comparator.comparingInt(image -> image.members().size());

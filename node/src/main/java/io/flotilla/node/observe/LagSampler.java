@@ -58,27 +58,27 @@ final class LagSampler {
   private final Time time;
   private Map<Key, Oldest> oldest = new HashMap<>();
   private Map<String, Lag> lags = Map.of();
-  private long nextLook;
+  private long nextSample;
   private int reads;
 
   LagSampler(Supplier<Collection<Partition>> partitions, Time time) {
     this.partitions = partitions;
     this.time = time;
-    this.nextLook = time.nanos();
+    this.nextSample = time.nanos();
   }
 
   /** The lag of each consumer group. */
   Map<String, Lag> lags() {
     long begin = time.nanos();
-    if (begin - nextLook >= 0) {
-      look();
+    if (begin - nextSample >= 0) {
+      sample();
       long end = time.nanos();
-      nextLook = end + Math.max(REST_NANOS_MIN, REST_TIMES * (end - begin));
+      nextSample = end + Math.max(REST_NANOS_MIN, REST_TIMES * (end - begin));
     }
     return lags;
   }
 
-  private void look() {
+  private void sample() {
     Map<String, Lag> sums = new HashMap<>();
     Map<Key, Oldest> known = new HashMap<>();
     reads = 0;

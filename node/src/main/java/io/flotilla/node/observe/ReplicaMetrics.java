@@ -85,9 +85,9 @@ final class ReplicaMetrics {
   private ReplicaMetrics() {}
 
   static void register(NodeMeters meters, MetricSources of) {
-    ReplicaSampler look = new ReplicaSampler(of, Time.SYSTEM);
+    ReplicaSampler sampler = new ReplicaSampler(of, Time.SYSTEM);
     Supplier<ReplicaSampler.Numbers> now =
-        Suppliers.memoizeWithExpiration(look::numbers, 1, TimeUnit.SECONDS);
+        Suppliers.memoizeWithExpiration(sampler::numbers, 1, TimeUnit.SECONDS);
     meters.gauge(REPLICAS, () -> now.get().replicas());
     meters.gauge(LEADING, () -> now.get().leading());
     meters.gauge(DAMAGED, () -> now.get().damaged());

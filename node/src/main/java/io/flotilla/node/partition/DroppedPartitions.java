@@ -54,7 +54,7 @@ final class DroppedPartitions {
   }
 
   /** Checks all partitions that have rows, and drops those that were deleted. */
-  void look(MetadataImage image) {
+  void dropDeleted(MetadataImage image) {
     CarriedPartitions.all(store)
         .forEach(
             (group, partitions) -> {

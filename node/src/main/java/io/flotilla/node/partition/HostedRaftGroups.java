@@ -42,7 +42,7 @@ final class HostedRaftGroups {
     }
     if (raft.replica(group.group()) != null) {
       raft.copies().reopen(group.group()); // Does nothing if it is open.
-      if (!founder || !raft.isStillborn(group.group())) {
+      if (!founder || !raft.hasNoConfiguration(group.group())) {
         return;
       }
     }
@@ -115,7 +115,7 @@ final class HostedRaftGroups {
     RaftGroupStatus.Role role = replica.status().role();
     return role == RaftGroupStatus.Role.CLOSED
         || role == RaftGroupStatus.Role.JOINING
-        || missedItsRemoval(group, replica);
+        || missedOwnRemoval(group, replica);
   }
 
   /**
@@ -123,7 +123,7 @@ final class HostedRaftGroups {
    * has completed. With such a log, Ratis waits for a leader forever. The replica never starts an
    * election, so no peer makes it close.
    */
-  private boolean missedItsRemoval(RaftGroupInfo group, Replica replica) {
+  private boolean missedOwnRemoval(RaftGroupInfo group, Replica replica) {
     CopyState copy = replica.copy();
     return copy != null && !copy.members().contains(peerId) && copy.index() < group.membersIndex();
   }

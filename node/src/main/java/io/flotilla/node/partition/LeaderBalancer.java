@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 public final class LeaderBalancer implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaderBalancer.class);
-  private static final Duration LOOK_EVERY = Duration.ofMillis(500);
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
 
   /**
    * A group with so few entries has served no client, so its preferred leader takes over without a
@@ -35,7 +35,7 @@ public final class LeaderBalancer implements AutoCloseable {
    */
   private static final long YOUNG_ENTRIES = 3;
 
-  private static final int TRANSFERS_A_LOOK_MAX = 8;
+  private static final int TRANSFERS_PER_CHECK_MAX = 8;
 
   private final String peerId;
   private final PartitionSet partitions;
@@ -66,10 +66,10 @@ public final class LeaderBalancer implements AutoCloseable {
   }
 
   public void start() {
-    thread.repeat(LOOK_EVERY, LOOK_EVERY, this::look);
+    thread.repeat(CHECK_INTERVAL, CHECK_INTERVAL, this::checkLeaders);
   }
 
-  private void look() {
+  private void checkLeaders() {
     int transfers = 0;
     List<Replica> replicas = partitions.groups();
     Set<Long> here = replicas.stream().map(Replica::group).collect(Collectors.toSet());
@@ -95,7 +95,7 @@ public final class LeaderBalancer implements AutoCloseable {
       boolean held = time.nanos() - since >= hold.toNanos();
       long term = replica.status().term();
       boolean wanted = group.leaderWanted() && requested.isNew(replica.group(), preferred, term);
-      if ((young || held || wanted) && transfers++ < TRANSFERS_A_LOOK_MAX) {
+      if ((young || held || wanted) && transfers++ < TRANSFERS_PER_CHECK_MAX) {
         // Restart the delay, so that a rejected transfer is not retried immediately.
         fitSince.put(replica.group(), time.nanos());
         requested.add(replica.group(), preferred, term);

@@ -298,7 +298,7 @@ public final class Partition {
   }
 
   /** Whether a read has found corrupt data since the last call. */
-  public boolean takeSuspicion() {
+  public boolean takeCorruptionFlag() {
     return suspect.getAndSet(false);
   }
 

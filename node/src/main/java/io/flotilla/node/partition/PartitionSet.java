@@ -76,7 +76,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
           "flotilla-reconcile", "could not reconcile local partitions with the metadata; retrying");
   private volatile boolean closed;
   private FullDisks disks = FullDisks.NONE;
-  private TrafficMeters traffic = TrafficMeters.untold();
+  private TrafficMeters traffic = TrafficMeters.unexported();
 
   public PartitionSet(
       RaftHost raft,
@@ -238,7 +238,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     reconcile();
     MetadataImage image = before;
     if (!closed && image.revision() > 0) {
-      dropped.look(image);
+      dropped.dropDeleted(image);
     }
   }
 

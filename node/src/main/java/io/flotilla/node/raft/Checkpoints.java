@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 final class Checkpoints implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Checkpoints.class);
-  private static final Duration LOOK_EVERY = Duration.ofMillis(500);
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
 
   /** New entries needed to try a purge. Only whole files are deleted, so most tries are free. */
   private static final long PURGE_GAP = 1;
@@ -42,10 +42,10 @@ final class Checkpoints implements AutoCloseable {
   }
 
   void start() {
-    thread.repeat(LOOK_EVERY, LOOK_EVERY, this::look);
+    thread.repeat(CHECK_INTERVAL, CHECK_INTERVAL, this::runIfDue);
   }
 
-  private void look() {
+  private void runIfDue() {
     long bytes = store.bytesSinceFlush();
     long waited = System.nanoTime() - lastNanos;
     boolean due = waited >= config.checkpointInterval().toNanos();

@@ -22,7 +22,7 @@ final class Proposal implements Message {
   private static final long SETTLE_MS_MAX = 1_000;
 
   private final org.apache.ratis.thirdparty.com.google.protobuf.ByteString command;
-  private final CompletableFuture<ByteString> fate = new CompletableFuture<>();
+  private final CompletableFuture<ByteString> outcome = new CompletableFuture<>();
   private volatile boolean appended;
 
   Proposal(ByteString command) {
@@ -40,13 +40,13 @@ final class Proposal implements Message {
   }
 
   /** Called when this replica has applied the entry, under any leader. */
-  void applied(ByteString outcome) {
-    fate.complete(outcome);
+  void applied(ByteString result) {
+    outcome.complete(result);
   }
 
   /** Called when the entry will never be applied, or this replica cannot learn its outcome. */
   void failed(ProposalException.Kind kind, String message, @Nullable Throwable cause) {
-    fate.completeExceptionally(new ProposalException(kind, message, cause));
+    outcome.completeExceptionally(new ProposalException(kind, message, cause));
   }
 
   /** Handles Ratis' response: a reply after the command was applied, or an error. */
@@ -76,7 +76,7 @@ final class Proposal implements Message {
   }
 
   /** Completes with the outcome, or fails with a {@link ProposalException}. */
-  CompletableFuture<ByteString> fate() {
-    return fate;
+  CompletableFuture<ByteString> outcome() {
+    return outcome;
   }
 }

@@ -3,7 +3,7 @@ package io.flotilla.node.raft;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.raft.group.RaftGroupUuids;
 import io.flotilla.node.raft.group.RebuildSource;
-import io.flotilla.node.raft.ratis.ClosedGroupInterceptor;
+import io.flotilla.node.raft.ratis.ClosedRaftGroupInterceptor;
 import io.flotilla.node.raft.ratis.LogCacheEviction;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -33,7 +33,7 @@ final class RaftGroupLifecycle implements RebuildSwitch.Divisions {
   private final Supplier<RaftServer> server;
   private final ClientId clientId;
   private final RaftGroupUuids ids;
-  private final ClosedGroupInterceptor closedGroups;
+  private final ClosedRaftGroupInterceptor closedGroups;
   private final LongFunction<@Nullable Replica> replicas;
 
   /**
@@ -43,7 +43,7 @@ final class RaftGroupLifecycle implements RebuildSwitch.Divisions {
       Supplier<RaftServer> server,
       ClientId clientId,
       RaftGroupUuids ids,
-      ClosedGroupInterceptor closedGroups,
+      ClosedRaftGroupInterceptor closedGroups,
       LongFunction<@Nullable Replica> replicas) {
     this.server = server;
     this.clientId = clientId;

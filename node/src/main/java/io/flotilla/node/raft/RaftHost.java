@@ -16,7 +16,7 @@ import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftGroupUuids;
 import io.flotilla.node.raft.group.RaftListener;
 import io.flotilla.node.raft.group.RebuildSource;
-import io.flotilla.node.raft.ratis.ClosedGroupInterceptor;
+import io.flotilla.node.raft.ratis.ClosedRaftGroupInterceptor;
 import io.flotilla.node.raft.ratis.RaftTls;
 import io.flotilla.node.raft.ratis.RatisSettings;
 import io.flotilla.node.raft.ratis.ReplacedRatisClasses;
@@ -73,7 +73,7 @@ public final class RaftHost implements AutoCloseable {
   private final Quarantine quarantine;
   private final ReplicaCopies copies;
   private final LeaderWatch leaderWatch;
-  private final ClosedGroupInterceptor closedGroups = new ClosedGroupInterceptor();
+  private final ClosedRaftGroupInterceptor closedGroups = new ClosedRaftGroupInterceptor();
   private final RaftGroupUuids ids = new RaftGroupUuids();
   private final RaftGroupLifecycle lifecycle;
   private final RaftTls tls;
@@ -227,7 +227,7 @@ public final class RaftHost implements AutoCloseable {
     if (removals.isInterrupted(group)) {
       copies.giveUp(group);
     }
-    if (isStillborn(group)) {
+    if (hasNoConfiguration(group)) {
       synchronized (rebuildSwitch) { // prevents closing the group twice
         lifecycle.close(group);
         lifecycle.add(raftGroup, false);
@@ -279,7 +279,7 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /** Whether the local replica was stopped with an empty log, and so has no configuration. */
-  public boolean isStillborn(long group) {
+  public boolean hasNoConfiguration(long group) {
     try {
       RaftServer.Division division = server.getDivision(ids.of(group));
       return replicas.containsKey(group)

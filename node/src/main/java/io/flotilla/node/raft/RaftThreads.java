@@ -19,7 +19,7 @@ final class RaftThreads extends ThreadGroup {
 
   @Override
   public void uncaughtException(Thread thread, Throwable fault) {
-    if (metClosedLog(fault)) {
+    if (isClosedLogError(fault)) {
       LOG.debug("thread {} stopped because its Raft log is closed", thread.getName(), fault);
     } else {
       super.uncaughtException(thread, fault);
@@ -29,7 +29,7 @@ final class RaftThreads extends ThreadGroup {
   /**
    * Whether the error comes from a closed log. A log that was never opened has a different cause.
    */
-  private static boolean metClosedLog(Throwable fault) {
+  private static boolean isClosedLogError(Throwable fault) {
     return fault instanceof IllegalStateException
         && fault.getCause() != null
         && fault.getCause().getClass().getEnclosingClass() == OpenCloseState.class;

@@ -40,7 +40,7 @@ final class Rebuild implements RebuildSource.Sink {
   private Applied at = Applied.NONE;
   private RaftGroupTotals totals = RaftGroupTotals.NONE;
   private boolean ended;
-  private long toldNanos = started;
+  private long loggedNanos = started;
 
   /**
    * @param minIndex the copied rows must include the effects of this entry
@@ -133,8 +133,8 @@ final class Rebuild implements RebuildSource.Sink {
     }
     staging.add(table, chunk.partition(), chunk.block());
     totals = totals.plus(chunk);
-    if (System.nanoTime() - toldNanos >= PROGRESS_NANOS) {
-      toldNanos = System.nanoTime();
+    if (System.nanoTime() - loggedNanos >= PROGRESS_NANOS) {
+      loggedNanos = System.nanoTime();
       LOG.info("rebuild progress {}", progress());
     }
   }

@@ -89,7 +89,7 @@ public final class Replica {
     var unused =
         submit(proposal, RaftClientRequest.writeRequestType())
             .whenComplete((reply, fault) -> proposal.settle(fault));
-    return proposal.fate();
+    return proposal.outcome();
   }
 
   /**

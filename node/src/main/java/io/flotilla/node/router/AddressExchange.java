@@ -56,13 +56,13 @@ public final class AddressExchange implements AutoCloseable {
   private final long process = ThreadLocalRandom.current().nextLong();
   private final NodeProcesses processes = new NodeProcesses(Time.SYSTEM);
   private final Set<Integer> silent = ConcurrentHashMap.newKeySet();
-  private final AtomicBoolean twinTold = new AtomicBoolean();
-  private final AtomicBoolean strangerTold = new AtomicBoolean();
+  private final AtomicBoolean duplicateLogged = new AtomicBoolean();
+  private final AtomicBoolean otherClusterLogged = new AtomicBoolean();
 
   /** The nodes that report another process with this node's id. */
-  private final Set<Integer> twinTellers = ConcurrentHashMap.newKeySet();
+  private final Set<Integer> duplicateReporters = ConcurrentHashMap.newKeySet();
 
-  private volatile long twinSince;
+  private volatile long duplicateSince;
 
   private final TaskThread thread =
       new TaskThread(
@@ -76,7 +76,7 @@ public final class AddressExchange implements AutoCloseable {
   public AddressExchange(
       Supplier<NodeIdentity> identity,
       AddressBook addresses,
-      MetadataGroup metadata,
+      MetadataRaftGroup metadata,
       PeerChannels channels,
       TopicConfig topics,
       Recovery recovery,
@@ -141,7 +141,7 @@ public final class AddressExchange implements AutoCloseable {
     if (self.founder()
         && !hello.getClusterId().isEmpty()
         && !hello.getClusterId().equals(self.clusterId())
-        && strangerTold.compareAndSet(false, true)) {
+        && otherClusterLogged.compareAndSet(false, true)) {
       LOG.warn(
           "node {} of another cluster, {}, expects one of its nodes at this address. If this node"
               + " was in that cluster and lost its disk: stop it, empty its data folder, and"
@@ -158,8 +158,8 @@ public final class AddressExchange implements AutoCloseable {
       if (taken != null) {
         answer.setIdTakenAt(taken);
       } else if (member) {
-        heard(hello.getNodeId(), hello.getIncarnation(), hello.getAddress(), addresses);
-        retention.heard(hello.getNodeId(), hello.getRetention());
+        onReport(hello.getNodeId(), hello.getIncarnation(), hello.getAddress(), addresses);
+        retention.onReport(hello.getNodeId(), hello.getRetention());
       }
     }
     return answer;
@@ -202,14 +202,14 @@ public final class AddressExchange implements AutoCloseable {
   }
 
   /** Records the identity and address that a node reported. */
-  private static void heard(
+  private static void onReport(
       int nodeId, String incarnation, NodeAddress address, AddressBook addresses) {
     addresses.put(nodeId + "." + incarnation, address(nodeId, address));
   }
 
   /** Records the identity and address from a node's response. */
-  public static void heard(HelloResponse answer, AddressBook addresses) {
-    heard(answer.getNodeId(), answer.getIncarnation(), answer.getAddress(), addresses);
+  public static void onReport(HelloResponse answer, AddressBook addresses) {
+    onReport(answer.getNodeId(), answer.getIncarnation(), answer.getAddress(), addresses);
   }
 
   private static NodeAddress address(ClusterNode node) {
@@ -240,7 +240,7 @@ public final class AddressExchange implements AutoCloseable {
       addresses.suggest(node.peerId(), configured == null ? address(node) : configured);
     }
     images.listen(this::registered);
-    thread.repeat(Duration.ZERO, EVERY, this::greetAll);
+    thread.repeat(Duration.ZERO, EVERY, this::sendHelloToAll);
   }
 
   private boolean isRemoved(String peerId) {
@@ -254,15 +254,15 @@ public final class AddressExchange implements AutoCloseable {
     now.removed().forEach(addresses::forget);
   }
 
-  private void greetAll() {
+  private void sendHelloToAll() {
     HelloRequest hello =
         hello(identity.get(), addresses).toBuilder().setRetention(retention.own()).build();
     addresses.nodes().stream()
         .filter(id -> id != hello.getNodeId())
-        .forEach(id -> greet(id, hello));
+        .forEach(id -> sendHello(id, hello));
   }
 
-  private void greet(int nodeId, HelloRequest hello) {
+  private void sendHello(int nodeId, HelloRequest hello) {
     ClusterNode known = Objects.requireNonNull(addresses.of(nodeId));
     Set<ClusterNode> places = new LinkedHashSet<>(Set.of(known));
     if (!silent.add(nodeId)) { // The previous attempt failed, too.
@@ -272,10 +272,10 @@ public final class AddressExchange implements AutoCloseable {
           .filter(Objects::nonNull)
           .forEach(places::add);
     }
-    places.forEach(node -> greet(node, hello));
+    places.forEach(node -> sendHello(node, hello));
   }
 
-  private void greet(ClusterNode node, HelloRequest hello) {
+  private void sendHello(ClusterNode node, HelloRequest hello) {
     Futures.addCallback(
         PeerServiceGrpc.newFutureStub(channels.to(node.host(), node.grpcPort()))
             .withDeadlineAfter(ANSWER_MS_MAX, TimeUnit.MILLISECONDS)
@@ -286,11 +286,11 @@ public final class AddressExchange implements AutoCloseable {
             if (answer != null
                 && answer.getNodeId() == node.id()
                 && answer.getClusterId().equals(hello.getClusterId())) {
-              heard(answer, addresses);
-              reports.heard(answer);
+              onReport(answer, addresses);
+              reports.onReport(answer);
               silent.remove(node.id());
-              watchForTwin(node.id(), answer);
-              recovery.heard(answer.getMetadataRecoveries());
+              checkDuplicateId(node.id(), answer);
+              recovery.onReport(answer.getMetadataRecoveries());
               if (answer.getObserver()) {
                 observer.wake();
               }
@@ -313,14 +313,14 @@ public final class AddressExchange implements AutoCloseable {
    * it logs, because after a quick restart at a new address, other nodes remember the old process
    * for a few seconds.
    */
-  private void watchForTwin(int nodeId, HelloResponse answer) {
+  private void checkDuplicateId(int nodeId, HelloResponse answer) {
     long now = System.nanoTime();
     if (!answer.hasIdTakenAt()) {
-      twinTellers.remove(nodeId);
-    } else if (twinTellers.add(nodeId) && twinTellers.size() == 1) {
-      twinSince = now;
-    } else if (now - twinSince > 2 * NodeProcesses.SILENT_MAX.toNanos()
-        && twinTold.compareAndSet(false, true)) {
+      duplicateReporters.remove(nodeId);
+    } else if (duplicateReporters.add(nodeId) && duplicateReporters.size() == 1) {
+      duplicateSince = now;
+    } else if (now - duplicateSince > 2 * NodeProcesses.SILENT_MAX.toNanos()
+        && duplicateLogged.compareAndSet(false, true)) {
       LOG.error(
           "another process has this node's id, at {}:{}: stop one of the two, and give each node"
               + " its own id and its own data folder",

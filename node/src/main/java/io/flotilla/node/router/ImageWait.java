@@ -23,14 +23,14 @@ public final class ImageWait {
   /** Completes with true once the image meets the condition, or with false on a timeout. */
   public CompletableFuture<Boolean> until(Predicate<MetadataImage> shows, Duration atMost) {
     CompletableFuture<Boolean> seen = new CompletableFuture<>();
-    Runnable look =
+    Runnable check =
         () -> {
           if (!seen.isDone() && shows.test(images.get())) {
             seen.complete(true);
           }
         };
-    Runnable unregister = images.listen(() -> executor.execute(look));
-    look.run();
+    Runnable unregister = images.listen(() -> executor.execute(check));
+    check.run();
     return seen.completeOnTimeout(false, Math.max(1, atMost.toMillis()), TimeUnit.MILLISECONDS)
         .whenComplete((found, thrown) -> unregister.run());
   }

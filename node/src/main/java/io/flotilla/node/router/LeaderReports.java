@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 public final class LeaderReports implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaderReports.class);
-  private static final Duration LOOK_EVERY = Duration.ofSeconds(2);
+  private static final Duration REPORT_INTERVAL = Duration.ofSeconds(2);
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private final Router router;
@@ -37,7 +37,7 @@ public final class LeaderReports implements AutoCloseable {
   }
 
   public void start() {
-    thread.repeat(Duration.ZERO, LOOK_EVERY, this::report);
+    thread.repeat(Duration.ZERO, REPORT_INTERVAL, this::report);
   }
 
   /** Schedules a report after a Raft role has changed. Does not block. */
@@ -77,9 +77,9 @@ public final class LeaderReports implements AutoCloseable {
         continue;
       }
       RaftGroupStatus status = replica.status();
-      boolean told = known.leaderNode() == router.nodeId() && known.leaderTerm() == status.term();
+      boolean reported = known.leaderNode() == router.nodeId() && known.leaderTerm() == status.term();
       int recoveries = raft.recoveries(group);
-      if (status.ready() && !told && recoveries == known.recoveries()) {
+      if (status.ready() && !reported && recoveries == known.recoveries()) {
         leaders.addLeaders(
             GroupLeader.newBuilder()
                 .setGroup(group)

@@ -143,7 +143,7 @@ public final class MetadataObserver implements AutoCloseable {
   }
 
   /** The last response from a voter. It names no leader while no voter responds. */
-  FetchMetadataResponse heard() {
+  FetchMetadataResponse lastResponse() {
     return heard;
   }
 

@@ -56,10 +56,10 @@ final class PeerEncryption implements ClientInterceptor {
     };
   }
 
-  private void heard(Mode mode) {
+  private void onReport(Mode mode) {
     if (security.observes()) {
       encrypted = mode != Mode.NONE;
-      security.peerModes().heard(address, mode);
+      security.peerModes().onReport(address, mode);
     } else if (!warned.getAndSet(true)) {
       LOG.warn(
           "the node at {} has security.mode {}, but this node has {}: they cannot connect. To"
@@ -79,7 +79,7 @@ final class PeerEncryption implements ClientInterceptor {
     @Override
     public void onMessage(A answer) {
       if (security.observes() && answer instanceof HelloResponse hello) {
-        heard(
+        onReport(
             Arrays.stream(Mode.values())
                 .filter(mode -> mode.word().equals(hello.getSecurityMode()))
                 .findFirst()
@@ -92,7 +92,7 @@ final class PeerEncryption implements ClientInterceptor {
     public void onClose(Status status, Metadata trailers) {
       Throwable cause = status.getCause();
       if (cause != null && Throwables.getRootCause(cause) instanceof NotSslRecordException) {
-        heard(Mode.NONE);
+        onReport(Mode.NONE);
       }
       if (cause instanceof SSLException
           && cause.getCause() instanceof CertificateException why
@@ -104,7 +104,7 @@ final class PeerEncryption implements ClientInterceptor {
       }
       boolean refused = status.getCode() == Status.Code.UNAUTHENTICATED;
       if (refused && !encrypted) {
-        heard(Mode.ENFORCE);
+        onReport(Mode.ENFORCE);
       }
       if (refused && security.observes()) { // Clients should retry: the next attempt is encrypted.
         super.onClose(Status.UNAVAILABLE.withDescription(status.getDescription()), new Metadata());

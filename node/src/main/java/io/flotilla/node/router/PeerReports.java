@@ -36,10 +36,10 @@ public final class PeerReports {
   }
 
   /** Records a node's response. */
-  synchronized void heard(HelloResponse report) { // guards last
+  synchronized void onReport(HelloResponse report) { // guards last
     last.put(report.getNodeId(), new Report(report.getTimeUnixMs(), time.nanos()));
     NodeDisk disk = report.getDisk();
-    disks.told(
+    disks.update(
         report.getNodeId(),
         new DiskStatus(
             disk.getFull() ? DiskLevel.FULL : DiskLevel.NORMAL,
@@ -52,7 +52,7 @@ public final class PeerReports {
   synchronized void missed(int node) { // guards last
     Duration silence = silence(node);
     if (silence != null && silence.compareTo(SILENT_AFTER) > 0) {
-      disks.told(node, null);
+      disks.update(node, null);
     }
   }
 

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 record PlacedReplicas(Router router, RaftHost raft) implements Readiness.Replicas {
 
   @Override
-  public CompletableFuture<Void> hearMetadata() {
+  public CompletableFuture<Void> syncMetadata() {
     return router.catchUp();
   }
 

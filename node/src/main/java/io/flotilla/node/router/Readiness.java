@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 public final class Readiness implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Readiness.class);
-  private static final Duration LOOK_EVERY = Duration.ofMillis(100);
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
   /**
    * Any election has ended after this time. A replica with data that still knows no leader cannot
@@ -43,7 +43,7 @@ public final class Readiness implements AutoCloseable {
   /** The replicas that this node has and should have. Thread-safe; never blocks. */
   interface Replicas {
     /** Completes when this node has applied all that the metadata leader has committed so far. */
-    CompletableFuture<Void> hearMetadata();
+    CompletableFuture<Void> syncMetadata();
 
     /**
      * The Raft groups that are assigned to this node. On a voter, this includes the metadata group.
@@ -84,13 +84,13 @@ public final class Readiness implements AutoCloseable {
   }
 
   /** Sets a callback that runs once, when the node becomes ready. Call before start. */
-  public void whenReady(Runnable told) {
-    whenReady = told;
+  public void whenReady(Runnable callback) {
+    whenReady = callback;
   }
 
   /** Starts the checks. Called once this node is registered in the metadata. */
   void start() {
-    thread.repeat(Duration.ZERO, LOOK_EVERY, this::look);
+    thread.repeat(Duration.ZERO, CHECK_INTERVAL, this::check);
   }
 
   /** Why this node is not ready; empty once it has become ready. */
@@ -103,7 +103,7 @@ public final class Readiness implements AutoCloseable {
     return obstacle.isEmpty() && replicas.placed().stream().allMatch(replicas::isMember);
   }
 
-  private void look() {
+  private void check() {
     if (obstacle.isEmpty()) {
       return;
     }
@@ -116,7 +116,7 @@ public final class Readiness implements AutoCloseable {
     for (long group : Set.copyOf(missing)) {
       RaftMemberState memberState = replicas.memberState(group);
       outside += memberState == RaftMemberState.OUTSIDE ? 1 : 0;
-      judge(group, memberState);
+      checkGroup(group, memberState);
     }
     if (missing.isEmpty()) {
       whenReady.run();
@@ -131,7 +131,7 @@ public final class Readiness implements AutoCloseable {
     }
   }
 
-  private void judge(long group, RaftMemberState memberState) {
+  private void checkGroup(long group, RaftMemberState memberState) {
     if (memberState != RaftMemberState.LEADERLESS) {
       leaderlessSince.remove(group);
     }
@@ -163,7 +163,7 @@ public final class Readiness implements AutoCloseable {
     if (!asksMetadata) {
       asksMetadata = true;
       then(
-          replicas.hearMetadata(),
+          replicas.syncMetadata(),
           done -> {
             asksMetadata = false;
             if (done) {
@@ -182,7 +182,7 @@ public final class Readiness implements AutoCloseable {
                 (done, fault) -> {
                   next.accept(fault == null);
                   if (fault == null) { // After a failure, the next check tries again.
-                    look();
+                    check();
                   }
                 },
                 thread);

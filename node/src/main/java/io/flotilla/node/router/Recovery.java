@@ -29,7 +29,7 @@ public final class Recovery implements AutoCloseable {
   private static final int NEWEST_TOPICS_MAX = 100;
 
   private final RaftHost raft;
-  private final MetadataGroup metadata;
+  private final MetadataRaftGroup metadata;
   private final PartitionSet partitions;
   private final AtomicBoolean following = new AtomicBoolean();
   private volatile boolean interrupted;
@@ -37,7 +37,7 @@ public final class Recovery implements AutoCloseable {
   private final TaskThread thread =
       new TaskThread("flotilla-recovery", "could not join the recovered metadata group; retrying");
 
-  public Recovery(MetadataGroup metadata, PartitionSet partitions) {
+  public Recovery(MetadataRaftGroup metadata, PartitionSet partitions) {
     this.raft = metadata.raft();
     this.metadata = metadata;
     this.partitions = partitions;
@@ -98,7 +98,7 @@ public final class Recovery implements AutoCloseable {
   }
 
   /** Handles another node's count of forced metadata recoveries. Never blocks. */
-  void heard(int recoveries) {
+  void onReport(int recoveries) {
     boolean behind = recoveries > raft.recoveries(RaftGroupIds.METADATA);
     boolean open = raft.replica(RaftGroupIds.METADATA) != null || interrupted;
     if (behind && open && following.compareAndSet(false, true)) {

@@ -33,7 +33,7 @@ final class RetentionCheck {
    * Compares another node's retention settings, and warns once for each difference. An empty string
    * means that the node did not report them.
    */
-  void heard(int nodeId, String other) {
+  void onReport(int nodeId, String other) {
     @Nullable String before = others.put(nodeId, other.isEmpty() ? own : other);
     if (!other.isEmpty() && !other.equals(own) && !other.equals(before)) {
       LOG.warn(

@@ -59,7 +59,7 @@ public final class Router {
   private final RaftHost raft;
   private final PartitionSet partitions;
   private final MetadataImages images;
-  private final MetadataGroup metadataGroup;
+  private final MetadataRaftGroup metadataGroup;
   private final PeerChannels channels;
   private final MetadataProposer proposer;
   private final MetadataClient metadata;
@@ -75,7 +75,7 @@ public final class Router {
       int nodeId,
       RaftHost raft,
       PartitionSet partitions,
-      MetadataGroup metadataGroup,
+      MetadataRaftGroup metadataGroup,
       PeerChannels channels,
       MetadataProposer proposer,
       AddressBook addresses) {
@@ -270,7 +270,7 @@ public final class Router {
   }
 
   /** This node's view of the metadata Raft group. */
-  public MetadataGroup metadataGroup() {
+  public MetadataRaftGroup metadataGroup() {
     return metadataGroup;
   }
 

@@ -29,7 +29,7 @@ public final class ShutdownDelay {
   private static final Duration ASK_EVERY = Duration.ofMillis(200);
 
   /** The wait is logged after this time. By then, a shutdown of all nodes has been detected. */
-  private static final Duration SAY_AFTER = Duration.ofSeconds(1);
+  private static final Duration LOG_AFTER = Duration.ofSeconds(1);
 
   /** A hung node must not use up this node's time for shutting down. */
   private static final Duration ANSWER_MAX = Duration.ofMillis(500);
@@ -73,12 +73,12 @@ public final class ShutdownDelay {
     begun = true;
     long begin = System.nanoTime();
     long ledAt = begin;
-    boolean told = false;
+    boolean logged = false;
     Set<Integer> awaited = decide(silence);
     while (!awaited.isEmpty()) {
       long now = System.nanoTime();
-      if (!told && now - begin > SAY_AFTER.toNanos()) {
-        told = true;
+      if (!logged && now - begin > LOG_AFTER.toNanos()) {
+        logged = true;
         LOG.warn(
             "delaying shutdown for at most {} s until other replicas catch up nodes={}",
             atMost.toSeconds(),

@@ -26,7 +26,7 @@ public final class PeerModes {
   }
 
   /** Records the mode that the node at an address reported. */
-  public void heard(String address, Mode mode) {
+  public void onReport(String address, Mode mode) {
     byAddress.put(address, new Heard(mode, time.nanos()));
   }
 

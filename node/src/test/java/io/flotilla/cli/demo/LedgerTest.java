@@ -17,8 +17,8 @@ final class LedgerTest {
   void allAcknowledgedAndReceivedOnceIsASuccess() {
     acknowledge(0, 1, 10);
     receive(0, 1, 10);
-    assertThat(ledger.judgement().success()).isTrue();
-    assertThat(ledger.judgement().text())
+    assertThat(ledger.result().success()).isTrue();
+    assertThat(ledger.result().text())
         .last()
         .isEqualTo(
             "demo: published=1 acknowledged=1 received=1 lost=0 duplicated=0 longest-pause-ms=0");
@@ -27,20 +27,20 @@ final class LedgerTest {
   @Test
   void nothingAcknowledgedIsNoSuccess() {
     ledger.published();
-    assertThat(ledger.judgement().success()).isFalse();
+    assertThat(ledger.result().success()).isFalse();
   }
 
   @Test
   void acknowledgedAndNotReceivedIsLost() {
     acknowledge(0, 1, 10);
-    assertThat(ledger.judgement().lost()).isEqualTo(1);
+    assertThat(ledger.result().lost()).isEqualTo(1);
   }
 
   @Test
   void receivedAtAnotherPlaceThanPromisedIsLost() {
     acknowledge(0, 1, 10);
     receive(0, 1, 11);
-    assertThat(ledger.judgement().lost()).isEqualTo(1);
+    assertThat(ledger.result().lost()).isEqualTo(1);
   }
 
   @Test
@@ -49,8 +49,8 @@ final class LedgerTest {
     receive(0, 1, 10);
     receive(0, 1, 10);
     receive(0, 1, 12);
-    assertThat(ledger.judgement().duplicated()).isEqualTo(2);
-    assertThat(ledger.judgement().success()).isFalse();
+    assertThat(ledger.result().duplicated()).isEqualTo(2);
+    assertThat(ledger.result().success()).isFalse();
   }
 
   @Test
@@ -59,7 +59,7 @@ final class LedgerTest {
     receive(0, 1, 10);
     ledger.published();
     receive(1, 1, 11);
-    assertThat(ledger.judgement().success()).isTrue();
+    assertThat(ledger.result().success()).isTrue();
   }
 
   @Test
@@ -67,7 +67,7 @@ final class LedgerTest {
     ledger.acknowledged(0, new Position("t", 0, 0, false), 0);
     ledger.acknowledged(1, new Position("t", 1, 0, false), 500_000_000L);
     ledger.acknowledged(2, new Position("t", 0, 1, false), 900_000_000L);
-    assertThat(ledger.judgement().longestPauseMs()).isEqualTo(900);
+    assertThat(ledger.result().longestPauseMs()).isEqualTo(900);
   }
 
   @Test

@@ -75,8 +75,8 @@ final class GroupDiagnoserTest {
         List.of(new GroupChange(3, NOW, "m0 left")));
   }
 
-  private static GroupCase judge(@Nullable GroupDescription first, GroupDescription second) {
-    return new GroupDiagnoser(first, second, APART, NOW).judge();
+  private static GroupCase diagnose(@Nullable GroupDescription first, GroupDescription second) {
+    return new GroupDiagnoser(first, second, APART, NOW).diagnose();
   }
 
   private static Reason only(GroupCase found) {
@@ -88,8 +88,8 @@ final class GroupDiagnoserTest {
   @Test
   void aGroupThatHasCaughtUpIsWellAtOneLook() {
     GroupDescription group = group(List.of(OWNER), at(progress(0, 10, 0, 0, null), "m1", 1));
-    assertThat(GroupDiagnoser.wantsSecondLook(group)).isFalse();
-    GroupCase found = judge(null, group);
+    assertThat(GroupDiagnoser.needsSecondSample(group)).isFalse();
+    GroupCase found = diagnose(null, group);
     assertThat(found.result()).isEqualTo("ok");
     assertThat(found.message()).isEqualTo("billing has caught up");
     assertThat(found.reasons()).isEmpty();
@@ -100,8 +100,8 @@ final class GroupDiagnoserTest {
   @Test
   void withoutMembersNobodyReads() {
     GroupDescription group = group(List.of(), at(progress(0, 90, 80, 400, null), "", 500));
-    assertThat(GroupDiagnoser.wantsSecondLook(group)).as("nothing will move").isFalse();
-    Reason reason = only(judge(null, group));
+    assertThat(GroupDiagnoser.needsSecondSample(group)).as("nothing will move").isFalse();
+    Reason reason = only(diagnose(null, group));
     assertThat(reason.cause()).isEqualTo("GroupWithoutMembers");
     assertThat(reason.because())
         .isEqualTo("orders-4: nobody reads: the group has no members; 80 events wait for 7 min");
@@ -111,8 +111,8 @@ final class GroupDiagnoserTest {
   @Test
   void anOwnerThatDoesNotCommitIsNamed() {
     GroupDescription group = group(List.of(OWNER), at(progress(0, 90, 80, 200, null), "m1", 180));
-    assertThat(GroupDiagnoser.wantsSecondLook(group)).isTrue();
-    Reason reason = only(judge(group, group));
+    assertThat(GroupDiagnoser.needsSecondSample(group)).isTrue();
+    Reason reason = only(diagnose(group, group));
     assertThat(reason.cause()).isEqualTo("OwnerNotCommitting");
     assertThat(reason.because())
         .contains("its owner m1 at 10.0.0.7 has committed nothing for 3 min");
@@ -126,11 +126,11 @@ final class GroupDiagnoserTest {
     GroupPartitionDescription after =
         new GroupPartitionDescription(
             ORDERS, "m1", null, null, progress(0, 95, 0, 0, null), null, false);
-    assertThat(GroupDiagnoser.wantsSecondLook(group(List.of(OWNER), before))).isTrue();
-    GroupCase found = judge(group(List.of(OWNER), before), group(List.of(OWNER), after));
+    assertThat(GroupDiagnoser.needsSecondSample(group(List.of(OWNER), before))).isTrue();
+    GroupCase found = diagnose(group(List.of(OWNER), before), group(List.of(OWNER), after));
     assertThat(only(found).because()).contains("has never committed");
     assertThat(found.message()).isEqualTo("billing has members that do not commit");
-    GroupCase quiet = judge(group(List.of(OWNER), before), group(List.of(OWNER), before));
+    GroupCase quiet = diagnose(group(List.of(OWNER), before), group(List.of(OWNER), before));
     assertThat(quiet.result()).as("perhaps there is nothing to commit").isEqualTo("ok");
     assertThat(quiet.partitions().get(0).standing()).isEqualTo("never_committed");
   }
@@ -139,25 +139,25 @@ final class GroupDiagnoserTest {
   void fallingBehindIsToldByTheSlope() {
     GroupDescription first = group(List.of(OWNER), at(progress(0, 90, 80, 60, null), "m1", 1));
     GroupDescription second = group(List.of(OWNER), at(progress(0, 710, 700, 62, null), "m1", 1));
-    GroupCase found = judge(first, second);
+    GroupCase found = diagnose(first, second);
     assertThat(only(found).because()).contains("more is published than read, +310 events/s");
     assertThat(only(found).hint()).contains("each partition has its member already");
     assertThat(only(found).runbook()).endsWith("#flotillagrouplagging");
     assertThat(found.partitions().get(0).growthPerSecond()).isEqualTo(310.0);
-    assertThat(only(judge(first, first)).because()).contains("does not become less");
+    assertThat(only(diagnose(first, first)).because()).contains("does not become less");
   }
 
   @Test
   void catchingUpIsNotWrongAndSaysUntilWhen() {
     GroupDescription first = group(List.of(OWNER), at(progress(0, 910, 900, 60, null), "m1", 1));
     GroupDescription second = group(List.of(OWNER), at(progress(0, 910, 800, 61, null), "m1", 1));
-    GroupCase bySlope = judge(first, second);
+    GroupCase bySlope = diagnose(first, second);
     assertThat(bySlope.result()).isEqualTo("ok");
     assertThat(bySlope.message())
         .isEqualTo("billing is 61 s behind (800 events), catching up, clear in about 16 s");
     GroupDescription told =
         group(List.of(OWNER), at(progress(0, 910, 800, 61, Duration.ofMinutes(2)), "m1", 1));
-    GroupCase byRates = judge(second, told);
+    GroupCase byRates = diagnose(second, told);
     assertThat(byRates.result()).as("between two commits nothing moves").isEqualTo("ok");
     assertThat(byRates.message()).endsWith("catching up, clear in about 2 min");
     assertThat(byRates.partitions().get(0).catchUpMs()).isEqualTo(120_000);
@@ -166,27 +166,27 @@ final class GroupDiagnoserTest {
   @Test
   void whatIsUnderWayIsNotLag() {
     GroupDescription group = group(List.of(OWNER), at(progress(0, 14, 4, 3, null), "m1", 3));
-    assertThat(judge(group, group).result()).isEqualTo("ok");
-    assertThat(judge(group, group).partitions().get(0).standing()).isEqualTo("keeping_up");
+    assertThat(diagnose(group, group).result()).isEqualTo("ok");
+    assertThat(diagnose(group, group).partitions().get(0).standing()).isEqualTo("keeping_up");
   }
 
   @Test
   void missingOwnersAndLostConnectionsAreTold() {
     Progress waiting = progress(0, 90, 80, 200, null);
-    Reason lost = only(judge(null, group(List.of(LOST), at(waiting, "m1", 180))));
+    Reason lost = only(diagnose(null, group(List.of(LOST), at(waiting, "m1", 180))));
     assertThat(lost.because()).contains("m1 at 10.0.0.7 has lost its connection");
     assertThat(lost.hint()).contains("session timeout of 10 s");
-    Reason none = only(judge(null, group(List.of(OWNER), at(waiting, "", 180))));
+    Reason none = only(diagnose(null, group(List.of(OWNER), at(waiting, "", 180))));
     assertThat(none.because()).contains("no member asks for this topic");
   }
 
   @Test
   void aSilentLeaderAndDeletedEventsAreTold() {
-    Reason untold = only(judge(null, group(List.of(OWNER), at(null, "m1", 1))));
+    Reason untold = only(diagnose(null, group(List.of(OWNER), at(null, "m1", 1))));
     assertThat(untold.because()).contains("no leader");
     assertThat(untold.hint()).isEqualTo("flotilla explain partition orders-4");
     GroupDescription trimmed = group(List.of(OWNER), at(progress(50, 90, 40, 20, null), "m1", 20));
-    Reason deleted = only(judge(trimmed, trimmed));
+    Reason deleted = only(diagnose(trimmed, trimmed));
     assertThat(deleted.because()).contains("10 was the next offset, 50 is the first that is kept");
   }
 }

@@ -58,7 +58,7 @@ final class PartitionDiagnoserTest {
     return new ReplicaDescription("orders", 2, node, role, 7, 0, 90, lag, 90);
   }
 
-  private PartitionCase judge() {
+  private PartitionCase diagnose() {
     ClusterDescription cluster =
         new ClusterDescription(
             "c",
@@ -79,7 +79,7 @@ final class PartitionDiagnoserTest {
             List.of());
     PartitionDescription partition =
         new PartitionDescription(2, 5, List.of(1, 2, 3), new Leader(1, "h", 9001, 7));
-    return new PartitionDiagnoser(ORDERS, partition, cluster).judge(ORDERS);
+    return new PartitionDiagnoser(ORDERS, partition, cluster).diagnose(ORDERS);
   }
 
   private static void noRole(List<ReplicaDescription> replicas, int node) {
@@ -88,7 +88,7 @@ final class PartitionDiagnoserTest {
 
   @Test
   void wellIsSaidPlainly() {
-    PartitionCase well = judge();
+    PartitionCase well = diagnose();
     assertThat(well.result()).isEqualTo("ok");
     assertThat(well.message())
         .isEqualTo("orders-2 is well: node 1 leads it in term 7, and all 3 replicas answer");
@@ -103,14 +103,14 @@ final class PartitionDiagnoserTest {
   void whatIsWrongElsewhereIsNotThisPartitionsMatter() {
     nodes.set(3, silent(4, null));
     replicas.add(new ReplicaDescription("users", 0, 4, Role.UNKNOWN, 0, 0, 0, 0, 0));
-    assertThat(judge().result()).isEqualTo("ok");
+    assertThat(diagnose().result()).isEqualTo("ok");
   }
 
   @Test
   void aMinorityThatIsSilentDoesNotKeepItFromBeingWritten() {
     nodes.set(2, silent(3, Duration.ofSeconds(41)));
     noRole(replicas, 3);
-    PartitionCase found = judge();
+    PartitionCase found = diagnose();
     assertThat(found.result()).isEqualTo("warn");
     assertThat(found.writable()).isTrue();
     assertThat(found.message()).contains("can be written to", "2 of its 3 replicas answer");
@@ -135,7 +135,7 @@ final class PartitionDiagnoserTest {
     noRole(replicas, 2);
     noRole(replicas, 3);
     replicas.set(0, replica(1, Role.CANDIDATE, 0));
-    PartitionCase found = judge();
+    PartitionCase found = diagnose();
     assertThat(found.result()).isEqualTo("fail");
     assertThat(found.writable()).isFalse();
     assertThat(found.leader()).isNull();
@@ -148,14 +148,14 @@ final class PartitionDiagnoserTest {
     assertThat(found.reasons().get(0).hint()).startsWith("bring back node 2 or node 3: start it");
 
     replicas.set(0, replica(1, Role.LEADER, 0));
-    assertThat(judge().writable()).as("it does not know yet").isFalse();
-    assertThat(judge().message()).contains("cannot be written to", "1 of its 3 replicas answers");
+    assertThat(diagnose().writable()).as("it does not know yet").isFalse();
+    assertThat(diagnose().message()).contains("cannot be written to", "1 of its 3 replicas answers");
   }
 
   @Test
   void anElectionTakesAMoment() {
     replicas.set(0, replica(1, Role.FOLLOWER, 0));
-    PartitionCase found = judge();
+    PartitionCase found = diagnose();
     assertThat(found.result()).isEqualTo("fail");
     assertThat(found.reasons())
         .singleElement()
@@ -165,38 +165,38 @@ final class PartitionDiagnoserTest {
   @Test
   void aFullDiskStopsWritingAndNothingElse() {
     nodes.set(1, up(2, 3));
-    PartitionCase found = judge();
+    PartitionCase found = diagnose();
     assertThat(found.writable()).isFalse();
     assertThat(found.message()).contains("only read", "a disk is full");
     assertThat(found.reasons().get(0).because()).contains("node 2 has 3 B free");
     nodes.set(1, up(2, 8));
-    assertThat(judge().result()).as("that it fills is the doctor's to tell").isEqualTo("ok");
+    assertThat(diagnose().result()).as("that it fills is the doctor's to tell").isEqualTo("ok");
   }
 
   @Test
   void replicasThatAreNotWellAreTold() {
     replicas.set(1, replica(2, Role.DAMAGED, 20_000));
     replicas.set(2, replica(3, Role.JOINING, 0));
-    PartitionCase found = judge();
+    PartitionCase found = diagnose();
     assertThat(found.result()).isEqualTo("warn");
     assertThat(found.reasons())
         .extracting(Reason::cause)
         .containsExactly("ReplicaDamaged", "UnderReplicated", "FollowersBehind");
     noRole(replicas, 3);
-    assertThat(judge().reasons())
+    assertThat(diagnose().reasons())
         .anySatisfy(reason -> assertThat(reason.because()).contains("has not opened its replica"));
   }
 
   @Test
   void whereReplicasAreNotToldNodesSayWhatCanBeSaid() {
     replicas.clear();
-    PartitionCase found = judge();
+    PartitionCase found = diagnose();
     assertThat(found.result()).isEqualTo("ok");
     assertThat(found.where()).contains("how far they are is not known");
     assertThat(found.replicas()).allMatch(row -> row.end() == null && row.lagEvents() == null);
     nodes.set(1, silent(2, null));
     nodes.set(2, silent(3, null));
-    assertThat(judge().writable()).isFalse();
+    assertThat(diagnose().writable()).isFalse();
   }
 
   @Test
@@ -204,10 +204,10 @@ final class PartitionDiagnoserTest {
     stuck.add("partition users-0 in Raft group 55: it lacks a replica");
     running.add("partition users-1 in Raft group 6: replicas move from nodes [1] to [4]");
     running.add("partition a-0 and 1 more in Raft group 5: replicas move from nodes [3] to [4]");
-    assertThat(judge().result()).isEqualTo("ok");
-    assertThat(judge().message()).endsWith("answer; replicas move from nodes [3] to [4]");
+    assertThat(diagnose().result()).isEqualTo("ok");
+    assertThat(diagnose().message()).endsWith("answer; replicas move from nodes [3] to [4]");
     stuck.add("partition a-0 and 1 more in Raft group 5: node 4 does not answer");
-    assertThat(judge().reasons())
+    assertThat(diagnose().reasons())
         .extracting(Reason::because)
         .containsExactly("node 4 does not answer");
   }

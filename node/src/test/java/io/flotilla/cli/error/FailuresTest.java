@@ -71,7 +71,7 @@ final class FailuresTest {
     ErrorReport report = report(failure(Kind.UNREACHABLE, null, List.of(attempt)));
     assertThat(report.code()).isEqualTo(ExitCode.UNREACHABLE.number());
     assertThat(report.reason()).isEqualTo("UNREACHABLE");
-    assertThat(report.where()).isEqualTo("b:2 (" + Failures.ladder(reached) + ") for 1.5 s");
+    assertThat(report.where()).isEqualTo("b:2 (" + Failures.connectionSteps(reached) + ") for 1.5 s");
     assertThat(report.because()).isEqualTo("it broke");
     assertThat(report.hint()).isNotEmpty();
   }

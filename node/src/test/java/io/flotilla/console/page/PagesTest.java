@@ -9,7 +9,7 @@ import io.flotilla.client.GroupDescription;
 import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.NodeDescription;
-import io.flotilla.client.NodeDescription.Doings;
+import io.flotilla.client.NodeDescription.Activity;
 import io.flotilla.client.NodeDescription.Load;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.console.monitor.ClusterMonitor;
@@ -71,7 +71,7 @@ class PagesTest {
     long until = System.nanoTime() + SOON.toNanos();
     while (monitor.groups().listed().isEmpty() || monitor.groups().all().isEmpty()) {
       assertThat(System.nanoTime()).as("groups are looked at").isLessThan(until);
-      monitor.anew();
+      monitor.freshSample();
     }
   }
 
@@ -225,8 +225,8 @@ class PagesTest {
   }
 
   private static NodeDescription node(int id, String host, @Nullable String console) {
-    Doings doings = console == null ? null : new Doings(0, 0, console);
-    NodeDescription node = Seen.node(id, new Load(Duration.ZERO, 1, 10, 10, 1, 10, doings));
+    Activity activity = console == null ? null : new Activity(0, 0, console);
+    NodeDescription node = Seen.node(id, new Load(Duration.ZERO, 1, 10, 10, 1, 10, activity));
     return new NodeDescription(
         id,
         host,

@@ -349,7 +349,7 @@ class MovePlanTest {
   void aSharedDiskThatOthersHaveMostlyFilledHindersNothing() {
     FullDisks disks =
         new FullDisks(1, () -> new DiskStatus(DiskLevel.WARN, 30_000, 1_000_000, 5_000));
-    disks.told(2, new DiskStatus(DiskLevel.WARN, 30_000, 1_000_000, 5_000));
+    disks.update(2, new DiskStatus(DiskLevel.WARN, 30_000, 1_000_000, 5_000));
     assertThat(disks.spareBytes(2)).isEqualTo(25_000);
     twoEqualNodes();
     nodes.keySet().forEach(node -> spare(node, disks.spareBytes(node)));

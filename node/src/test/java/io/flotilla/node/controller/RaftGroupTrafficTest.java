@@ -26,7 +26,7 @@ class RaftGroupTrafficTest {
       time.pass(Duration.ofSeconds(1));
       appended += bytesEach;
       told.put(1000L, new RaftGroupBytes(77, appended));
-      traffic.look(GROUPS);
+      traffic.sample(GROUPS);
     }
   }
 
@@ -58,7 +58,7 @@ class RaftGroupTrafficTest {
     seconds(70, 1_000);
     assertThat(traffic.uses().get(1001L)).isEqualTo(new RaftGroupTraffic.Use(99, 0));
     time.pass(Duration.ofSeconds(70));
-    traffic.look(Set.of(1000L));
+    traffic.sample(Set.of(1000L));
     assertThat(traffic.uses()).containsOnlyKeys(1000L);
   }
 }

@@ -20,7 +20,7 @@ class FullDisksTest {
 
   @Test
   void onlyFullDisksRefuse() {
-    disks.told(2, of(DiskLevel.WARN));
+    disks.update(2, of(DiskLevel.WARN));
 
     assertThat(disks.isEmpty()).isTrue();
     assertThat(disks.refusal(List.of(1, 2, 3))).isNull();
@@ -28,7 +28,7 @@ class FullDisksTest {
 
   @Test
   void anyFullDiskAmongThoseThatAWriteGoesToRefusesIt() {
-    disks.told(2, of(DiskLevel.FULL));
+    disks.update(2, of(DiskLevel.FULL));
 
     FlotillaException refusal = Objects.requireNonNull(disks.refusal(List.of(1, 2, 3)));
     assertThat(refusal.reason()).isEqualTo(ErrorReason.ERROR_REASON_DISK_FULL);
@@ -44,8 +44,8 @@ class FullDisksTest {
 
   @Test
   void aNodeThatFallsSilentNoLongerRefuses() {
-    disks.told(2, of(DiskLevel.FULL));
-    disks.told(2, null);
+    disks.update(2, of(DiskLevel.FULL));
+    disks.update(2, null);
 
     assertThat(disks.isEmpty()).isTrue();
   }

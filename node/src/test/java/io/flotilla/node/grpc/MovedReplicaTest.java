@@ -31,14 +31,14 @@ class MovedReplicaTest {
 
   @TempDir Path folder;
   private LocalCluster cluster;
-  private GroupMoves moves;
+  private RaftGroupMoves moves;
   private long published;
 
   @BeforeEach
   void form() throws Exception {
     cluster = LocalCluster.of(4, folder, GrpcConfig.defaults(), PartitionConfig.defaults());
     await().atMost(SOON).ignoreExceptions().until(() -> create().getPartitionsCount() == 1);
-    moves = new GroupMoves(cluster, TOPIC);
+    moves = new RaftGroupMoves(cluster, TOPIC);
   }
 
   @AfterEach

@@ -45,7 +45,7 @@ class MovesUnderFaultsTest {
             LocalCluster.of(5, folder, GrpcConfig.defaults(), PartitionConfig.defaults());
         FlotillaClient client = FlotillaClient.connect(String.join(",", cluster.servers()))) {
       client.admin().createTopic(NewTopic.of(TOPIC, 1));
-      GroupMoves moves = new GroupMoves(cluster, TOPIC);
+      RaftGroupMoves moves = new RaftGroupMoves(cluster, TOPIC);
       long group = moves.partition(1).getGroup();
       SteadyPublisher publisher = new SteadyPublisher(cluster, TOPIC);
       try (publisher) {

@@ -78,7 +78,7 @@ class RecoverPartitionsTest {
     try (LocalCluster cluster =
         LocalCluster.of(5, folder, GrpcConfig.defaults(), PartitionConfig.defaults())) {
       create(cluster, "orders", 1, 5);
-      GroupMoves orders = new GroupMoves(cluster, "orders");
+      RaftGroupMoves orders = new RaftGroupMoves(cluster, "orders");
       assertThat(publish(cluster, 1, 0)).isZero();
       await().atMost(SOON).ignoreExceptions().until(() -> orders.isWhole(1, 5, 1));
       List.of(1, 5).forEach(cluster::stop);

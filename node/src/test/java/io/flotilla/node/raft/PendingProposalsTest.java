@@ -55,11 +55,11 @@ class PendingProposalsTest {
 
     open.applied(entry(self, 1), OUTCOME);
     open.reached(7);
-    assertThat(cutOff.fate()).isNotDone();
+    assertThat(cutOff.outcome()).isNotDone();
     open.reached(8);
 
-    assertThat(committed.fate()).isCompletedWithValue(OUTCOME);
-    endedAs(ProposalException.Kind.NOT_LEADER, cutOff.fate());
+    assertThat(committed.outcome()).isCompletedWithValue(OUTCOME);
+    endedAs(ProposalException.Kind.NOT_LEADER, cutOff.outcome());
     assertThat(open.size()).isZero();
   }
 
@@ -69,7 +69,7 @@ class PendingProposalsTest {
 
     open.applied(entry(ClientId.randomId(), 1), OUTCOME);
 
-    assertThat(mine.fate()).isNotDone();
+    assertThat(mine.outcome()).isNotDone();
   }
 
   @Test
@@ -77,10 +77,10 @@ class PendingProposalsTest {
     open.reached(7);
     Proposal next = appended(1, 8);
     open.reached(8);
-    assertThat(next.fate()).isNotDone();
+    assertThat(next.outcome()).isNotDone();
     open.applied(entry(self, 1), OUTCOME);
 
-    assertThat(next.fate()).isCompletedWithValue(OUTCOME);
+    assertThat(next.outcome()).isCompletedWithValue(OUTCOME);
   }
 
   @Test
@@ -89,8 +89,8 @@ class PendingProposalsTest {
     open.close();
     Proposal after = appended(2, 7);
 
-    endedAs(ProposalException.Kind.UNKNOWN, before.fate());
-    endedAs(ProposalException.Kind.UNKNOWN, after.fate());
+    endedAs(ProposalException.Kind.UNKNOWN, before.outcome());
+    endedAs(ProposalException.Kind.UNKNOWN, after.outcome());
     assertThat(open.size()).isZero();
   }
 }

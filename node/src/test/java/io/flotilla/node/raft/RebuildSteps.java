@@ -40,11 +40,11 @@ public final class RebuildSteps {
    */
   public static void switchTo(
       Store store, long group, Applied at, Staging staging, long logEnd, Runnable reopen) {
-    new RebuildSwitch(store, NO_FOLDER, new OneGroup(logEnd, reopen), RaftConfigs.QUIET)
+    new RebuildSwitch(store, NO_FOLDER, new OneRaftGroup(logEnd, reopen), RaftConfigs.QUIET)
         .run(group, at, staging);
   }
 
-  private record OneGroup(long logEnd, Runnable reopen) implements RebuildSwitch.Divisions {
+  private record OneRaftGroup(long logEnd, Runnable reopen) implements RebuildSwitch.Divisions {
     @Override
     public void follow(long group) {}
 

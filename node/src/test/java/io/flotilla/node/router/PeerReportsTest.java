@@ -22,8 +22,8 @@ class PeerReportsTest {
       new FullDisks(1, () -> new DiskStatus(DiskLevel.NORMAL, 10, 100, 5));
   private final PeerReports reports = new PeerReports(disks, time);
 
-  private void heard(int node, boolean full) {
-    reports.heard(
+  private void onReport(int node, boolean full) {
+    reports.onReport(
         HelloResponse.newBuilder()
             .setNodeId(node)
             .setTimeUnixMs(NOW)
@@ -33,9 +33,9 @@ class PeerReportsTest {
 
   @Test
   void aDiskIsFullUntilItsNodeSaysOtherwiseOrIsSilent() {
-    heard(2, true);
-    heard(3, true);
-    heard(3, false);
+    onReport(2, true);
+    onReport(3, true);
+    onReport(3, false);
     assertThat(disks.isFull(2)).isTrue();
     assertThat(disks.isFull(3)).isFalse();
 
@@ -49,9 +49,9 @@ class PeerReportsTest {
 
   @Test
   void aClockGoesOnBetweenTwoReportsAndIsForgottenWhenItsNodeIsSilent() {
-    heard(2, false);
+    onReport(2, false);
     time.pass(Duration.ofSeconds(4));
-    heard(3, false);
+    onReport(3, false);
     assertThat(reports.clocks()).containsOnly(entry(2, NOW + 4_000), entry(3, NOW));
 
     time.pass(Duration.ofSeconds(2));

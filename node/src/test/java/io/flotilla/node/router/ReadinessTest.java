@@ -30,7 +30,7 @@ class ReadinessTest {
     final Set<Long> behind = ConcurrentHashMap.newKeySet();
 
     @Override
-    public CompletableFuture<Void> hearMetadata() {
+    public CompletableFuture<Void> syncMetadata() {
       return heard.copy();
     }
 

@@ -21,12 +21,12 @@ class RetentionCheckTest {
     logger.addAppender(log);
     try {
       RetentionCheck retention = new RetentionCheck(TopicConfig.defaults());
-      retention.heard(2, "");
-      retention.heard(2, retention.own());
+      retention.onReport(2, "");
+      retention.onReport(2, retention.own());
       assertThat(log.list).isEmpty();
 
-      retention.heard(2, "topics.retention-time=PT1H");
-      retention.heard(2, "topics.retention-time=PT1H");
+      retention.onReport(2, "topics.retention-time=PT1H");
+      retention.onReport(2, "topics.retention-time=PT1H");
 
       assertThat(log.list)
           .singleElement()

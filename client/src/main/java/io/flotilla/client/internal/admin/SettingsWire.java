@@ -10,20 +10,20 @@ final class SettingsWire {
 
   private SettingsWire() {}
 
-  static TopicSettings read(io.flotilla.proto.v1.TopicSettings said) {
+  static TopicSettings read(io.flotilla.proto.v1.TopicSettings wire) {
     return new TopicSettings(
-        said.hasRetentionMs() ? Duration.ofMillis(said.getRetentionMs()) : null,
-        said.hasRetentionBytes() ? (Long) said.getRetentionBytes() : null,
-        said.hasCleanup() ? cleanup(said.getCleanup()) : null,
-        said.hasCompactionLagMinMs() ? Duration.ofMillis(said.getCompactionLagMinMs()) : null,
-        said.hasCompactionLagMaxMs() ? Duration.ofMillis(said.getCompactionLagMaxMs()) : null,
-        said.hasCompactionDirtyPercent() ? (Integer) said.getCompactionDirtyPercent() : null,
-        said.hasTombstoneRetentionMs() ? Duration.ofMillis(said.getTombstoneRetentionMs()) : null);
+        wire.hasRetentionMs() ? Duration.ofMillis(wire.getRetentionMs()) : null,
+        wire.hasRetentionBytes() ? (Long) wire.getRetentionBytes() : null,
+        wire.hasCleanup() ? cleanup(wire.getCleanup()) : null,
+        wire.hasCompactionLagMinMs() ? Duration.ofMillis(wire.getCompactionLagMinMs()) : null,
+        wire.hasCompactionLagMaxMs() ? Duration.ofMillis(wire.getCompactionLagMaxMs()) : null,
+        wire.hasCompactionDirtyPercent() ? (Integer) wire.getCompactionDirtyPercent() : null,
+        wire.hasTombstoneRetentionMs() ? Duration.ofMillis(wire.getTombstoneRetentionMs()) : null);
   }
 
   /** Null for a value that this client does not know. */
-  private static @Nullable Cleanup cleanup(io.flotilla.proto.v1.Cleanup said) {
-    return switch (said) {
+  private static @Nullable Cleanup cleanup(io.flotilla.proto.v1.Cleanup wire) {
+    return switch (wire) {
       case CLEANUP_DELETE -> Cleanup.DELETE;
       case CLEANUP_COMPACT -> Cleanup.COMPACT;
       case CLEANUP_BOTH -> Cleanup.BOTH;
@@ -32,15 +32,15 @@ final class SettingsWire {
   }
 
   static io.flotilla.proto.v1.TopicSettings write(TopicSettings settings) {
-    var said = io.flotilla.proto.v1.TopicSettings.newBuilder();
+    var wire = io.flotilla.proto.v1.TopicSettings.newBuilder();
     if (settings.retentionTime() != null) {
-      said.setRetentionMs(ms(settings.retentionTime()));
+      wire.setRetentionMs(ms(settings.retentionTime()));
     }
     if (settings.retentionBytes() != null) {
-      said.setRetentionBytes(settings.retentionBytes());
+      wire.setRetentionBytes(settings.retentionBytes());
     }
     if (settings.cleanup() != null) {
-      said.setCleanup(
+      wire.setCleanup(
           switch (settings.cleanup()) {
             case DELETE -> io.flotilla.proto.v1.Cleanup.CLEANUP_DELETE;
             case COMPACT -> io.flotilla.proto.v1.Cleanup.CLEANUP_COMPACT;
@@ -48,18 +48,18 @@ final class SettingsWire {
           });
     }
     if (settings.compactionLagMin() != null) {
-      said.setCompactionLagMinMs(ms(settings.compactionLagMin()));
+      wire.setCompactionLagMinMs(ms(settings.compactionLagMin()));
     }
     if (settings.compactionLagMax() != null) {
-      said.setCompactionLagMaxMs(ms(settings.compactionLagMax()));
+      wire.setCompactionLagMaxMs(ms(settings.compactionLagMax()));
     }
     if (settings.compactionDirtyPercent() != null) {
-      said.setCompactionDirtyPercent(settings.compactionDirtyPercent());
+      wire.setCompactionDirtyPercent(settings.compactionDirtyPercent());
     }
     if (settings.tombstoneRetention() != null) {
-      said.setTombstoneRetentionMs(ms(settings.tombstoneRetention()));
+      wire.setTombstoneRetentionMs(ms(settings.tombstoneRetention()));
     }
-    return said.build();
+    return wire.build();
   }
 
   /** Converts to milliseconds, saturating on overflow. The cluster rejects values out of range. */

@@ -199,7 +199,7 @@ public final class Wire {
             node.getOpenFilesMax(),
             !node.hasElections()
                 ? null
-                : new NodeDescription.Doings(
+                : new NodeDescription.Activity(
                     node.getElections(), node.getLeaderships(), node.getConsoleAddress()));
   }
 

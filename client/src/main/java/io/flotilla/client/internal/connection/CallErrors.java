@@ -197,8 +197,8 @@ public final class CallErrors {
       }
     }
     String description = status.getDescription();
-    String said = description == null ? "" : description.toLowerCase(Locale.ROOT);
-    if (said.startsWith("unable to resolve host")) {
+    String text = description == null ? "" : description.toLowerCase(Locale.ROOT);
+    if (text.startsWith("unable to resolve host")) {
       return Reached.NOTHING;
     }
     if (neverStarted(status)) {
@@ -208,8 +208,8 @@ public final class CallErrors {
       case UNAVAILABLE -> Reached.CONNECTED;
       // With remote_addr the call was sent, however long it had waited for the connection.
       case DEADLINE_EXCEEDED, CANCELLED ->
-          (said.contains("connecting") || said.contains("buffered"))
-                  && !said.contains("remote_addr")
+          (text.contains("connecting") || text.contains("buffered"))
+                  && !text.contains("remote_addr")
               ? Reached.NAME_RESOLVED
               : Reached.CONNECTED;
       // grpc-java reports this for a call that was sent while its connection broke.

@@ -51,9 +51,9 @@ public record Credentials(
     if (saved == null || !isAboutLogin(status)) {
       return status;
     }
-    String said = Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
+    String text = Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
     return status.withDescription(
-        said + NOTE + saved.folder() + "; see flotilla login and flotilla logout)");
+        text + NOTE + saved.folder() + "; see flotilla login and flotilla logout)");
   }
 
   private static boolean isAboutLogin(Status status) {
@@ -68,8 +68,8 @@ public record Credentials(
 
   /** The text that {@link #explain} has added; may be empty. */
   static String explanation(Status status) {
-    String said = String.valueOf(status.getDescription());
-    return said.contains(NOTE) ? said.substring(said.indexOf(NOTE)) : "";
+    String text = String.valueOf(status.getDescription());
+    return text.contains(NOTE) ? text.substring(text.indexOf(NOTE)) : "";
   }
 
   ChannelCredentials ofConnection() {

@@ -83,7 +83,7 @@ public final class UnaryCalls {
               error.kind(), error.message(), new ArrayList<>(attempts.values()));
         }
         long pause = pauseNanos(error, failures, all.size());
-        boolean alone = nobody(attempts) && attempts.keySet().containsAll(all);
+        boolean alone = noneReached(attempts) && attempts.keySet().containsAll(all);
         long end = alone && connected - deadline < 0 ? connected : deadline;
         if (end - System.nanoTime() <= pause) {
           throw exhausted(error, attempts, repeat, timeout);
@@ -118,14 +118,14 @@ public final class UnaryCalls {
     return TimeUnit.MILLISECONDS.toNanos(ms);
   }
 
-  private static boolean nobody(Map<Address, ServerAttempt> attempts) {
+  private static boolean noneReached(Map<Address, ServerAttempt> attempts) {
     return attempts.values().stream()
         .allMatch(attempt -> attempt.reached().compareTo(Reached.CONNECTED) < 0);
   }
 
   private static FlotillaClientException exhausted(
       CallError last, Map<Address, ServerAttempt> attempts, Repeat repeat, Duration timeout) {
-    boolean nobody = nobody(attempts);
+    boolean nobody = noneReached(attempts);
     Kind kind =
         nobody
             ? Kind.UNREACHABLE

@@ -301,7 +301,7 @@ final class PartitionQueue {
       draining = true;
       pause(from.route(), error);
     } else {
-      refusedForGood(batch, error);
+      failRejected(batch, error);
     }
   }
 
@@ -310,7 +310,7 @@ final class PartitionQueue {
     if (unacked.inFlight() == 0) {
       draining = false;
       Batch head = unacked.head();
-      if (!unacked.closeHole() && head != null && head.gap) {
+      if (!unacked.closeGap() && head != null && head.gap) {
         requeue(unacked.clear());
       }
     }
@@ -343,7 +343,7 @@ final class PartitionQueue {
     requeue(unwritten);
   }
 
-  private void refusedForGood(Batch batch, CallError error) {
+  private void failRejected(Batch batch, CallError error) {
     if (error.code() == Status.Code.NOT_FOUND
         || error.is(ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION)) {
       context.topology().forget(topic);

@@ -111,7 +111,7 @@ final class Unacked {
   }
 
   /** Closes a gap by renumbering the later batches, but only if no old copy can still arrive. */
-  boolean closeHole() {
+  boolean closeGap() {
     if (hole == NONE || doubt != NONE || any(batch -> batch.uncertain)) {
       return false;
     }

@@ -33,7 +33,7 @@ class UnackedTest {
     Batch refused = send(3);
     Batch later = send(4);
     unacked.removeUnwritten(refused);
-    assertThat(unacked.closeHole()).isTrue();
+    assertThat(unacked.closeGap()).isTrue();
     assertThat(unacked.head()).extracting(batch -> batch.firstSequence).isEqualTo(0);
     assertThat(later.firstSequence).isEqualTo(2);
     assertThat(nextNumber()).isEqualTo(6);
@@ -45,10 +45,10 @@ class UnackedTest {
     Batch later = send(1);
     later.uncertain = true;
     unacked.removeUnwritten(refused);
-    assertThat(unacked.closeHole()).isFalse();
+    assertThat(unacked.closeGap()).isFalse();
     later.uncertain = false;
     unacked.removeUnknown(later);
-    assertThat(unacked.closeHole()).isFalse();
+    assertThat(unacked.closeGap()).isFalse();
     assertThat(nextNumber()).isEqualTo(2);
   }
 
@@ -61,7 +61,7 @@ class UnackedTest {
     unacked.removeUnknown(unknown);
     unacked.removeUnwritten(refused);
     unacked.removeWritten(written);
-    assertThat(unacked.closeHole()).isFalse();
+    assertThat(unacked.closeGap()).isFalse();
     assertThat(nextNumber()).isEqualTo(3);
   }
 
@@ -71,7 +71,7 @@ class UnackedTest {
     Batch refused = send(1);
     unacked.removeUnwritten(refused);
     unacked.removeWritten(written);
-    assertThat(unacked.closeHole()).isTrue();
+    assertThat(unacked.closeGap()).isTrue();
     assertThat(nextNumber()).isEqualTo(1);
   }
 
@@ -80,7 +80,7 @@ class UnackedTest {
     Batch batch = send(3);
     batch.firstSequence = Integer.MAX_VALUE - 1;
     unacked.removeUnwritten(batch);
-    assertThat(unacked.closeHole()).isTrue();
+    assertThat(unacked.closeGap()).isTrue();
     send(2);
     assertThat(nextNumber()).isZero();
   }

@@ -48,7 +48,7 @@ final class ConsumerGroup {
     row.getLeftList().forEach(topic -> left.put(topic.getTopicId(), topic));
   }
 
-  static ConsumerGroup born(String name, long generation, long timeMs) {
+  static ConsumerGroup create(String name, long generation, long timeMs) {
     return new ConsumerGroup(
         ConsumerGroupState.newBuilder()
             .setName(name)
@@ -83,8 +83,8 @@ final class ConsumerGroup {
     if (before == null && instance == null && members.size() >= GroupLimits.MEMBERS_MAX) {
       throw limit(members.size() + " members of " + GroupLimits.MEMBERS_MAX);
     }
-    know(join);
-    Member member = Member.said(row(join, before, timeMs));
+    addTopics(join);
+    Member member = Member.of(row(join, before, timeMs));
     if (before != null) {
       member.owned.putAll(before.owned);
       member.target = before.target;
@@ -93,9 +93,9 @@ final class ConsumerGroup {
     }
     members.put(member.id(), member);
     if (instance != null) {
-      say(timeMs, "%s joined and took the place of %s".formatted(member.id(), instance.id()));
+      addEvent(timeMs, "%s joined and took the place of %s".formatted(member.id(), instance.id()));
     } else if (before == null) {
-      say(timeMs, member.name() + " joined");
+      addEvent(timeMs, member.name() + " joined");
     }
   }
 
@@ -118,7 +118,7 @@ final class ConsumerGroup {
     fenceDue = true;
   }
 
-  private void know(JoinMember join) {
+  private void addTopics(JoinMember join) {
     int partitions = topics.values().stream().mapToInt(GroupTopic::getPartitions).sum();
     int count = topics.size();
     for (GroupTopic topic : join.getKnownTopicsList()) {
@@ -180,7 +180,7 @@ final class ConsumerGroup {
     if (gone != null) {
       fenceDue |= !gone.owned.isEmpty();
       boolean left = command.getReason() == RemovalReason.REMOVAL_REASON_LEFT;
-      say(timeMs, gone.name() + (left ? " left" : " was not heard of and is expelled"));
+      addEvent(timeMs, gone.name() + (left ? " left" : " was not heard of and is expelled"));
     }
   }
 
@@ -204,13 +204,13 @@ final class ConsumerGroup {
       left.remove(topicId);
       GroupTopic gone = topics.remove(topicId);
       if (gone != null) {
-        say(timeMs, "topic " + gone.getName() + " is gone");
+        addEvent(timeMs, "topic " + gone.getName() + " is gone");
       }
     }
     for (GroupTopic topic : news.getTopicsList()) {
       GroupTopic known = remembered(topic.getTopicId());
       if (known == null || known.getPartitions() < topic.getPartitions()) {
-        say(timeMs, "topic " + topic.getName() + " has appeared or grown");
+        addEvent(timeMs, "topic " + topic.getName() + " has appeared or grown");
       }
       put(topic, known == null ? 0 : known.getFirstDiscovered());
     }
@@ -251,10 +251,10 @@ final class ConsumerGroup {
   void fence(long timeMs) {
     fenceDue = true;
     touch(timeMs);
-    say(timeMs, "was reset, in a new generation");
+    addEvent(timeMs, "was reset, in a new generation");
   }
 
-  private void say(long timeMs, String what) {
+  private void addEvent(long timeMs, String what) {
     ConsumerGroupState.Builder next = state.toBuilder();
     next.addEvents(GroupEvent.newBuilder().setTimeUnixMs(timeMs).setWhat(what));
     while (next.getEventsCount() > GroupLimits.EVENTS_KEPT) {

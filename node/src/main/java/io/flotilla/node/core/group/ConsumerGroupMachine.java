@@ -156,7 +156,7 @@ public final class ConsumerGroupMachine implements StateMachine {
       WriteBatch batch) {
     ConsumerGroupOutcome.Builder outcome = ConsumerGroupOutcome.newBuilder();
     try {
-      carryOut(at, timeMs, command, batch);
+      execute(at, timeMs, command, batch);
       touched.add(command.getGroup());
     } catch (FlotillaException refusal) {
       outcome.setError(refusal.reason()).setMessage(String.valueOf(refusal.getMessage()));
@@ -164,7 +164,7 @@ public final class ConsumerGroupMachine implements StateMachine {
     return outcome;
   }
 
-  private void carryOut(Applied at, long timeMs, ConsumerGroupCommand command, WriteBatch batch) {
+  private void execute(Applied at, long timeMs, ConsumerGroupCommand command, WriteBatch batch) {
     String name = command.getGroup();
     switch (command.getCommandCase()) {
       case JOIN -> {
@@ -218,7 +218,7 @@ public final class ConsumerGroupMachine implements StateMachine {
           ErrorReason.ERROR_REASON_GROUP_LIMIT,
           "its coordinator has " + groups.size() + " consumer groups of " + GroupLimits.GROUPS_MAX);
     }
-    return ConsumerGroup.born(name, generationFloor + 1, timeMs);
+    return ConsumerGroup.create(name, generationFloor + 1, timeMs);
   }
 
   private void delete(String name, long ifIdleSinceBefore, WriteBatch batch) {

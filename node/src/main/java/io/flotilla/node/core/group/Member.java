@@ -13,7 +13,7 @@ import java.util.TreeSet;
 /** The mutable state of a consumer group member. Confined to the apply thread. */
 final class Member {
 
-  private MemberState said;
+  private MemberState state;
   private final List<TopicPattern> patterns;
 
   /** The owned partitions: partition → the generation in which it was assigned. */
@@ -33,7 +33,7 @@ final class Member {
     for (PartitionRef one : row.getTargetList()) {
       target.add(new PartitionId(one.getTopicId(), one.getPartition()));
     }
-    this.said = row;
+    this.state = row;
   }
 
   /** Restores a member from its stored row. */
@@ -42,17 +42,17 @@ final class Member {
   }
 
   /** Creates a member from its join request, without partitions. */
-  static Member said(MemberState row) {
+  static Member of(MemberState row) {
     return new Member(row, true);
   }
 
   String id() {
-    return said.getMemberId();
+    return state.getMemberId();
   }
 
   /** The member's row, as last written or about to be written. */
   MemberState row() {
-    return said;
+    return state;
   }
 
   boolean wants(String topic) {
@@ -66,15 +66,15 @@ final class Member {
 
   /** The display name: the member's own name, or else its instance id, or else its id. */
   String name() {
-    if (!said.getInstanceId().isEmpty()) {
-      return said.getInstanceId();
+    if (!state.getInstanceId().isEmpty()) {
+      return state.getInstanceId();
     }
-    return said.getClientId().isEmpty() ? said.getMemberId() : said.getClientId();
+    return state.getClientId().isEmpty() ? state.getMemberId() : state.getClientId();
   }
 
   /** Updates the row with the owned and target partitions. Returns whether it changed. */
   boolean refreshRow() {
-    MemberState.Builder next = said.toBuilder().clearOwned().clearTarget();
+    MemberState.Builder next = state.toBuilder().clearOwned().clearTarget();
     owned.forEach(
         (id, generation) ->
             next.addOwned(
@@ -87,9 +87,9 @@ final class Member {
           PartitionRef.newBuilder().setTopicId(id.topicId()).setPartition(id.partition()));
     }
     MemberState row = next.build();
-    boolean changed = rewritten || !row.equals(said);
+    boolean changed = rewritten || !row.equals(state);
     rewritten = false;
-    said = row;
+    state = row;
     return changed;
   }
 }

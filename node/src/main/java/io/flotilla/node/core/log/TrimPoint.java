@@ -32,14 +32,14 @@ record TrimPoint(View view, LogPlace place, PartitionState state, RetentionLimit
       while (rows.next()) {
         long offset = Keys.number(rows.key(), 1);
         LogMark mark = LogMarks.parse(place, rows.value());
-        if (offset > point && !mayGo(mark, offset, freed, nowMs)) {
+        if (offset > point && !mayDelete(mark, offset, freed, nowMs)) {
           return point;
         }
         freed -= mark.getFreedBytes();
         point = Math.max(point, offset);
       }
     }
-    return mayGo(end(), next, 0, nowMs) ? next : point;
+    return mayDelete(end(), next, 0, nowMs) ? next : point;
   }
 
   /** A synthetic mark for the end of the log. */
@@ -51,7 +51,7 @@ record TrimPoint(View view, LogPlace place, PartitionState state, RetentionLimit
   }
 
   /** Whether retention may delete the events below this mark. Assumes that earlier marks passed. */
-  private boolean mayGo(LogMark mark, long offset, long freedBehind, long nowMs) {
+  private boolean mayDelete(LogMark mark, long offset, long freedBehind, long nowMs) {
     long arrivedMs = ArrivalTime.ofEvent(state, offset - 1, mark.getAppendTimeUnixMs());
     long remaining = state.getAppendedBytes() - mark.getAppendedBytes() - freedBehind;
     return (limits.timeMs() >= 0 && arrivedMs < nowMs - limits.timeMs())

@@ -63,7 +63,7 @@ record AccessCommands(MetadataState state) {
             ErrorReason.ERROR_REASON_USER_EXISTS, "there is a user \"" + who + "\"");
       }
     } else if (user) {
-      demandThere(before, who);
+      demandExists(before, who);
     }
     AccessState next =
         changed(
@@ -92,7 +92,7 @@ record AccessCommands(MetadataState state) {
     return NAME.matcher(role).matches() || AccessImage.isExternal(role);
   }
 
-  private static void demandThere(@Nullable AccessState row, String who) {
+  private static void demandExists(@Nullable AccessState row, String who) {
     if (row == null) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_USER_NOT_FOUND, "there is no user \"" + who + "\"");

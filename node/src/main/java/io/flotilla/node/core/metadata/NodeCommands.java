@@ -260,7 +260,7 @@ record NodeCommands(MetadataState state) {
     boolean changed = false;
     for (GroupLeader leader : command.getLeadersList()) {
       RaftGroupInfo group = state.groups().get(leader.getGroup());
-      if (group != null && isNews(group, leader)) {
+      if (group != null && isNewer(group, leader)) {
         state.putLeader(group, leader, batch);
         changed = true;
       }
@@ -270,7 +270,7 @@ record NodeCommands(MetadataState state) {
     }
   }
 
-  private static boolean isNews(RaftGroupInfo group, GroupLeader leader) {
+  private static boolean isNewer(RaftGroupInfo group, GroupLeader leader) {
     return leader.getRecoveries() == group.recoveries()
         && (leader.getTerm() > group.leaderTerm()
             || (leader.getTerm() == group.leaderTerm()

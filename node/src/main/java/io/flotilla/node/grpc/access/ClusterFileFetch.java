@@ -37,7 +37,7 @@ public final class ClusterFileFetch {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterFileFetch.class);
   private static final long ASK_TIMEOUT_MS = 10_000;
   private static final GrowingPause PAUSE = new GrowingPause(100, 700);
-  private static final long SAY_EVERY = 20;
+  private static final long ATTEMPTS_PER_LOG = 20;
   private static final String ANOTHER = "; make a new one: flotilla node token";
 
   private final String token;
@@ -101,7 +101,7 @@ public final class ClusterFileFetch {
         try {
           return ask(server, request);
         } catch (IOException | StatusRuntimeException e) {
-          if (round % SAY_EVERY == 0) {
+          if (round % ATTEMPTS_PER_LOG == 0) {
             LOG.info(
                 "waiting until {} answers as a node of a secured cluster: {}",
                 server,
@@ -124,10 +124,10 @@ public final class ClusterFileFetch {
           .redeemJoinToken(request)
           .getClusterFile();
     } catch (StatusRuntimeException e) {
-      String said = server + " says: " + e.getStatus().getDescription();
+      String text = server + " says: " + e.getStatus().getDescription();
       throw switch (e.getStatus().getCode()) {
-        case UNAUTHENTICATED -> refusal(said + ANOTHER);
-        case FAILED_PRECONDITION, INVALID_ARGUMENT -> refusal(said);
+        case UNAUTHENTICATED -> refusal(text + ANOTHER);
+        case FAILED_PRECONDITION, INVALID_ARGUMENT -> refusal(text);
         default -> e;
       };
     } finally {

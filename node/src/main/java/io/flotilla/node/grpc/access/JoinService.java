@@ -90,7 +90,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
       }
       JoinTokenState stored =
           find(token)
-              .or(() -> findAnew(token))
+              .or(() -> findFresh(token))
               .filter(found -> found.getExpiresUnixMs() > time.unixMs())
               .orElseThrow(
                   () ->
@@ -119,7 +119,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
         .findFirst();
   }
 
-  private Optional<JoinTokenState> findAnew(String token) {
+  private Optional<JoinTokenState> findFresh(String token) {
     refreshes.pass();
     router.refresh();
     return find(token);

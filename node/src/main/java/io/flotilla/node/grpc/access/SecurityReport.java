@@ -38,7 +38,7 @@ public record SecurityReport(NodeSecurity security, Router router, OpenStreams s
           tls.keys().chain().get(0).getNotAfter().toInstant().toEpochMilli());
       tls.trust().authorities().forEach(ca -> node.addAuthorities(NodeTrust.fingerprint(ca)));
     }
-    streams.tellTolerated();
+    streams.reportTolerated();
     security.observations().all().forEach((seen, last) -> node.addRefusals(refusal(seen, last)));
     return node.build();
   }

@@ -111,7 +111,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
     CallScope scope = CallScope.current();
     CompletableFuture<DescribeClusterResponse> answer =
         request.getIncludeReplicas()
-            ? collector.collect(image, scope).thenApply(told -> withReplicas(image, told))
+            ? collector.collect(image, scope).thenApply(reported -> withReplicas(image, reported))
             : CompletableFuture.completedFuture(
                 description(image).addAllNodes(Descriptions.nodes(image)).build());
     UnaryAnswer.answer(observer, answer, scope, threads);
@@ -264,20 +264,20 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
   }
 
   private DescribeClusterResponse withReplicas(
-      MetadataImage image, Map<Integer, ReplicaCollector.Told> told) {
+      MetadataImage image, Map<Integer, ReplicaCollector.Response> reported) {
     DescribeClusterResponse.Builder description = description(image);
     for (Node node : Descriptions.nodes(image)) {
-      ReplicaCollector.Told answer = told.get(node.getNodeId());
+      ReplicaCollector.Response answer = reported.get(node.getNodeId());
       description.addNodes(
           answer == null
               ? Descriptions.silent(node, silence.apply(node.getNodeId()))
               : Descriptions.answered(node, answer));
     }
     List<Replica> all =
-        told.values().stream().flatMap(t -> t.answer().getReplicasList().stream()).toList();
-    told.values().forEach(t -> description.addAllStuckMoves(t.answer().getStuckMovesList()));
+        reported.values().stream().flatMap(t -> t.answer().getReplicasList().stream()).toList();
+    reported.values().forEach(t -> description.addAllStuckMoves(t.answer().getStuckMovesList()));
     description.addAllRunningMoves(Descriptions.moves(image));
-    told.forEach(
+    reported.forEach(
         (id, t) ->
             t.answer()
                 .getSecurityWarningsList()

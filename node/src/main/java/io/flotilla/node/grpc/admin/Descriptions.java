@@ -133,8 +133,8 @@ final class Descriptions {
   }
 
   /** Describes a node that responded, including its report. */
-  static Node answered(Node node, ReplicaCollector.Told told) {
-    DescribeReplicasResponse answer = told.answer();
+  static Node answered(Node node, ReplicaCollector.Response reported) {
+    DescribeReplicasResponse answer = reported.answer();
     NodeDisk disk = answer.getDisk();
     Node.Builder description =
         node.toBuilder()
@@ -148,7 +148,7 @@ final class Descriptions {
           .setLeaderships(answer.getLeaderships())
           .setConsoleAddress(answer.getConsoleAddress());
     }
-    Long ahead = told.clockAheadMs();
+    Long ahead = reported.clockAheadMs();
     if (ahead != null) {
       description.setClockAheadMs(ahead);
     }

@@ -60,11 +60,11 @@ record MoveLeaderCall(
       return kept;
     }
     return kept.thenCompose(done -> leader.seen(scope)) // The local image may be stale.
-        .thenCompose(seen -> images.until(image -> leads(image, id, exact.getNodeId()), patience()))
+        .thenCompose(seen -> images.until(image -> leads(image, id, exact.getNodeId()), timeout()))
         .thenApply(shown -> answer(id, exact.getNodeId()));
   }
 
-  private Duration patience() {
+  private Duration timeout() {
     return Comparators.min(scope.left().dividedBy(2), LEADS_WAIT_MAX);
   }
 

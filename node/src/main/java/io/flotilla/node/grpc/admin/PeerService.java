@@ -147,7 +147,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
                     .propose(joining(request, self), scope.left())
                     .thenApply(outcome -> known.setNodeId(outcome.getNodeId()))
                 : CompletableFuture.completedFuture(known))
-            .thenApply(told -> told.addAllNodes(addresses.all()).build());
+            .thenApply(builder -> builder.addAllNodes(addresses.all()).build());
     UnaryAnswer.answer(observer, answer, scope, threads);
   }
 

@@ -51,10 +51,10 @@ record RecoverCall(
 
   CompletableFuture<RecoverClusterResponse> run() {
     MetadataImage image = router.image();
-    return told(image)
+    return collectReports(image)
         .thenComposeAsync(
-            told -> {
-              RecoveryPlan plan = RecoveryPlan.of(image, told);
+            reported -> {
+              RecoveryPlan plan = RecoveryPlan.of(image, reported);
               if (plan.lacksVoter() && image.isObserver(router.nodeId())) {
                 throw FlotillaException.invalid(
                     "the metadata cannot be recovered without a voter: start one of the nodes "
@@ -62,10 +62,10 @@ record RecoverCall(
                         + " with its disk");
               }
               RecoverClusterResponse answer =
-                  answer(image, plan).addAllForgottenTopics(plan.forgottenTopics(told)).build();
+                  answer(image, plan).addAllForgottenTopics(plan.forgottenTopics(reported)).build();
               return request.getValidateOnly()
                   ? done(answer)
-                  : carryOut(plan).thenApply(x -> answer);
+                  : execute(plan).thenApply(x -> answer);
             },
             executor);
   }
@@ -75,7 +75,7 @@ record RecoverCall(
   }
 
   /** The reports of the nodes that respond in time. */
-  private CompletableFuture<List<DescribeGroupsResponse>> told(MetadataImage image) {
+  private CompletableFuture<List<DescribeGroupsResponse>> collectReports(MetadataImage image) {
     CallScope asking = scope.asking(ASKING_MAX);
     List<CompletableFuture<Optional<DescribeGroupsResponse>>> asked = new ArrayList<>();
     for (int node : image.nodes().keySet()) {
@@ -90,15 +90,15 @@ record RecoverCall(
                 .toPeer(router.peer(node))
                 .describeGroups(DescribeGroupsRequest.getDefaultInstance()))
         .handle(
-            (told, thrown) -> {
+            (reported, thrown) -> {
               if (thrown != null) {
                 LOG.info("node did not report its replicas node={}: {}", node, thrown.toString());
               }
-              return Optional.ofNullable(told);
+              return Optional.ofNullable(reported);
             });
   }
 
-  private CompletableFuture<?> carryOut(RecoveryPlan plan) {
+  private CompletableFuture<?> execute(RecoveryPlan plan) {
     List<Integer> lost = List.copyOf(plan.lostNodes());
     if (!lost.equals(request.getLostNodesList().stream().distinct().sorted().toList())) {
       throw FlotillaException.invalid(

@@ -48,13 +48,13 @@ record RecoveryPlan(List<Loss> losses) {
   }
 
   /**
-   * @param told the reports of the nodes that responded
+   * @param reported the reports of the nodes that responded
    */
-  static RecoveryPlan of(MetadataImage image, Collection<DescribeGroupsResponse> told) {
+  static RecoveryPlan of(MetadataImage image, Collection<DescribeGroupsResponse> reported) {
     List<Loss> losses = new ArrayList<>();
-    add(RaftGroupIds.METADATA, 0, List.of(), told, losses);
+    add(RaftGroupIds.METADATA, 0, List.of(), reported, losses);
     for (RaftGroupInfo group : image.groups().values()) {
-      add(group.group(), group.recoveries(), group.peers(), told, losses);
+      add(group.group(), group.recoveries(), group.peers(), reported, losses);
     }
     return new RecoveryPlan(losses);
   }
@@ -63,10 +63,10 @@ record RecoveryPlan(List<Loss> losses) {
       long group,
       int recoveries,
       List<String> placed,
-      Collection<DescribeGroupsResponse> told,
+      Collection<DescribeGroupsResponse> reported,
       List<Loss> losses) {
     List<Copy> copies = new ArrayList<>();
-    for (DescribeGroupsResponse node : told) {
+    for (DescribeGroupsResponse node : reported) {
       node.getCopiesList().stream()
           .filter(copy -> copy.getGroup() == group)
           .forEach(copy -> copies.add(new Copy(node.getPeer(), copy)));
@@ -117,16 +117,16 @@ record RecoveryPlan(List<Loss> losses) {
    * Topics that other nodes know, but that are missing from the metadata copy chosen for recovery.
    * An observer can be ahead of all surviving voters.
    */
-  SortedSet<String> forgottenTopics(Collection<DescribeGroupsResponse> told) {
+  SortedSet<String> forgottenTopics(Collection<DescribeGroupsResponse> reported) {
     Loss metadata = metadata();
     Copy best = metadata == null ? null : metadata.best();
     long firstUnknown =
-        told.stream()
+        reported.stream()
             .filter(node -> best != null && node.getPeer().equals(best.peer()))
             .mapToLong(DescribeGroupsResponse::getNextTopicId)
             .findFirst()
             .orElse(Long.MAX_VALUE);
-    return told.stream()
+    return reported.stream()
         .flatMap(node -> node.getNewestTopicsMap().entrySet().stream())
         .filter(topic -> topic.getKey() >= firstUnknown)
         .map(Map.Entry::getValue)

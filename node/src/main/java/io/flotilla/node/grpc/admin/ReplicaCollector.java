@@ -39,28 +39,28 @@ final class ReplicaCollector {
    * @param clockAheadMs how far its clock is ahead of the local clock, accurate to half of the
    *     round-trip time; null if it did not report its clock
    */
-  record Told(DescribeReplicasResponse answer, @Nullable Long clockAheadMs) {}
+  record Response(DescribeReplicasResponse answer, @Nullable Long clockAheadMs) {}
 
   /** The response of each node. Nodes that did not respond are omitted. */
-  CompletableFuture<Map<Integer, Told>> collect(MetadataImage image, CallScope scope) {
+  CompletableFuture<Map<Integer, Response>> collect(MetadataImage image, CallScope scope) {
     CallScope asking = scope.asking(ASKING_MAX);
-    Map<Integer, CompletableFuture<Optional<Told>>> asked = new HashMap<>();
+    Map<Integer, CompletableFuture<Optional<Response>>> asked = new HashMap<>();
     for (int node : image.nodes().keySet()) {
       asked.put(node, ask(node, asking));
     }
     return PeerCalls.all(List.copyOf(asked.values()))
         .thenApply(
             done -> {
-              Map<Integer, Told> told = new HashMap<>();
+              Map<Integer, Response> reported = new HashMap<>();
               asked.forEach(
-                  (node, answer) -> answer.join().ifPresent(response -> told.put(node, response)));
-              return told;
+                  (node, answer) -> answer.join().ifPresent(response -> reported.put(node, response)));
+              return reported;
             });
   }
 
-  private CompletableFuture<Optional<Told>> ask(int node, CallScope asking) {
+  private CompletableFuture<Optional<Response>> ask(int node, CallScope asking) {
     if (node == router.nodeId()) {
-      return CompletableFuture.completedFuture(Optional.of(new Told(self.replicas(), 0L)));
+      return CompletableFuture.completedFuture(Optional.of(new Response(self.replicas(), 0L)));
     }
     long sentMs = self.clockMs();
     CompletableFuture<DescribeReplicasResponse> answer;
@@ -71,12 +71,12 @@ final class ReplicaCollector {
       answer = CompletableFuture.failedFuture(e);
     }
     return answer.handle(
-        (told, thrown) -> {
+        (reported, thrown) -> {
           if (thrown != null) {
             LOG.debug("node did not report its replicas node={}", node, thrown);
             return Optional.empty();
           }
-          return Optional.of(new Told(told, ahead(told.getTimeUnixMs(), sentMs)));
+          return Optional.of(new Response(reported, ahead(reported.getTimeUnixMs(), sentMs)));
         });
   }
 

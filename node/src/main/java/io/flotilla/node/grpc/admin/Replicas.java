@@ -54,10 +54,10 @@ final class Replicas {
    * All expected replicas, sorted by topic, partition and node, at most {@link #MAX}. Each has the
    * state that its node reported, and its lag. A replica without a report has no role.
    */
-  static List<Replica> all(MetadataImage image, Collection<Replica> told) {
+  static List<Replica> all(MetadataImage image, Collection<Replica> reported) {
     Map<At, Replica> byPlace = new HashMap<>();
     Map<Key, Replica> leaders = new HashMap<>();
-    for (Replica replica : told) {
+    for (Replica replica : reported) {
       Key key = new Key(replica.getTopic(), replica.getPartition());
       byPlace.put(new At(key, replica.getNodeId()), replica);
       if (replica.getRole() == ReplicaRole.REPLICA_ROLE_LEADER) {
@@ -84,16 +84,16 @@ final class Replicas {
     return group == null ? List.of() : group.nodeIds().stream().sorted().toList();
   }
 
-  private static Replica replica(At at, @Nullable Replica told, @Nullable Replica leader) {
-    if (told == null) {
+  private static Replica replica(At at, @Nullable Replica reported, @Nullable Replica leader) {
+    if (reported == null) {
       return Replica.newBuilder()
           .setTopic(at.key().topic())
           .setPartition(at.key().partition())
           .setNodeId(at.nodeId())
           .build();
     }
-    long end = leader == null ? told.getHighWatermark() : leader.getHighWatermark();
-    return told.toBuilder().setLagEvents(Math.max(0, end - told.getHighWatermark())).build();
+    long end = leader == null ? reported.getHighWatermark() : leader.getHighWatermark();
+    return reported.toBuilder().setLagEvents(Math.max(0, end - reported.getHighWatermark())).build();
   }
 
   private static ReplicaRole role(ReplicaState state) {

@@ -20,8 +20,8 @@ final class SettingDescriptions {
     return convert(kept.toByteString(), TopicSettings.parser());
   }
 
-  static StoredTopicSettings kept(TopicSettings said) {
-    return convert(said.toByteString(), StoredTopicSettings.parser());
+  static StoredTopicSettings kept(TopicSettings wire) {
+    return convert(wire.toByteString(), StoredTopicSettings.parser());
   }
 
   /** Drops unknown fields, so that a client cannot store a setting that nobody has checked. */

@@ -31,14 +31,14 @@ public final class TopicsOnDemand {
   private final boolean on;
   private final Set<String> deleted = new LinkedHashSet<>();
   private Set<String> known = Set.of();
-  private MetadataImage looked = MetadataImage.EMPTY;
+  private MetadataImage checkedImage = MetadataImage.EMPTY;
 
   TopicsOnDemand(Router router, TopicCalls topics, boolean on) {
     this.router = router;
     this.topics = topics;
     this.on = on;
     if (on) {
-      var unused = router.onImage(this::look);
+      var unused = router.onImage(this::recordDeletions);
     }
   }
 
@@ -78,16 +78,16 @@ public final class TopicsOnDemand {
   }
 
   private synchronized boolean wasDeleted(String topic) { // guards known and deleted
-    look();
+    recordDeletions();
     return deleted.contains(topic);
   }
 
-  private synchronized void look() { // guards known and deleted
+  private synchronized void recordDeletions() { // guards known and deleted
     MetadataImage image = router.image();
-    if (image.sharesTopics(looked)) {
+    if (image.sharesTopics(checkedImage)) {
       return;
     }
-    looked = image;
+    checkedImage = image;
     for (String name : known) {
       if (!image.topics().containsKey(name)) {
         deleted.add(name);

@@ -40,7 +40,7 @@ final class TopologyWatch extends StreamCall<WatchTopologyResponse> {
   private final Router router;
   private final ClusterConnectivity connectivity;
   private final StoredTopicSettings defaults;
-  private MetadataImage told = MetadataImage.EMPTY;
+  private MetadataImage lastSent = MetadataImage.EMPTY;
   private Runnable unlisten = () -> {};
   private Runnable unlost = () -> {};
 
@@ -73,7 +73,7 @@ final class TopologyWatch extends StreamCall<WatchTopologyResponse> {
           }
           unlisten = router.onImage(() -> serial.execute(this::pump));
           unlost = connectivity.whenLost(() -> serial.execute(() -> fail(alone())));
-          fillSilence(() -> difference(told));
+          keepAlive(() -> difference(lastSent));
           pump();
         });
   }
@@ -91,9 +91,9 @@ final class TopologyWatch extends StreamCall<WatchTopologyResponse> {
       fail(
           new FlotillaException(
               ErrorReason.ERROR_REASON_STREAM_ENDED, "what the caller may see has changed"));
-    } else if (writer.ready() && image.revision() > told.revision()) {
+    } else if (writer.ready() && image.revision() > lastSent.revision()) {
       writer.send(difference(image));
-      told = image;
+      lastSent = image;
     }
   }
 
@@ -108,11 +108,11 @@ final class TopologyWatch extends StreamCall<WatchTopologyResponse> {
             .filter(group -> hasMoved(image, group))
             .map(RaftGroupInfo::group)
             .collect(Collectors.toSet());
-    boolean changed = !image.sharesTopics(told);
+    boolean changed = !image.sharesTopics(lastSent);
     if (changed || !moved.isEmpty()) {
       for (TopicInfo topic : image.topics().values()) {
         boolean news =
-            (changed && !image.sharesTopic(topic, told))
+            (changed && !image.sharesTopic(topic, lastSent))
                 || (!moved.isEmpty() && topic.groups().stream().anyMatch(moved::contains));
         if (news && wanted(topic.name())) {
           response.addTopics(Descriptions.full(image, topic, defaults));
@@ -120,7 +120,7 @@ final class TopologyWatch extends StreamCall<WatchTopologyResponse> {
       }
     }
     if (changed) {
-      for (String name : told.topics().keySet()) {
+      for (String name : lastSent.topics().keySet()) {
         if (wanted(name) && image.topic(name) == null) {
           response.addDeletedTopics(name);
         }
@@ -131,12 +131,12 @@ final class TopologyWatch extends StreamCall<WatchTopologyResponse> {
 
   /** Whether the Raft group's leader, term, leader address or replicas have changed. */
   private boolean hasMoved(MetadataImage image, RaftGroupInfo group) {
-    RaftGroupInfo before = told.group(group.group());
+    RaftGroupInfo before = lastSent.group(group.group());
     return before == null
         || before.leaderNode() != group.leaderNode()
         || before.leaderTerm() != group.leaderTerm()
         || !before.peers().equals(group.peers())
-        || !Objects.equals(told.node(group.leaderNode()), image.node(group.leaderNode()));
+        || !Objects.equals(lastSent.node(group.leaderNode()), image.node(group.leaderNode()));
   }
 
   private boolean wanted(String name) {

@@ -146,7 +146,7 @@ public final class Caller {
             refused,
             time);
     caller.tolerated.put(
-        new Need(Operation.OPERATION_ALL, Resource.RESOURCE_CLUSTER, ""), caller.told(why));
+        new Need(Operation.OPERATION_ALL, Resource.RESOURCE_CLUSTER, ""), caller.reported(why));
     return caller;
   }
 
@@ -163,7 +163,7 @@ public final class Caller {
   }
 
   /** Reports the would-be rejections again, for a stream that is still open. */
-  void tellTolerated() {
+  void reportTolerated() {
     tolerated.forEach(
         (need, why) -> {
           if (isAnonymous() || ask(need) != null) {
@@ -212,7 +212,7 @@ public final class Caller {
   public void demandValid() {
     boolean ended = validMs() < -ENDED_GRACE.toMillis();
     if (enforced && kind == Kind.USER && (ended || !now().valid)) {
-      throw told(invalid());
+      throw reported(invalid());
     }
   }
 
@@ -243,7 +243,7 @@ public final class Caller {
         image.rights(name, proof.roles()), need.operation, need.resource, need.name);
   }
 
-  private FlotillaException told(FlotillaException refusal) {
+  private FlotillaException reported(FlotillaException refusal) {
     refused.accept(refusal);
     return refusal;
   }
@@ -251,7 +251,7 @@ public final class Caller {
   /** Rejects all callers except the cluster's nodes. A node without a certificate is anonymous. */
   public void demandNode() {
     if (kind != Kind.NODE && !equals(ANYBODY) && !isAnonymous()) {
-      throw told(
+      throw reported(
           new FlotillaException(
               ErrorReason.ERROR_REASON_PERMISSION_DENIED, "this service is for nodes alone"));
     }
@@ -263,7 +263,7 @@ public final class Caller {
     demandValid();
     if (isAnonymous() || (kind == Kind.USER && !role)) {
       String why = name + " is no administrator: this takes the role admin, or the cluster file";
-      throw told(new FlotillaException(ErrorReason.ERROR_REASON_PERMISSION_DENIED, why));
+      throw reported(new FlotillaException(ErrorReason.ERROR_REASON_PERMISSION_DENIED, why));
     }
   }
 

@@ -94,7 +94,7 @@ public final class ClientSocket extends ChannelInboundHandlerAdapter implements 
     }
     meters.connected();
     var unused = connection.closeFuture().addListener(closed -> gone());
-    connection.pipeline().addLast(new SilenceWatch(silenceMax)); // Runs before gRPC's handlers.
+    connection.pipeline().addLast(new IdleCloser(silenceMax)); // Runs before gRPC's handlers.
     if (encrypted) {
       anonymous.watch(connection);
       connection.pipeline().addLast(new EncryptionNotice());
@@ -107,8 +107,8 @@ public final class ClientSocket extends ChannelInboundHandlerAdapter implements 
    * cancel each call. A client that was only paused, as on a sleeping laptop, would then get
    * CANCELLED, which clients do not retry.
    */
-  private static final class SilenceWatch extends IdleStateHandler {
-    SilenceWatch(Duration silenceMax) {
+  private static final class IdleCloser extends IdleStateHandler {
+    IdleCloser(Duration silenceMax) {
       super(silenceMax.toMillis(), 0, 0, TimeUnit.MILLISECONDS);
     }
 

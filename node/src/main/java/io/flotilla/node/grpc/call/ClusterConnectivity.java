@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
  * flotilla-contact}; thread-safe.
  */
 public final class ClusterConnectivity implements AutoCloseable {
-  private static final Duration LOOK_EVERY = Duration.ofMillis(250);
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
   private static final Duration LOST_AFTER = Duration.ofSeconds(3);
 
   private final BooleanSupplier led;
@@ -33,10 +33,10 @@ public final class ClusterConnectivity implements AutoCloseable {
 
   /** Starts the periodic check. */
   public void start() {
-    thread.repeat(LOOK_EVERY, LOOK_EVERY, this::look);
+    thread.repeat(CHECK_INTERVAL, CHECK_INTERVAL, this::check);
   }
 
-  private void look() {
+  private void check() {
     long now = System.nanoTime();
     if (led.getAsBoolean()) {
       ledNanos = now;

@@ -58,12 +58,12 @@ final class EncryptionNotice extends ChannelInboundHandlerAdapter {
             };
         var unusedTimer = context.executor().schedule(close, CLOSE_MS, TimeUnit.MILLISECONDS);
       }
-      look(context, bytes);
+      scanFrames(context, bytes);
     }
     ReferenceCountUtil.release(read);
   }
 
-  private void look(ChannelHandlerContext context, ByteBuf bytes) {
+  private void scanFrames(ChannelHandlerContext context, ByteBuf bytes) {
     while (bytes.isReadable()) {
       int passed = Math.min(skip, bytes.readableBytes());
       bytes.skipBytes(passed);

@@ -110,8 +110,8 @@ public final class OpenStreams {
   }
 
   /** In the mode observe, records again which streams would be rejected. */
-  public void tellTolerated() {
-    streams.values().forEach(open -> open.caller.tellTolerated());
+  public void reportTolerated() {
+    streams.values().forEach(open -> open.caller.reportTolerated());
   }
 
   /** Sends GoAway on all streams. */

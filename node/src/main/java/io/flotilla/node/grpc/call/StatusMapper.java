@@ -148,7 +148,7 @@ public final class StatusMapper {
     if (refusal != null) {
       return refusal;
     }
-    String said = Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
+    String text = Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
     ErrorReason reason =
         switch (status.getCode()) {
           case UNAVAILABLE ->
@@ -161,7 +161,7 @@ public final class StatusMapper {
           default -> ErrorReason.ERROR_REASON_INTERNAL;
         };
     return new FlotillaException(
-        reason, "another node had to be asked and answered " + status.getCode() + ": " + said);
+        reason, "another node had to be asked and answered " + status.getCode() + ": " + text);
   }
 
   /** Converts a leader's location to its wire format. */

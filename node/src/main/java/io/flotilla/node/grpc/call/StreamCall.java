@@ -60,8 +60,8 @@ public abstract class StreamCall<T extends MessageLite> {
   }
 
   /** From now on, sends this response whenever the stream has been idle for too long. */
-  protected final void fillSilence(Supplier<T> answer) {
-    writer.fillSilence(streams.silenceMax(), serial, answer);
+  protected final void keepAlive(Supplier<T> answer) {
+    writer.keepAlive(streams.silenceMax(), serial, answer);
   }
 
   /** Implements {@link StreamObserver#onError} for calls that also stream their requests. */

@@ -36,7 +36,7 @@ public final class StreamWriter<T extends MessageLite> {
    *
    * @param serial the stream's executor
    */
-  public void fillSilence(Duration silenceMax, Executor serial, Supplier<T> answer) {
+  public void keepAlive(Duration silenceMax, Executor serial, Supplier<T> answer) {
     if (ended) {
       return;
     }
@@ -49,7 +49,7 @@ public final class StreamWriter<T extends MessageLite> {
     }
     silence =
         CallThreads.after(
-            1 + left / 1_000_000, serial, () -> fillSilence(silenceMax, serial, answer));
+            1 + left / 1_000_000, serial, () -> keepAlive(silenceMax, serial, answer));
   }
 
   /** Whether a response could be written now without being queued. */

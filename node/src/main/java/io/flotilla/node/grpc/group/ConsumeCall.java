@@ -52,7 +52,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
   private long unackedMax;
   private boolean requested;
   private boolean full;
-  private boolean told;
+  private boolean joinedSent;
   private boolean leaves;
   private boolean finishing;
   private Alarm timeout = () -> {}; // for the first request, then for the last commits
@@ -71,7 +71,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
     register();
     serial.execute(
         () -> {
-          fillSilence(ConsumeResponse::getDefaultInstance);
+          keepAlive(ConsumeResponse::getDefaultInstance);
           setTimeout(() -> fail(FlotillaException.invalid("no request arrived; begin with join")));
           requestNext();
         });
@@ -162,14 +162,14 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
             context.router(),
             context.routes(),
             serial,
-            new SessionNews());
+            new SessionListener());
     session = opened;
     MemberContext served = new NodeMemberContext(context, opened, scope, serial, this::pump);
     partitions = new MemberPartitions(served, wanted, this::pump, this);
     opened.open();
   }
 
-  private void tellMissing(List<String> wanted) {
+  private void sendMissing(List<String> wanted) {
     var unused =
         MissingTopics.of(wanted, context.router(), scope.caller())
             .thenAcceptAsync(
@@ -182,15 +182,15 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
   }
 
   /** Handles the messages from the coordinator. */
-  private final class SessionNews implements MemberSession.Listener {
+  private final class SessionListener implements MemberSession.Listener {
     @Override
     public void joined(SessionJoined as) {
-      demand(partitions).born(as.getBornGeneration());
-      if (!told) {
-        told = true;
+      demand(partitions).createdIn(as.getBornGeneration());
+      if (!joinedSent) {
+        joinedSent = true;
         writer.send(ConsumeAnswers.joined(as));
         if (!as.getResumed() && join != null) {
-          tellMissing(join.getTopicsList());
+          sendMissing(join.getTopicsList());
         }
       }
     }
@@ -209,7 +209,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
     public void over(FlotillaException why) {
       JoinGroup wanted = join;
       boolean fenced = why.reason() == ErrorReason.ERROR_REASON_MEMBER_FENCED;
-      if (!told && fenced && wanted != null && !wanted.getSessionToken().isEmpty()) {
+      if (!joinedSent && fenced && wanted != null && !wanted.getSessionToken().isEmpty()) {
         enter(wanted.toBuilder().clearSessionToken().build()); // The old session has ended.
       } else {
         fail(why);
@@ -294,7 +294,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
       fail(why);
       return;
     }
-    mine.deliverNoMore();
+    mine.stopDelivery();
     grace = CallThreads.after(goAway.getGraceMs(), serial, () -> graceIsOver(why));
     pump();
   }
@@ -343,7 +343,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
       return;
     }
     if (leaves && open != null) {
-      letGo();
+      release();
       open.leave(this::endStream);
     } else {
       cleanUp();
@@ -366,7 +366,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
     writer.cancelled();
     MemberSession open = session;
     if (leaves && open != null) {
-      letGo();
+      release();
       open.leave(() -> {}); // The member still leaves, although it no longer waits.
     } else {
       cleanUp();
@@ -376,14 +376,14 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
   @Override
   protected void cleanUp() {
     grace.cancel();
-    letGo();
+    release();
     MemberSession open = session;
     if (open != null) {
       open.close();
     }
   }
 
-  private void letGo() {
+  private void release() {
     timeout.cancel();
     unregister();
     MemberPartitions mine = partitions;

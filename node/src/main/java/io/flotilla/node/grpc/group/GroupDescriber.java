@@ -98,7 +98,7 @@ final class GroupDescriber {
               return committedOffsets
                   .glance(group, state.getBornGeneration(), all, scope.asking(GLANCE_MAX))
                   .thenApply(known -> describe(snapshot, state, known))
-                  .thenApply(told -> visible(told, scope.caller()));
+                  .thenApply(description -> visible(description, scope.caller()));
             });
   }
 
@@ -106,16 +106,16 @@ final class GroupDescriber {
   private static ConsumerGroup visible(ConsumerGroup group, Caller caller) {
     Predicate<String> seen =
         topic -> caller.may(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, topic);
-    ConsumerGroup.Builder told = group.toBuilder().clearPartitions().clearMembers().clearChanges();
+    ConsumerGroup.Builder description = group.toBuilder().clearPartitions().clearMembers().clearChanges();
     for (GroupChange change : group.getChangesList()) {
       Matcher topic = TOPIC_CHANGE.matcher(change.getWhat());
       if (!topic.lookingAt() || seen.test(topic.group(1))) {
-        told.addChanges(change);
+        description.addChanges(change);
       }
     }
     group.getPartitionsList().stream()
         .filter(partition -> seen.test(partition.getTopic()))
-        .forEach(told::addPartitions);
+        .forEach(description::addPartitions);
     for (GroupMember member : group.getMembersList()) {
       GroupMember.Builder one = member.toBuilder().clearTopics().clearPartitions().clearRevoking();
       member.getTopicsList().stream().filter(seen).forEach(one::addTopics);
@@ -125,9 +125,9 @@ final class GroupDescriber {
       member.getRevokingList().stream()
           .filter(partition -> seen.test(partition.getTopic()))
           .forEach(one::addRevoking);
-      told.addMembers(one);
+      description.addMembers(one);
     }
-    return told.build();
+    return description.build();
   }
 
   private ConsumerGroup describe(
@@ -173,7 +173,7 @@ final class GroupDescriber {
   }
 
   private static GroupMember member(MemberState member, int node, Map<Integer, String> names) {
-    GroupMember.Builder told =
+    GroupMember.Builder description =
         GroupMember.newBuilder()
             .setMemberId(member.getMemberId())
             .setInstanceId(member.getInstanceId())
@@ -187,17 +187,17 @@ final class GroupDescriber {
     Set<PartitionRef> targets = new HashSet<>(member.getTargetList());
     for (OwnedPartition owned : member.getOwnedList()) {
       TopicPartition name = name(new PartitionId(owned.getTopicId(), owned.getPartition()), names);
-      told.addPartitions(name);
+      description.addPartitions(name);
       PartitionRef ref =
           PartitionRef.newBuilder()
               .setTopicId(owned.getTopicId())
               .setPartition(owned.getPartition())
               .build();
       if (!targets.contains(ref)) {
-        told.addRevoking(name);
+        description.addRevoking(name);
       }
     }
-    return told.build();
+    return description.build();
   }
 
   private static TopicPartition name(PartitionId id, Map<Integer, String> names) {

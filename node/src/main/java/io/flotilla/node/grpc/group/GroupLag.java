@@ -26,7 +26,7 @@ final class GroupLag {
    */
   static GroupPartition partition(
       TopicPartition name, @Nullable String owner, boolean unread, OffsetSnapshot snapshot) {
-    GroupPartition.Builder told =
+    GroupPartition.Builder result =
         GroupPartition.newBuilder()
             .setTopic(name.getTopic())
             .setTopicId(name.getTopicId())
@@ -34,13 +34,13 @@ final class GroupLag {
             .setMemberId(owner == null ? "" : owner)
             .setUnread(unread);
     if (snapshot.hasFailure()) {
-      return told.setFailure(snapshot.getFailure()).build();
+      return result.setFailure(snapshot.getFailure()).build();
     }
-    told.setLogStartOffset(snapshot.getLogStartOffset()).setEndOffset(snapshot.getEndOffset());
+    result.setLogStartOffset(snapshot.getLogStartOffset()).setEndOffset(snapshot.getEndOffset());
     if (!snapshot.getCommittedOffset().isEmpty()) {
-      lag(told, state(snapshot), snapshot);
+      lag(result, state(snapshot), snapshot);
     }
-    return told.build();
+    return result.build();
   }
 
   static OffsetState state(OffsetSnapshot snapshot) {
@@ -48,10 +48,10 @@ final class GroupLag {
   }
 
   private static void lag(
-      GroupPartition.Builder told, OffsetState committed, OffsetSnapshot snapshot) {
-    told.setCommittedOffset(committed.getOffset())
+      GroupPartition.Builder result, OffsetState committed, OffsetSnapshot snapshot) {
+    result.setCommittedOffset(committed.getOffset())
         .setCommittedUnixMs(committed.getCommittedUnixMs());
-    if (told.getUnread()) {
+    if (result.getUnread()) {
       return;
     }
     // Events that were trimmed or removed by compaction can no longer be processed.
@@ -60,19 +60,19 @@ final class GroupLag {
             snapshot.hasWaitingOffset() ? snapshot.getWaitingOffset() : committed.getOffset(),
             snapshot.getLogStartOffset());
     long lag = Math.max(0, snapshot.getEndOffset() - next);
-    told.setLagEvents(lag);
+    result.setLagEvents(lag);
     long oldest = snapshot.getOldestUnprocessedUnixMs();
     if (lag > 0 && oldest > 0) {
-      told.setOldestUnprocessedUnixMs(oldest)
+      result.setOldestUnprocessedUnixMs(oldest)
           .setLagMs(Math.max(0, snapshot.getNowUnixMs() - oldest));
     }
     if (committed.hasMark()) {
-      rates(told, committed, snapshot, lag);
+      rates(result, committed, snapshot, lag);
     }
   }
 
   private static void rates(
-      GroupPartition.Builder told, OffsetState committed, OffsetSnapshot snapshot, long lag) {
+      GroupPartition.Builder result, OffsetState committed, OffsetSnapshot snapshot, long lag) {
     OffsetMark since = committed.hasOlderMark() ? committed.getOlderMark() : committed.getMark();
     long ms = snapshot.getNowUnixMs() - since.getTimeUnixMs();
     if (ms < RATE_MS_MIN) {
@@ -81,10 +81,10 @@ final class GroupLag {
     double consumed = Math.max(0, committed.getOffset() - since.getOffset()) * MS_A_SECOND / ms;
     double published =
         Math.max(0, snapshot.getEndOffset() - since.getEndOffset()) * MS_A_SECOND / ms;
-    told.setConsumedPerSecond(consumed).setPublishedPerSecond(published);
+    result.setConsumedPerSecond(consumed).setPublishedPerSecond(published);
     if (lag > 0) {
       double gain = consumed - published;
-      told.setCatchUpMs(gain > 0 ? Math.round(lag / gain * MS_A_SECOND) : -1);
+      result.setCatchUpMs(gain > 0 ? Math.round(lag / gain * MS_A_SECOND) : -1);
     }
   }
 }

@@ -62,14 +62,14 @@ final class GroupResetCall {
         .thenCompose(
             snapshot -> {
               GroupAdminService.demandEmpty(snapshot);
-              long born = GroupDescriber.state(snapshot).getBornGeneration();
-              return committedOffsets.read(request.getGroup(), born, ids, scope);
+              long createdIn = GroupDescriber.state(snapshot).getBornGeneration();
+              return committedOffsets.read(request.getGroup(), createdIn, ids, scope);
             })
         .exceptionally(OffsetCalls::noneOfNoGroup)
         .thenCombine(
             positions.exact(topic, partitions, request.getTo(), scope),
             (from, to) -> new Plan(request, topic, ids, to, from))
-        .thenCompose(plan -> carryOut(plan, scope));
+        .thenCompose(plan -> execute(plan, scope));
   }
 
   private record Plan(
@@ -90,7 +90,7 @@ final class GroupResetCall {
     }
   }
 
-  private CompletableFuture<ResetGroupResponse> carryOut(Plan plan, CallScope scope) {
+  private CompletableFuture<ResetGroupResponse> execute(Plan plan, CallScope scope) {
     ResetGroupResponse answer = answer(plan);
     if (plan.request.getValidateOnly()) {
       return CompletableFuture.completedFuture(answer);

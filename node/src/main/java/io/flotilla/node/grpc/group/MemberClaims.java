@@ -20,9 +20,9 @@ final class MemberClaims {
   /**
    * The result of a claim.
    *
-   * @param told the assignment to send to the member; null if the partition must be claimed again
+   * @param assignment the assignment to send to the member; null if the partition must be claimed again
    */
-  record Claimed(HeldPartition partition, @Nullable AssignedPartition told) {}
+  record Claimed(HeldPartition partition, @Nullable AssignedPartition assignment) {}
 
   private final MemberContext context;
   private final OffsetCommands commands;
@@ -52,7 +52,7 @@ final class MemberClaims {
       return new Claimed(one, null);
     }
     long start = outcome.getCommittedOffset().getOffset();
-    AssignedPartition.Builder told =
+    AssignedPartition.Builder assignment =
         AssignedPartition.newBuilder()
             .setTopic(one.topic().name())
             .setTopicId(one.topic().topicId())
@@ -61,9 +61,9 @@ final class MemberClaims {
             .setStartOffset(start)
             .setBegins(outcome.getCommittedOffset().getUncommitted() && !one.discovered());
     if (outcome.hasResetFromOffset()) {
-      told.setReset(
+      assignment.setReset(
           OffsetReset.newBuilder().setFromOffset(outcome.getResetFromOffset()).setToOffset(start));
     }
-    return new Claimed(one, told.build());
+    return new Claimed(one, assignment.build());
   }
 }

@@ -35,7 +35,7 @@ final class MemberCommits {
   private final Consumer<List<Committed>> listener;
   private final Set<HeldPartition> later = new LinkedHashSet<>();
   private boolean laterDue;
-  private boolean hurries;
+  private boolean immediate;
 
   MemberCommits(
       MemberContext context, OffsetCommands commands, Consumer<List<Committed>> listener) {
@@ -57,7 +57,7 @@ final class MemberCommits {
       if (!one.commitDue()) {
         continue;
       }
-      boolean now = hurries || one.revoking() || nanos - one.lastCommitNanos() >= PACE.toNanos();
+      boolean now = immediate || one.revoking() || nanos - one.lastCommitNanos() >= PACE.toNanos();
       if (now) {
         begun.add(one);
         updates.add(commands.commit(one, one.beginCommit(nanos)));
@@ -82,8 +82,8 @@ final class MemberCommits {
   }
 
   /** Commits now, and delays no later commit. */
-  void hurry(Collection<HeldPartition> all) {
-    hurries = true;
+  void commitNow(Collection<HeldPartition> all) {
+    immediate = true;
     commit(all);
   }
 

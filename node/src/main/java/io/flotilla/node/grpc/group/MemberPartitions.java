@@ -60,7 +60,7 @@ final class MemberPartitions {
   private final Map<PartitionId, Long> dead = new HashMap<>(); // lost here, with their generation
   private SessionAssignment latest = SessionAssignment.getDefaultInstance();
   private int retries; // since the latest assignment
-  private boolean told;
+  private boolean notified;
   private boolean late;
   private boolean lateDue;
   private boolean quiet;
@@ -85,8 +85,8 @@ final class MemberPartitions {
   }
 
   /** Sets the generation in which the group was created. */
-  void born(long generation) {
-    commands.born(generation);
+  void createdIn(long generation) {
+    commands.createdIn(generation);
   }
 
   /** Applies the member's complete current assignment. */
@@ -139,7 +139,7 @@ final class MemberPartitions {
     // A resumed session can bring partitions of topics that its new join request does not name.
     boolean permitted = context.mayRead(now.getTopic());
     Long lostIn = dead.get(PartitionId.of(now.getPartitionId()));
-    if (now.getRevoking() && (told || delivers() || !permitted)) {
+    if (now.getRevoking() && (notified || delivers() || !permitted)) {
       context.release(now.getPartitionId(), now.getGeneration());
     } else if (permitted && !Long.valueOf(now.getGeneration()).equals(lostIn)) {
       hold(now, fresh);
@@ -172,13 +172,13 @@ final class MemberPartitions {
 
   private void begin(List<HeldPartition> fresh) {
     if (fresh.isEmpty()) {
-      if (!told) {
-        told = true;
+      if (!notified) {
+        notified = true;
         listener.assigned(latest.getGeneration(), List.of());
       }
       return;
     }
-    told = true;
+    notified = true;
     claims.claim(fresh);
   }
 
@@ -188,7 +188,7 @@ final class MemberPartitions {
     List<HeldPartition> revoked = new ArrayList<>();
     for (MemberClaims.Claimed claim : claims) {
       HeldPartition one = claim.partition();
-      AssignedPartition assigned = claim.told();
+      AssignedPartition assigned = claim.assignment();
       if (closed || !held.has(one) || one.revoking()) {
         continue;
       }
@@ -252,7 +252,7 @@ final class MemberPartitions {
       listener.revoked(known, join.getRevokeTimeoutMs());
     }
     commits.commit(which);
-    which.forEach(this::letGo);
+    which.forEach(this::release);
   }
 
   /** Revokes a partition, and restarts its revoke timeout if the member has set one. */
@@ -269,7 +269,7 @@ final class MemberPartitions {
   }
 
   /** Releases a revoked partition if it is ready for that. An unclaimed one is always ready. */
-  private void letGo(HeldPartition one) {
+  private void release(HeldPartition one) {
     if (held.has(one) && (one.releasable(delivers()) || !one.claimed())) {
       held.drop(one);
       context.release(one.id().toLong(), one.generation());
@@ -282,7 +282,7 @@ final class MemberPartitions {
       HeldPartition one = held.find(name.getTopic(), name.getPartition());
       if (one != null && one.revoking()) {
         one.wantRelease();
-        letGo(one);
+        release(one);
       }
     }
   }
@@ -344,7 +344,7 @@ final class MemberPartitions {
     }
     lose(fenced, FlotillaException.fenced("the partition has gone to another member"));
     listener.committed(commits.stream().map(MemberCommits.Committed::result).toList());
-    commits.forEach(commit -> letGo(commit.partition()));
+    commits.forEach(commit -> release(commit.partition()));
   }
 
   /** The number of events that were delivered and not yet acknowledged. */
@@ -362,16 +362,16 @@ final class MemberPartitions {
   }
 
   /** Stops delivering events. Everything else continues. */
-  void deliverNoMore() {
+  void stopDelivery() {
     quiet = true;
     held.all().forEach(HeldPartition::closeSource);
   }
 
   /** Stops delivery and ignores further assignments. Acknowledged events are still committed. */
   void stop() {
-    deliverNoMore();
+    stopDelivery();
     stopped = true;
-    commits.hurry(List.copyOf(held.all()));
+    commits.commitNow(List.copyOf(held.all()));
   }
 
   /** Whether no commit is in progress. */

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
  */
 final class MissingTopics {
 
-  private static final int TOLD_MAX = 10;
+  private static final int LISTED_MAX = 10;
 
   private MissingTopics() {}
 
@@ -47,7 +47,7 @@ final class MissingTopics {
     wanted.stream()
         .filter(one -> !topics.contains(one))
         .filter(one -> topics.stream().noneMatch(new TopicPattern(one)::matches))
-        .limit(TOLD_MAX)
+        .limit(LISTED_MAX)
         .forEach(
             one -> {
               String similar = Similar.to(one, topics);

@@ -185,7 +185,7 @@ public final class OffsetCalls {
                     ids,
                     scope))
         .exceptionally(OffsetCalls::noneOfNoGroup)
-        .thenApply(known -> told(topic, ids, known));
+        .thenApply(known -> toResponse(topic, ids, known));
   }
 
   /** A consumer group that does not exist has no committed offsets. */
@@ -197,7 +197,7 @@ public final class OffsetCalls {
     throw why;
   }
 
-  private static FetchOffsetsResponse told(
+  private static FetchOffsetsResponse toResponse(
       TopicInfo topic, List<PartitionId> ids, Map<PartitionId, OffsetSnapshot> known) {
     FetchOffsetsResponse.Builder response =
         FetchOffsetsResponse.newBuilder().setTopicId(topic.topicId());

@@ -68,10 +68,10 @@ public final class OffsetCleaner implements AutoCloseable {
 
   public void start() {
     Duration every = retention.compareTo(YOUNG) < 0 ? retention : YOUNG;
-    thread.repeat(every, every, this::look);
+    thread.repeat(every, every, this::checkOffsets);
   }
 
-  private void look() {
+  private void checkOffsets() {
     if (!time.isAgreed()) {
       return; // This node's own clock may be wrong by weeks.
     }

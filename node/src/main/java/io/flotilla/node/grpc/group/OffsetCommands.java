@@ -23,7 +23,7 @@ final class OffsetCommands {
 
   private final String group;
   private final Position from;
-  private long born;
+  private long creationGeneration;
 
   /**
    * @param from the start position if there is no committed offset
@@ -34,8 +34,8 @@ final class OffsetCommands {
   }
 
   /** Sets the generation in which the group was created. */
-  void born(long generation) {
-    born = generation;
+  void createdIn(long generation) {
+    creationGeneration = generation;
   }
 
   GroupOffsets.OffsetUpdate claim(HeldPartition one) {
@@ -58,7 +58,7 @@ final class OffsetCommands {
     return OffsetCommand.newBuilder()
         .setGroup(group)
         .setGeneration(one.generation())
-        .setBornGeneration(born);
+        .setBornGeneration(creationGeneration);
   }
 
   /** Builds the commit result that is sent to the member. */

@@ -46,7 +46,7 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
     implements StreamObserver<PublishStreamRequest> {
 
   private static final int ASKED_MAX = 4;
-  private static final Duration TELL_THROTTLED_EVERY = Duration.ofSeconds(1);
+  private static final Duration THROTTLE_NOTICE_INTERVAL = Duration.ofSeconds(1);
 
   private final GrpcConfig config;
   private final PublishWindows windows;
@@ -64,7 +64,7 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
   private boolean windowDue;
   private boolean halfClosed;
   private int asked;
-  private long toldThrottledNanos = System.nanoTime();
+  private long throttleNoticeNanos = System.nanoTime();
 
   PublishStreamCall(
       Router router,
@@ -98,8 +98,8 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
     serial.execute(
         () -> {
           alarm =
-              CallThreads.after(config.firstMessageMax().toMillis(), serial, this::refuseSilence);
-          fillSilence(PublishStreamResponse::getDefaultInstance);
+              CallThreads.after(config.firstMessageMax().toMillis(), serial, this::failIfNoRequest);
+          keepAlive(PublishStreamResponse::getDefaultInstance);
           ask(1);
         });
     return this;
@@ -220,16 +220,16 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
       if (throttle.allows()) {
         ask(ASKED_MAX - asked);
       } else {
-        tellThrottled();
+        notifyThrottled();
       }
     }
   }
 
   /** Reports throttling. Otherwise the client would assume a hung node and switch to another. */
-  private void tellThrottled() {
+  private void notifyThrottled() {
     long now = System.nanoTime();
-    if (now - toldThrottledNanos >= TELL_THROTTLED_EVERY.toNanos()) {
-      toldThrottledNanos = now;
+    if (now - throttleNoticeNanos >= THROTTLE_NOTICE_INTERVAL.toNanos()) {
+      throttleNoticeNanos = now;
       writer.send(
           PublishStreamResponse.newBuilder()
               .setWindow(windows.current().toBuilder().setThrottled(true))
@@ -275,7 +275,7 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
     observer.request(count);
   }
 
-  private void refuseSilence() {
+  private void failIfNoRequest() {
     if (!opening) {
       fail(FlotillaException.invalid("no open arrived within " + config.firstMessageMax()));
     }

@@ -33,22 +33,22 @@ final class PublishWindows {
 
   /** Registers a new stream. From now on it is notified when the window changes. */
   void join(Runnable changed) {
-    List<Runnable> told;
+    List<Runnable> toNotify;
     synchronized (this) {
       streams.add(changed);
-      told = divide();
+      toNotify = divide();
     }
-    told.stream().filter(other -> !other.equals(changed)).forEach(Runnable::run);
+    toNotify.stream().filter(other -> !other.equals(changed)).forEach(Runnable::run);
   }
 
   /** Unregisters a stream. A second call does nothing. */
   void leave(Runnable changed) {
-    List<Runnable> told;
+    List<Runnable> toNotify;
     synchronized (this) {
       streams.remove(changed);
-      told = divide();
+      toNotify = divide();
     }
-    told.forEach(Runnable::run);
+    toNotify.forEach(Runnable::run);
   }
 
   /** Recomputes the window. Returns the streams to notify if it has changed. */

@@ -54,7 +54,7 @@ final class FetchStreamCall extends StreamCall<FetchStreamResponse>
   private final Fetches fetches;
   private Alarm silence = () -> {};
   private long credit;
-  private boolean spoken;
+  private boolean requestReceived;
   private boolean asked;
   private boolean halfClosed;
 
@@ -86,8 +86,8 @@ final class FetchStreamCall extends StreamCall<FetchStreamResponse>
     serial.execute(
         () -> {
           silence =
-              CallThreads.after(config.firstMessageMax().toMillis(), serial, this::refuseSilence);
-          fillSilence(FetchStreamResponse::getDefaultInstance);
+              CallThreads.after(config.firstMessageMax().toMillis(), serial, this::failIfNoRequest);
+          keepAlive(FetchStreamResponse::getDefaultInstance);
           pump();
         });
     return this;
@@ -98,7 +98,7 @@ final class FetchStreamCall extends StreamCall<FetchStreamResponse>
     serial.execute(
         () -> {
           asked = false;
-          spoken = true;
+          requestReceived = true;
           silence.cancel();
           if (!writer.ended()) {
             receive(request);
@@ -197,8 +197,8 @@ final class FetchStreamCall extends StreamCall<FetchStreamResponse>
             .build());
   }
 
-  private void refuseSilence() {
-    if (!spoken) {
+  private void failIfNoRequest() {
+    if (!requestReceived) {
       fail(FlotillaException.invalid("no request arrived within " + config.firstMessageMax()));
     }
   }

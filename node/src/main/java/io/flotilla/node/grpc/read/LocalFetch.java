@@ -22,7 +22,7 @@ final class LocalFetch implements FetchSource {
   private final Delivery delivery;
   private long position;
   private boolean first = true;
-  private boolean told;
+  private boolean caughtUpSent;
   private boolean waiting;
   private @Nullable Waiter waiter;
 
@@ -47,7 +47,7 @@ final class LocalFetch implements FetchSource {
     ReadResult read = partition.read(position, bytesMax);
     delivery.batches(read.batches());
     boolean caughtUp = read.nextOffset() >= read.highWatermark();
-    if (read.batches().isEmpty() && told && read.nextOffset() == position) {
+    if (read.batches().isEmpty() && caughtUpSent && read.nextOffset() == position) {
       await();
       return null;
     }
@@ -64,7 +64,7 @@ final class LocalFetch implements FetchSource {
       first = false;
     }
     position = read.nextOffset();
-    told = caughtUp;
+    caughtUpSent = caughtUp;
     return response.build();
   }
 

@@ -49,7 +49,7 @@ final class SubscribeCall extends StreamCall<SubscribeResponse> {
   private long sent;
   private boolean started;
   private boolean over;
-  private boolean toldCaughtUp;
+  private boolean caughtUpSent;
 
   SubscribeCall(
       SubscribeRequest request,
@@ -87,7 +87,7 @@ final class SubscribeCall extends StreamCall<SubscribeResponse> {
 
   void begin(StartPositions positions) {
     register();
-    serial.execute(() -> fillSilence(this::afterSilence));
+    serial.execute(() -> keepAlive(this::afterSilence));
     CompletableFuture<Map<Integer, Long>> ends =
         request.getUntilEnd()
             ? positions.ends(topic, partitions, scope)
@@ -199,20 +199,20 @@ final class SubscribeCall extends StreamCall<SubscribeResponse> {
     if (more && writer.ready() && throttle.allows()) {
       serial.execute(this::pump);
     } else if (!more) {
-      tellCaughtUp();
+      sendCaughtUp();
     }
   }
 
-  private void tellCaughtUp() {
-    if (!toldCaughtUp && writer.ready() && reader.caughtUp()) {
-      toldCaughtUp = true;
+  private void sendCaughtUp() {
+    if (!caughtUpSent && writer.ready() && reader.caughtUp()) {
+      caughtUpSent = true;
       writer.send(response().setCaughtUp(true).build());
     }
   }
 
   private void send(EventChunk chunk) {
     sent += chunk.events().size();
-    toldCaughtUp = false;
+    caughtUpSent = false;
     EventTraces.delivered(traces, topic.name(), "", chunk.events());
     writer.send(response().addAllEvents(chunk.events()).addAllSkipped(chunk.skipped()).build());
   }

@@ -12,10 +12,10 @@ import java.util.List;
  *
  * @param right nodes from which a replica may be rebuilt, the best one first
  * @param repairable damaged replicas that are to be rebuilt from those nodes
- * @param hopeless replicas that are or may be damaged, and for which no correct copy is known
+ * @param unrepairable replicas that are or may be damaged, and for which no correct copy is known
  */
 record Findings(
-    List<Integer> right, List<ReplicaVerification> repairable, List<ReplicaVerification> hopeless) {
+    List<Integer> right, List<ReplicaVerification> repairable, List<ReplicaVerification> unrepairable) {
 
   /**
    * @param self this node; its replica is the preferred source, since a leader has applied the most
@@ -29,18 +29,18 @@ record Findings(
     }
     boolean most = 2 * right.size() > replicas.size();
     List<ReplicaVerification> repairable = new ArrayList<>();
-    List<ReplicaVerification> hopeless = new ArrayList<>();
+    List<ReplicaVerification> unrepairable = new ArrayList<>();
     for (ReplicaVerification replica : replicas) {
       if (replica.getVerdict() == ReplicaVerdict.REPLICA_VERDICT_CORRUPT) {
-        (right.isEmpty() ? hopeless : repairable).add(replica);
+        (right.isEmpty() ? unrepairable : repairable).add(replica);
       } else if (replica.getVerdict() == ReplicaVerdict.REPLICA_VERDICT_DIFFERENT) {
-        (most ? repairable : hopeless).add(replica);
+        (most ? repairable : unrepairable).add(replica);
       }
     }
-    return new Findings(right, repairable, hopeless);
+    return new Findings(right, repairable, unrepairable);
   }
 
-  boolean sound() {
-    return repairable.isEmpty() && hopeless.isEmpty();
+  boolean isIntact() {
+    return repairable.isEmpty() && unrepairable.isEmpty();
   }
 }

@@ -1,7 +1,7 @@
 package io.flotilla.node.grpc.verify;
 
 import com.google.protobuf.ByteString;
-import io.flotilla.node.grpc.verify.ReplicaSource.Told;
+import io.flotilla.node.grpc.verify.ReplicaSource.Response;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
@@ -129,11 +129,11 @@ final class PartitionVerifier {
    */
   private Map<VerifiedReplica, DigestReplicaResponse> ask(
       List<VerifiedReplica> asked, DigestReplicaRequest request) {
-    Map<Integer, Told> told =
+    Map<Integer, Response> told =
         source.ask(asked.stream().map(VerifiedReplica::node).toList(), request);
     Map<VerifiedReplica, DigestReplicaResponse> answers = new LinkedHashMap<>();
     for (VerifiedReplica replica : asked) {
-      Told one = told.get(replica.node());
+      Response one = told.get(replica.node());
       DigestReplicaResponse answer = one == null ? null : one.answer();
       if (answer != null) {
         answers.put(replica, answer);

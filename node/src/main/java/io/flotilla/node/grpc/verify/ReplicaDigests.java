@@ -3,7 +3,7 @@ package io.flotilla.node.grpc.verify;
 import io.flotilla.node.core.log.LogDigest;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.PeerCalls;
-import io.flotilla.node.grpc.verify.ReplicaSource.Told;
+import io.flotilla.node.grpc.verify.ReplicaSource.Response;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
@@ -44,23 +44,23 @@ public final class ReplicaDigests {
   }
 
   /** Queries the nodes in parallel, and waits for their responses until the deadline. */
-  Map<Integer, Told> ask(Collection<Integer> nodes, DigestReplicaRequest request, CallScope scope) {
+  Map<Integer, Response> ask(Collection<Integer> nodes, DigestReplicaRequest request, CallScope scope) {
     Map<Integer, CompletableFuture<DigestReplicaResponse>> asked = new HashMap<>();
     // Remote nodes first, since the local replica may be read on this thread.
     nodes.stream()
         .sorted(Comparator.comparing(node -> node == router.nodeId()))
         .forEach(node -> asked.put(node, ask(node, request, scope)));
-    Map<Integer, Told> told = new HashMap<>();
-    asked.forEach((node, answer) -> told.put(node, await(answer)));
-    return told;
+    Map<Integer, Response> responses = new HashMap<>();
+    asked.forEach((node, answer) -> responses.put(node, await(answer)));
+    return responses;
   }
 
-  private static Told await(CompletableFuture<DigestReplicaResponse> answer) {
+  private static Response await(CompletableFuture<DigestReplicaResponse> answer) {
     try {
-      return new Told(answered(answer), null);
+      return new Response(answered(answer), null);
     } catch (CompletionException e) {
       if (e.getCause() instanceof FlotillaException refusal) {
-        return new Told(null, refusal);
+        return new Response(null, refusal);
       }
       throw e;
     }
@@ -79,7 +79,7 @@ public final class ReplicaDigests {
   }
 
   /** Requests another node to rebuild its replica. Waits until it has received the request. */
-  void tell(int node, RebuildReplicaRequest request, CallScope scope) {
+  void requestRebuild(int node, RebuildReplicaRequest request, CallScope scope) {
     var stub = router.peer(node);
     var unused = answered(PeerCalls.future(scope.toPeer(stub).rebuildReplica(request)));
   }

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 interface ReplicaSource {
 
   /** The result from each queried node. Blocks, up to a timeout. */
-  Map<Integer, Told> ask(Collection<Integer> nodes, DigestReplicaRequest request);
+  Map<Integer, Response> ask(Collection<Integer> nodes, DigestReplicaRequest request);
 
   /** Either a response, or the reason why there is none. */
-  record Told(@Nullable DigestReplicaResponse answer, @Nullable FlotillaException refusal) {}
+  record Response(@Nullable DigestReplicaResponse answer, @Nullable FlotillaException refusal) {}
 }

@@ -3,7 +3,7 @@ package io.flotilla.node.grpc.verify;
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.grpc.call.CallScope;
-import io.flotilla.node.grpc.verify.ReplicaSource.Told;
+import io.flotilla.node.grpc.verify.ReplicaSource.Response;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 public final class Scrubber implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
-  private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
   /** The longest delay after a start or a leader change. The node is busy enough at those times. */
   private static final Duration FIRST_AFTER_MAX = Duration.ofMinutes(10);
@@ -50,7 +50,7 @@ public final class Scrubber implements AutoCloseable {
   private static final Duration AGAIN_AFTER_MAX = Duration.ofMinutes(1);
 
   private static final Duration SETTLING_MAX = Duration.ofSeconds(10);
-  private static final Duration TELLING_MAX = Duration.ofSeconds(10);
+  private static final Duration REBUILD_REQUEST_TIMEOUT = Duration.ofSeconds(10);
 
   private final PartitionConfig config;
   private final Router router;
@@ -99,29 +99,29 @@ public final class Scrubber implements AutoCloseable {
   }
 
   public void start() {
-    round.repeat(LOOK_EVERY, LOOK_EVERY, this::goRound);
-    suspicions.repeat(LOOK_EVERY, LOOK_EVERY, this::lookAtSuspects);
+    round.repeat(CHECK_INTERVAL, CHECK_INTERVAL, this::scrubDue);
+    suspicions.repeat(CHECK_INTERVAL, CHECK_INTERVAL, this::checkSuspects);
   }
 
-  private void goRound() {
+  private void scrubDue() {
     List<Partition> led = partitions.partitions().stream().filter(Partition::leads).toList();
     due.keySet().retainAll(led.stream().map(Partition::id).collect(Collectors.toSet()));
     for (Partition partition : led) {
       if (isDue(partition)) {
-        boolean sound = scrub(partition.id(), this::askInPeace);
+        boolean sound = scrub(partition.id(), this::askThrottled);
         due.put(
             partition.id(), time.nanos() + pause(sound ? config.scrubInterval() : AGAIN_AFTER_MAX));
       }
     }
   }
 
-  private void lookAtSuspects() {
+  private void checkSuspects() {
     List<Partition> open = partitions.partitions();
     suspects.keySet().retainAll(open.stream().map(Partition::id).collect(Collectors.toSet()));
     long now = time.nanos();
     for (Partition partition : open) {
       PartitionId id = partition.id();
-      if (partition.takeSuspicion()) {
+      if (partition.takeCorruptionFlag()) {
         suspects.put(id, now);
       }
       Long at = suspects.get(id);
@@ -159,13 +159,13 @@ public final class Scrubber implements AutoCloseable {
       }
       List<ReplicaVerification> replicas =
           new PartitionVerifier(
-                  partition, group.nodeIds(), source, (from, at, end) -> goOn(), SETTLING_MAX)
+                  partition, group.nodeIds(), source, (from, at, end) -> requireRunning(), SETTLING_MAX)
               .run();
       Findings found = Findings.of(replicas, router.nodeId());
       LOG.debug("replicas scrubbed partition={} found={}", partition, found);
       found.repairable().forEach(replica -> repair(partition, replica, found.right()));
-      found.hopeless().forEach(replica -> giveNotice(partition, replica));
-      return found.sound();
+      found.unrepairable().forEach(replica -> reportUnrepairable(partition, replica));
+      return found.isIntact();
     } catch (CancellationException e) {
       LOG.debug("scrubbing stopped: the node is closing", e);
     } catch (RuntimeException e) {
@@ -174,34 +174,34 @@ public final class Scrubber implements AutoCloseable {
     return false;
   }
 
-  private void goOn() {
+  private void requireRunning() {
     if (closed.getCount() == 0) {
       throw new CancellationException("the node stops");
     }
   }
 
-  private Map<Integer, Told> ask(Collection<Integer> nodes, DigestReplicaRequest request) {
-    goOn();
+  private Map<Integer, Response> ask(Collection<Integer> nodes, DigestReplicaRequest request) {
+    requireRunning();
     return digests.ask(nodes, request, CallScope.current());
   }
 
   /** Queries the nodes, and then waits as long as the rate limit requires. */
-  private Map<Integer, Told> askInPeace(Collection<Integer> nodes, DigestReplicaRequest request) {
-    Map<Integer, Told> told = ask(nodes, request);
+  private Map<Integer, Response> askThrottled(Collection<Integer> nodes, DigestReplicaRequest request) {
+    Map<Integer, Response> responses = ask(nodes, request);
     long bytes = 0;
-    for (Told one : told.values()) {
+    for (Response one : responses.values()) {
       bytes = Math.max(bytes, one.answer() == null ? 0 : one.answer().getBytes());
     }
     scrubbedBytes.add(bytes);
     try {
       pace.take(bytes);
     } catch (InterruptedException e) {
-      goOn();
+      requireRunning();
     }
-    return told;
+    return responses;
   }
 
-  private void giveNotice(PartitionId partition, ReplicaVerification replica) {
+  private void reportUnrepairable(PartitionId partition, ReplicaVerification replica) {
     damagedReplicas.increment();
     LOG.error(
         "replica may be damaged, and no other replica can confirm the correct events; see"
@@ -226,7 +226,7 @@ public final class Scrubber implements AutoCloseable {
       if (node == router.nodeId()) {
         router.rebuild(partition, right);
       } else {
-        digests.tell(
+        digests.requestRebuild(
             node,
             RebuildReplicaRequest.newBuilder()
                 .setPartitionId(partition.toLong())
@@ -234,7 +234,7 @@ public final class Scrubber implements AutoCloseable {
                 .setWhy(wrong.getDetail())
                 .addAllFromNodes(right)
                 .build(),
-            CallScope.current().asking(TELLING_MAX));
+            CallScope.current().asking(REBUILD_REQUEST_TIMEOUT));
       }
     } catch (FlotillaException | CompletionException e) {
       LOG.warn("could not report a damaged replica to its node; retrying node={}", node, e);

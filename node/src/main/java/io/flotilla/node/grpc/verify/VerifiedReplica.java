@@ -36,11 +36,11 @@ final class VerifiedReplica {
     return found.getChain();
   }
 
-  void numbers(DigestReplicaResponse told) {
+  void numbers(DigestReplicaResponse reported) {
     found
-        .setLogStartOffset(told.getLogStartOffset())
-        .setHighWatermark(told.getHighWatermark())
-        .setChain(told.getChain());
+        .setLogStartOffset(reported.getLogStartOffset())
+        .setHighWatermark(reported.getHighWatermark())
+        .setChain(reported.getChain());
   }
 
   /** Records a range that matches the other replicas. */

@@ -6,7 +6,7 @@ import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.StreamWriter;
-import io.flotilla.node.grpc.verify.ReplicaSource.Told;
+import io.flotilla.node.grpc.verify.ReplicaSource.Response;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.Router;
@@ -55,7 +55,7 @@ public final class VerifyCall {
   private final StreamWriter<VerifyPartitionResponse> writer;
   private volatile boolean cancelled;
   private volatile Runnable unregister = () -> {};
-  private long toldAtMs;
+  private long progressSentMs;
   private VerifyPartitionResponse last = VerifyPartitionResponse.getDefaultInstance();
 
   public VerifyCall(
@@ -153,19 +153,19 @@ public final class VerifyCall {
             .setEndOffset(end)
             .build();
     long nowMs = System.nanoTime() / 1_000_000;
-    if (nowMs - toldAtMs >= PROGRESS_EVERY_MS) {
-      toldAtMs = nowMs;
-      VerifyPartitionResponse told = last;
+    if (nowMs - progressSentMs >= PROGRESS_EVERY_MS) {
+      progressSentMs = nowMs;
+      VerifyPartitionResponse progress = last;
       serial.execute(
           () -> {
             if (writer.ready()) {
-              writer.send(told);
+              writer.send(progress);
             }
           });
     }
   }
 
-  private Map<Integer, Told> ask(Collection<Integer> nodes, DigestReplicaRequest request) {
+  private Map<Integer, Response> ask(Collection<Integer> nodes, DigestReplicaRequest request) {
     return digests.ask(nodes, request, scope);
   }
 }

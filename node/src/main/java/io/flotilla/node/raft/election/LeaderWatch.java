@@ -56,8 +56,8 @@ public final class LeaderWatch implements AutoCloseable {
   /** On loopback or within a data centre, a connection is refused within a few milliseconds. */
   private static final int PROBE_MS_MAX = 300;
 
-  private static final int LOOKS = 10;
-  private static final Duration LOOK_EVERY = Duration.ofMillis(30);
+  private static final int CHECKS = 10;
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(30);
 
   /** The pause before a group's members are polled again. */
   private static final Duration ASK_AGAIN = Duration.ofMillis(150);
@@ -72,7 +72,7 @@ public final class LeaderWatch implements AutoCloseable {
 
   private final AddressBook addresses;
   private final PreVote preVote = new PreVote();
-  private final AtomicBoolean looking = new AtomicBoolean();
+  private final AtomicBoolean checking = new AtomicBoolean();
   private volatile @Nullable RaftServer server;
 
   /** Groups with a recent pre-vote. Confined to the watcher's thread. */
@@ -102,11 +102,11 @@ public final class LeaderWatch implements AutoCloseable {
     RaftServer here = server;
     if (here != null && !members.isEmpty() && members.get(0).equals(here.getId().toString())) {
       thread.after(
-          members.size() == 1 ? Duration.ZERO : OPEN_MAX, () -> electWhenOpen(here, group, LOOKS));
+          members.size() == 1 ? Duration.ZERO : OPEN_MAX, () -> electWhenOpen(here, group, CHECKS));
     }
   }
 
-  private void electWhenOpen(RaftServer here, RaftGroupId group, int looks) {
+  private void electWhenOpen(RaftServer here, RaftGroupId group, int checksLeft) {
     try {
       var unused =
           preVote
@@ -115,8 +115,8 @@ public final class LeaderWatch implements AutoCloseable {
                   open -> {
                     if (open) {
                       elect(group, false);
-                    } else if (looks > 1) {
-                      thread.after(ASK_AGAIN, () -> electWhenOpen(here, group, looks - 1));
+                    } else if (checksLeft > 1) {
+                      thread.after(ASK_AGAIN, () -> electWhenOpen(here, group, checksLeft - 1));
                     }
                   },
                   thread);
@@ -177,30 +177,30 @@ public final class LeaderWatch implements AutoCloseable {
   }
 
   private void connectionEnded() {
-    if (server != null && looking.compareAndSet(false, true)) {
-      lookLater(LOOKS);
+    if (server != null && checking.compareAndSet(false, true)) {
+      scheduleCheck(CHECKS);
     }
   }
 
   /** Schedules several checks: a killed process may close its port after its connections. */
-  private void lookLater(int looks) {
-    if (looks == 0) {
-      looking.set(false);
+  private void scheduleCheck(int checksLeft) {
+    if (checksLeft == 0) {
+      checking.set(false);
       return;
     }
     thread.after(
-        LOOK_EVERY,
+        CHECK_INTERVAL,
         () -> {
           try {
-            look();
+            checkLeaders();
           } finally {
-            lookLater(looks - 1);
+            scheduleCheck(checksLeft - 1);
           }
         });
   }
 
   /** Checks the leaders of all groups in which this node is a follower. */
-  private void look() {
+  private void checkLeaders() {
     RaftServer here = server;
     if (here == null) {
       return;
@@ -214,7 +214,7 @@ public final class LeaderWatch implements AutoCloseable {
             && gone.computeIfAbsent(leader.getId(), id -> refuses(leader))
             && asked.add(group)) {
           thread.after(ASK_AGAIN, () -> asked.remove(group));
-          stand(group, leader.getId());
+          startElection(group, leader.getId());
         }
       } catch (IOException e) {
         LOG.debug("group {} was closed meanwhile", group, e);
@@ -252,7 +252,7 @@ public final class LeaderWatch implements AutoCloseable {
   }
 
   /** Starts an election if this node can win it and no new leader has been elected. */
-  private void stand(RaftGroupId group, RaftPeerId gone) {
+  private void startElection(RaftGroupId group, RaftPeerId gone) {
     RaftServer here = server;
     if (here == null) {
       return;

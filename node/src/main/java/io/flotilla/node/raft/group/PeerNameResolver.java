@@ -99,8 +99,8 @@ public final class PeerNameResolver extends NameResolverProvider {
     }
 
     @Override
-    public void start(Listener2 told) {
-      listener = told;
+    public void start(Listener2 resultListener) {
+      listener = resultListener;
       refresh();
     }
 
@@ -109,11 +109,11 @@ public final class PeerNameResolver extends NameResolverProvider {
       blocking.execute(
           () -> {
             StatusOr<List<EquivalentAddressGroup>> found = find();
-            args.getSynchronizationContext().execute(() -> tell(found));
+            args.getSynchronizationContext().execute(() -> notifyListener(found));
           });
     }
 
-    private void tell(StatusOr<List<EquivalentAddressGroup>> found) {
+    private void notifyListener(StatusOr<List<EquivalentAddressGroup>> found) {
       if (listener != null) {
         listener.onResult2(ResolutionResult.newBuilder().setAddressesOrError(found).build());
       }

@@ -38,7 +38,7 @@ final class AppendStreams {
   }
 
   /** Records the current pair of streams. */
-  void look() {
+  void recordCurrent() {
     Object now = value(present, appender);
     if (now != null && !now.equals(last)) {
       opened.removeIf(before -> before.get() == null);
@@ -49,7 +49,7 @@ final class AppendStreams {
 
   /** Cancels all recorded pairs. Called when the appender has ended. */
   void end() {
-    look();
+    recordCurrent();
     last = null;
     for (WeakReference<Object> one : opened) {
       Object pair = one.get();

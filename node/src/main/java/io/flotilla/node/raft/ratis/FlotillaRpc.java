@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 public final class FlotillaRpc implements RpcType {
 
   /** Delay before sending a new commit index. Under load, the next entry carries it sooner. */
-  private static final long NEWS_MS = 25;
+  private static final long COMMIT_DELAY_MS = 25;
 
   private static final long FLUSH_PAUSE_NANOS = 1_000_000;
   private static final long NOTICE_PAUSE_NANOS = 100_000_000;
@@ -87,7 +87,7 @@ public final class FlotillaRpc implements RpcType {
    *
    * <p>When an appender ends, its streams are cancelled; see {@link AppendStreams}.
    *
-   * <p>A follower that has acknowledged all entries gets the commit index {@value #NEWS_MS} ms
+   * <p>A follower that has acknowledged all entries gets the commit index {@value #COMMIT_DELAY_MS} ms
    * later, unless an entry has carried it by then. In the metadata group it gets it immediately.
    * Ratis wakes the appender for this, but then sends only entries and heartbeats that are due. So
    * a reader on a follower of a quiet partition waited for half an election timeout.
@@ -112,7 +112,7 @@ public final class FlotillaRpc implements RpcType {
   private static final class Appender extends GrpcLogAppender {
     private final AppendStreams streams = new AppendStreams(this);
     private final WakeupSignal wakeup = new WakeupSignal(this, this::getWaitTimeMs);
-    private final long newsAfterNanos;
+    private final long commitDelayNanos;
 
     /** A heartbeat was requested for this call id or a later one. */
     private final AtomicLong asked = new AtomicLong(-1);
@@ -123,12 +123,12 @@ public final class FlotillaRpc implements RpcType {
     private long newest = -1;
 
     /** The last commit index that was sent to the follower. */
-    private long told = RaftLog.INVALID_LOG_INDEX;
+    private long sentCommitIndex = RaftLog.INVALID_LOG_INDEX;
 
     /** When a newer commit index became available, by System.nanoTime. Valid only while one is. */
-    private long newsNanos;
+    private long commitNanos;
 
-    private boolean news;
+    private boolean commitPending;
 
     /** When the next rebuild notice may be sent to the follower, by System.nanoTime. */
     private long noticeNanos = System.nanoTime();
@@ -137,7 +137,7 @@ public final class FlotillaRpc implements RpcType {
       super(server, leader, follower);
       boolean metadata =
           RaftGroupIds.fromRatis(server.getGroup().getGroupId()) == RaftGroupIds.METADATA;
-      newsAfterNanos = metadata ? 0 : TimeUnit.MILLISECONDS.toNanos(NEWS_MS);
+      commitDelayNanos = metadata ? 0 : TimeUnit.MILLISECONDS.toNanos(COMMIT_DELAY_MS);
     }
 
     @Override
@@ -152,7 +152,7 @@ public final class FlotillaRpc implements RpcType {
     /** Ratis calls this after it opens streams, and again before it can reopen them. */
     @Override
     protected TimeDuration getRemainingWaitTime() {
-      streams.look();
+      streams.recordCurrent();
       return super.getRemainingWaitTime();
     }
 
@@ -204,14 +204,14 @@ public final class FlotillaRpc implements RpcType {
       if (request != null && changesMembers(request)) {
         request = flushedPart(request);
       }
-      if (request == null && newsLeftMs() <= 0) {
+      if (request == null && commitDueInMs() <= 0) {
         request = super.newAppendEntriesRequest(callId, true);
       }
       if (request != null) {
         newest = callId;
         boolean plain = request.getEntriesCount() == 0 && confirmed;
-        told = Math.max(told, plain ? committed : request.getLeaderCommit());
-        news = false;
+        sentCommitIndex = Math.max(sentCommitIndex, plain ? committed : request.getLeaderCommit());
+        commitPending = false;
       }
       return request;
     }
@@ -240,30 +240,30 @@ public final class FlotillaRpc implements RpcType {
      * Time until the commit index is due; Long.MAX_VALUE if the follower has it or an entry will
      * carry it.
      */
-    private long newsLeftMs() {
-      if (!hasNews()) {
-        news = false;
+    private long commitDueInMs() {
+      if (!hasUnsentCommit()) {
+        commitPending = false;
         return Long.MAX_VALUE;
       }
       long now = System.nanoTime();
-      if (!news) {
-        news = true;
-        newsNanos = now;
+      if (!commitPending) {
+        commitPending = true;
+        commitNanos = now;
       }
-      return TimeUnit.NANOSECONDS.toMillis(newsNanos + newsAfterNanos - now);
+      return TimeUnit.NANOSECONDS.toMillis(commitNanos + commitDelayNanos - now);
     }
 
     /**
      * Whether a new commit index must be sent. The same index is never sent twice for this reason.
      */
-    private boolean hasNews() {
-      long known = Math.max(told, getFollower().getCommitIndex());
+    private boolean hasUnsentCommit() {
+      long known = Math.max(sentCommitIndex, getFollower().getCommitIndex());
       return getRaftLog().getLastCommittedIndex() > known && !hasPendingDataRequests();
     }
 
     @Override
     public long getWaitTimeMs() {
-      return Math.min(super.getWaitTimeMs(), newsLeftMs());
+      return Math.min(super.getWaitTimeMs(), commitDueInMs());
     }
 
     @Override

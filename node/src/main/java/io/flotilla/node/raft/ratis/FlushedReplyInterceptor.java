@@ -37,13 +37,13 @@ final class FlushedReplyInterceptor implements ServerInterceptor {
           @SuppressWarnings("unchecked") // The same message with other values.
           public void sendMessage(A message) {
             super.sendMessage(
-                message instanceof AppendEntriesReplyProto reply ? (A) honest(reply) : message);
+                message instanceof AppendEntriesReplyProto reply ? (A) limitToFlushed(reply) : message);
           }
         },
         headers);
   }
 
-  AppendEntriesReplyProto honest(AppendEntriesReplyProto reply) {
+  AppendEntriesReplyProto limitToFlushed(AppendEntriesReplyProto reply) {
     if (reply.getResult() != AppendResult.SUCCESS || reply.getIsHearbeat()) {
       return reply;
     }

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 public final class RaftTls implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftTls.class);
-  private static final Duration LOOK_EVERY = Duration.ofMillis(200);
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(200);
 
   private final @Nullable SslContext incoming;
   private final @Nullable SslContext outgoing;
@@ -73,7 +73,7 @@ public final class RaftTls implements AutoCloseable {
     PeerModes nodes = peers;
     if (nodes != null) {
       choose(nodes.needPlainText(), () -> {});
-      thread.repeat(LOOK_EVERY, LOOK_EVERY, () -> choose(nodes.needPlainText(), reconnect));
+      thread.repeat(CHECK_INTERVAL, CHECK_INTERVAL, () -> choose(nodes.needPlainText(), reconnect));
     }
   }
 

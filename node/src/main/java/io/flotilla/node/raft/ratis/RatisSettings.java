@@ -193,7 +193,7 @@ public final class RatisSettings {
    */
   public static Parameters port(
       String peerId,
-      ClosedGroupInterceptor closed,
+      ClosedRaftGroupInterceptor closed,
       VoteInterceptor votes,
       Predicate<RaftGroupId> isOpen,
       ToLongFunction<RaftGroupId> flushed,

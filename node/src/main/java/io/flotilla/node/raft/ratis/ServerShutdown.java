@@ -23,7 +23,7 @@ public final class ServerShutdown {
   /** How long to wait for connections to close after the groups are closed. */
   private static final long CONNECTIONS_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
-  private static final long LOOK_EVERY_MS = 20;
+  private static final long CHECK_INTERVAL_MS = 20;
 
   private ServerShutdown() {}
 
@@ -35,7 +35,7 @@ public final class ServerShutdown {
     long groupsClosed = 0;
     try {
       while (closing.isAlive()) {
-        closing.join(LOOK_EVERY_MS);
+        closing.join(CHECK_INTERVAL_MS);
         if (groupsClosed == 0 && groups.stream().allMatch(ServerShutdown::isClosed)) {
           groupsClosed = System.nanoTime();
         }

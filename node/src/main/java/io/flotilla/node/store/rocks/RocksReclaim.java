@@ -41,7 +41,7 @@ final class RocksReclaim {
 
   private static final Logger LOG = LoggerFactory.getLogger(RocksReclaim.class);
 
-  private static final Duration LOOK_EVERY = Duration.ofSeconds(5);
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
 
   /** Ranges that share files are compacted only once they have this many deleted bytes. */
   private static final long BYTES_MIN = 16 << 20;
@@ -135,7 +135,7 @@ final class RocksReclaim {
             write,
             options,
             () -> closed);
-    thread.repeat(LOOK_EVERY, LOOK_EVERY, this::look);
+    thread.repeat(CHECK_INTERVAL, CHECK_INTERVAL, this::reclaimDue);
   }
 
   void ask(Table table, byte[] from, byte[] to, long bytes) {
@@ -153,10 +153,10 @@ final class RocksReclaim {
     }
   }
 
-  private void look() {
+  private void reclaimDue() {
     if (!begun) {
       begun = true;
-      unlessClosed(this::askForWhatTheLastProcessLeft);
+      unlessClosed(this::requestStartupReclaim);
     }
     do {
       more = false;
@@ -180,7 +180,7 @@ final class RocksReclaim {
     }
   }
 
-  private void askForWhatTheLastProcessLeft() {
+  private void requestStartupReclaim() {
     for (LiveFileMetaData file : files(Table.EVENTS)) {
       if (file.numDeletions() > 0) {
         ask(Table.EVENTS, file.smallestKey(), file.largestKey(), Long.MAX_VALUE);

@@ -24,7 +24,7 @@ class AssignorTest {
   private static final long SHARE_MS_MAX = 500;
 
   private static Member member(String id, String... topics) {
-    return Member.said(
+    return Member.of(
         MemberState.newBuilder().setMemberId(id).addAllTopics(List.of(topics)).build());
   }
 

@@ -65,7 +65,7 @@ class LogPropertiesTest {
     return random.longs(count, 0, 1000).toArray();
   }
 
-  private static PartitionCommand randomCursor(Random random, int entry) {
+  private static PartitionCommand randomOffsetCommand(Random random, int entry) {
     long generation = random.nextInt(4);
     long offset = random.nextInt(2 * entry + 2);
     return CommittedOffsetsTest.on(
@@ -88,7 +88,7 @@ class LogPropertiesTest {
       entries.add(
           switch (random.nextInt(10)) {
             case 0 -> Machine.command(timeMs, randomTrim(random, i), randomTrim(random, i));
-            case 1, 2 -> Machine.command(timeMs, randomCursor(random, i), randomCursor(random, i));
+            case 1, 2 -> Machine.command(timeMs, randomOffsetCommand(random, i), randomOffsetCommand(random, i));
             default -> randomEntry(random, next, timeMs);
           });
     }

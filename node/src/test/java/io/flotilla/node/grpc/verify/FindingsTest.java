@@ -36,7 +36,7 @@ class FindingsTest {
   @Test
   void equalReplicasAreSoundAndThisNodesIsTheBest() {
     Findings found = findings(REPLICA_VERDICT_EQUAL, REPLICA_VERDICT_EQUAL, REPLICA_VERDICT_EQUAL);
-    assertThat(found.sound()).isTrue();
+    assertThat(found.isIntact()).isTrue();
     assertThat(found.right()).containsExactly(2, 1, 3);
   }
 
@@ -44,7 +44,7 @@ class FindingsTest {
   void whoIsBehindOrAwayIsNeitherRightNorWrong() {
     Findings found =
         findings(REPLICA_VERDICT_BEHIND, REPLICA_VERDICT_EQUAL, REPLICA_VERDICT_UNREACHABLE);
-    assertThat(found.sound()).isTrue();
+    assertThat(found.isIntact()).isTrue();
     assertThat(found.right()).containsExactly(2);
   }
 
@@ -54,7 +54,7 @@ class FindingsTest {
         findings(REPLICA_VERDICT_CORRUPT, REPLICA_VERDICT_CORRUPT, REPLICA_VERDICT_EQUAL);
     assertThat(nodes(found.repairable())).containsExactly(1, 2);
     assertThat(found.right()).containsExactly(3);
-    assertThat(found.hopeless()).isEmpty();
+    assertThat(found.unrepairable()).isEmpty();
   }
 
   @Test
@@ -75,14 +75,14 @@ class FindingsTest {
             REPLICA_VERDICT_UNREACHABLE,
             REPLICA_VERDICT_UNREACHABLE);
     assertThat(found.repairable()).isEmpty();
-    assertThat(nodes(found.hopeless())).containsExactly(3);
+    assertThat(nodes(found.unrepairable())).containsExactly(3);
   }
 
   @Test
   void withoutAnybodyWhoIsRightNothingIsTouched() {
     Findings found = findings(REPLICA_VERDICT_DIFFERENT, REPLICA_VERDICT_DIFFERENT);
     assertThat(found.repairable()).isEmpty();
-    assertThat(nodes(found.hopeless())).containsExactly(1, 2);
-    assertThat(nodes(findings(REPLICA_VERDICT_CORRUPT).hopeless())).containsExactly(1);
+    assertThat(nodes(found.unrepairable())).containsExactly(1, 2);
+    assertThat(nodes(findings(REPLICA_VERDICT_CORRUPT).unrepairable())).containsExactly(1);
   }
 }

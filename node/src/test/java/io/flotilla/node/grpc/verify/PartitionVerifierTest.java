@@ -10,7 +10,7 @@ import io.flotilla.node.core.log.LogDigest;
 import io.flotilla.node.core.log.LogPlace;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.PartitionGroupMachine;
-import io.flotilla.node.grpc.verify.ReplicaSource.Told;
+import io.flotilla.node.grpc.verify.ReplicaSource.Response;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Keys;
@@ -145,20 +145,20 @@ class PartitionVerifierTest {
     return Objects.requireNonNull(replicas.get(node));
   }
 
-  private Map<Integer, Told> ask(Collection<Integer> nodes, DigestReplicaRequest request) {
+  private Map<Integer, Response> ask(Collection<Integer> nodes, DigestReplicaRequest request) {
     asked++;
     whenAsked.run();
-    Map<Integer, Told> told = new HashMap<>();
+    Map<Integer, Response> responses = new HashMap<>();
     for (int node : nodes) {
-      told.put(
+      responses.put(
           node,
           silent.contains(node)
-              ? new Told(
+              ? new Response(
                   null,
                   new FlotillaException(ErrorReason.ERROR_REASON_NODE_UNREACHABLE, "no route"))
-              : new Told(replica(node).answer(request), null));
+              : new Response(replica(node).answer(request), null));
     }
-    return told;
+    return responses;
   }
 
   private List<ReplicaVerification> verify() {

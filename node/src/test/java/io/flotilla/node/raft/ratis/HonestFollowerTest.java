@@ -133,12 +133,12 @@ class HonestFollowerTest {
             .setNextIndex(43)
             .build();
 
-    AppendEntriesReplyProto honest = replies.honest(early);
+    AppendEntriesReplyProto honest = replies.limitToFlushed(early);
 
     assertThat(honest.getResult()).isEqualTo(AppendResult.INCONSISTENCY);
     assertThat(honest.getNextIndex()).isEqualTo(42);
     AppendEntriesReplyProto flushed = early.toBuilder().setMatchIndex(41).build();
-    assertThat(replies.honest(flushed)).isSameAs(flushed);
+    assertThat(replies.limitToFlushed(flushed)).isSameAs(flushed);
   }
 
   /**

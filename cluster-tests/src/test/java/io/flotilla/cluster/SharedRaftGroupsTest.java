@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Partitions of a topic share Raft groups without losing data. */
 @Tag("campaign")
-class SharedGroupsTest {
+class SharedRaftGroupsTest {
   private static final Duration SOON = Duration.ofSeconds(90);
   private static final int PARTITIONS = 30;
   private static final int SHARED = 6;
@@ -42,7 +42,7 @@ class SharedGroupsTest {
     cluster.createTopic("many", PARTITIONS);
     assertThat(groups("many")).hasSize(SHARED);
 
-    long seed = Seeds.next("SharedGroupsTest");
+    long seed = Seeds.next("SharedRaftGroupsTest");
     try (Workload workload = Workload.start(cluster.servers(), "many", 2, seed)) {
       workload.awaitAcknowledged(SOME, SOON);
       int leader = cluster.awaitLeader("many", PARTITIONS - 1);

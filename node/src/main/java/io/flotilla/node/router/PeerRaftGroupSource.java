@@ -23,14 +23,14 @@ import org.jspecify.annotations.Nullable;
  * Downloads snapshots of Raft groups from other nodes. Thread-safe; a download runs on the caller's
  * thread.
  */
-public final class PeerGroupSource implements RebuildSource {
+public final class PeerRaftGroupSource implements RebuildSource {
 
   /** A download fails if the peer sends nothing for this long. */
   private static final long SILENCE_SECONDS_MAX = 30;
 
   private final Router router;
 
-  public PeerGroupSource(Router router) {
+  public PeerRaftGroupSource(Router router) {
     this.router = router;
   }
 
@@ -53,7 +53,7 @@ public final class PeerGroupSource implements RebuildSource {
     try {
       boolean more = true;
       while (more) {
-        more = hand(inbox.take(), sink);
+        more = passToSink(inbox.take(), sink);
       }
     } finally {
       inbox.cancel();
@@ -61,7 +61,7 @@ public final class PeerGroupSource implements RebuildSource {
   }
 
   /** Passes one message to the sink. Returns false after the last one. */
-  private static boolean hand(StreamGroupResponse part, Sink sink) {
+  private static boolean passToSink(StreamGroupResponse part, Sink sink) {
     switch (part.getPartCase()) {
       case START -> {
         GroupStart start = part.getStart();

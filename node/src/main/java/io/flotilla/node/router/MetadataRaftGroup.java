@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param feed serves the metadata to observers
  */
-public record MetadataGroup(
+public record MetadataRaftGroup(
     RaftHost raft, MetadataImages images, MetadataObserver observer, MetadataFeed feed) {
 
   /** The time allowed for an observer's fetch, including its write to disk. */
@@ -39,7 +39,7 @@ public record MetadataGroup(
     if (replica == null && !observer.isObserving()) {
       return new Route.Nowhere("the cluster is not formed yet");
     }
-    int leader = observer.heard().getLeader();
+    int leader = observer.lastResponse().getLeader();
     if (replica != null) {
       RaftGroupStatus status = replica.status();
       if (status.role() == RaftGroupStatus.Role.LEADER) {
@@ -57,7 +57,7 @@ public record MetadataGroup(
   /** The term of the metadata leader. */
   public long term() {
     Replica replica = replica();
-    return replica == null ? observer.heard().getTerm() : replica.status().term();
+    return replica == null ? observer.lastResponse().getTerm() : replica.status().term();
   }
 
   /** Completes when this node has all metadata that the leader has committed so far. */
@@ -82,7 +82,7 @@ public record MetadataGroup(
   public List<Integer> voters() {
     List<String> members =
         observer.isObserving()
-            ? observer.heard().getMembersList()
+            ? observer.lastResponse().getMembersList()
             : raft.members().of(RaftGroupIds.METADATA);
     return images.get().nodes().values().stream()
         .filter(node -> members.contains(node.peerId()))

@@ -24,16 +24,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Moves the replicas of a topic of one partition, as the metadata's leader would. */
-final class GroupMoves {
+final class RaftGroupMoves {
 
-  private static final Logger LOG = LoggerFactory.getLogger(GroupMoves.class);
+  private static final Logger LOG = LoggerFactory.getLogger(RaftGroupMoves.class);
 
   private final LocalCluster cluster;
   private final String topic;
   private final Map<Integer, String> names = new HashMap<>();
 
   /** All nodes answer. */
-  GroupMoves(LocalCluster cluster, String topic) {
+  RaftGroupMoves(LocalCluster cluster, String topic) {
     this.cluster = cluster;
     this.topic = topic;
     for (int node = 1; node <= cluster.servers().size(); node++) {

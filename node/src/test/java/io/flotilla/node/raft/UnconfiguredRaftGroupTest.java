@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * members only in the log, which is still empty then. So it would never elect a leader.
  */
 @Tag("long")
-class StillbornGroupTest {
+class UnconfiguredRaftGroupTest {
   @TempDir Path folder;
   private RaftNodes nodes;
   private List<String> founders;
@@ -48,9 +48,9 @@ class StillbornGroupTest {
 
     for (int id = 1; id <= 3; id++) {
       nodes.open(id, "aa");
-      assertThat(nodes.node(id).host.isStillborn(GROUP)).isTrue();
+      assertThat(nodes.node(id).host.hasNoConfiguration(GROUP)).isTrue();
       nodes.node(id).host.addGroup(GROUP, founders);
-      assertThat(nodes.node(id).host.isStillborn(GROUP)).isFalse();
+      assertThat(nodes.node(id).host.hasNoConfiguration(GROUP)).isFalse();
     }
 
     assertThat(nodes.count()).isEqualTo(1);

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Creating and removing groups leaks no memory. */
 @Tag("long")
-class RemovedGroupsTest {
+class RemovedRaftGroupsTest {
 
   private static final int NODES = 3;
   private static final int GROUPS = 6;

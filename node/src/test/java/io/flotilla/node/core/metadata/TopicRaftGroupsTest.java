@@ -19,7 +19,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /** Tests which Raft groups hold the partitions of topics, and the lifecycle of these groups. */
-class TopicGroupsTest {
+class TopicRaftGroupsTest {
 
   private final Metadata metadata = new Metadata();
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests what the metadata stores about moving Raft groups and drained nodes. */
-class GroupMovesTest {
+class RaftGroupMovesTest {
 
   private static final long GROUP = MetadataLimits.FIRST_GROUP;
 

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * that reaches a starting group makes the start fail, and the parts already started are leaked. The
  * peer retries a rejected call. Thread-safe; runs on the transport's threads.
  */
-public final class ClosedGroupInterceptor implements ServerInterceptor {
+public final class ClosedRaftGroupInterceptor implements ServerInterceptor {
 
   private final Set<RaftGroupId> shut = ConcurrentHashMap.newKeySet();
 

@@ -357,7 +357,7 @@ public final class FlotillaNode implements AutoCloseable {
   private final class Roles implements RaftListener {
     @Override
     public void leaderReady(long group, long term) {
-      LOG.info("became leader group={} term={}", group, term);
+      LOG.info("became leader raftGroup={} term={}", group, term);
       leaderChanges.taken();
       reports.rolesChanged();
       coordinators.rolesChanged(group);
@@ -365,7 +365,7 @@ public final class FlotillaNode implements AutoCloseable {
 
     @Override
     public void leaderChanged(long group) {
-      LOG.debug("leader changed group={}", group);
+      LOG.debug("leader changed raftGroup={}", group);
       leaderChanges.changed(group);
       coordinators.rolesChanged(group);
     }

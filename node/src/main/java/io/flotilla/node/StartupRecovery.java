@@ -119,8 +119,8 @@ final class StartupRecovery {
   private void rebuild(List<DamagedReplica> damaged, Store store) throws IOException {
     for (DamagedReplica group : damaged) {
       LOG.error(
-          "replica is damaged and will not vote; it will be rebuilt from the other nodes group={}:"
-              + " {}",
+          "replica is damaged and will not vote; it will be rebuilt from the other nodes"
+              + " raftGroup={}: {}",
           group.group(),
           group.what());
     }

@@ -87,7 +87,7 @@ public final class MemberRepair implements AutoCloseable {
       NodeInfo node = now.node(NodeIdentity.nodeIdOf(member));
       if (node != null && !node.peerId().equals(member) && wanted.contains(node.peerId())) {
         LOG.info(
-            "replacing a Raft member with its node's new peer id group={} old={} new={}",
+            "replacing a Raft member with its node's new peer id raftGroup={} old={} new={}",
             group,
             member,
             node.peerId());
@@ -175,7 +175,7 @@ public final class MemberRepair implements AutoCloseable {
       var unused = replica.handOver(); // The member to be added may be down.
     } else if (!gone.isEmpty() && !adds) {
       if (!whole && replica.isCaughtUp(gone)) {
-        LOG.debug("removal of a member waits until the others have caught up group={}", group);
+        LOG.debug("removal of a member waits until the others have caught up raftGroup={}", group);
       } else if (replaces) {
         change(group, missing, raft.members().replace(group, gone, missing));
       } else {
@@ -186,7 +186,7 @@ public final class MemberRepair implements AutoCloseable {
         && 2 * caughtUp <= members.size() + 1
         && isMemberAwaited(replica, members)) {
       // If the new member failed before it serves, there would be no majority.
-      LOG.debug("not adding a member: too many members are down group={}", group);
+      LOG.debug("not adding a member: too many members are down raftGroup={}", group);
     } else if (adds) {
       change(group, missing, raft.members().add(group, missing));
     } else if (leaving.contains(self)) {
@@ -216,7 +216,7 @@ public final class MemberRepair implements AutoCloseable {
         metadata
             .apply(MetadataCommand.newBuilder().setReportMembers(report).build())
             .orTimeout(ANSWER_MAX.toMillis(), TimeUnit.MILLISECONDS),
-        fault -> LOG.debug("could not report members; retrying group={}", group, fault));
+        fault -> LOG.debug("could not report members; retrying raftGroup={}", group, fault));
   }
 
   private void change(long group, String member, CompletableFuture<Void> change) {
@@ -225,13 +225,13 @@ public final class MemberRepair implements AutoCloseable {
         change,
         fault -> {
           if (fault == null) {
-            LOG.info("Raft membership changed group={} member={}", group, member);
+            LOG.info("Raft membership changed raftGroup={} member={}", group, member);
             thread.execute(() -> checkMembers(group)); // More changes may be needed.
           } else {
             // Try another missing member next, since this one may be down.
             failedAt.put(member, System.nanoTime() - started);
             LOG.info(
-                "could not change Raft membership; retrying group={} member={}: {}",
+                "could not change Raft membership; retrying raftGroup={} member={}: {}",
                 group,
                 member,
                 fault.toString());

@@ -126,7 +126,7 @@ public final class ReplicaBalancer implements AutoCloseable {
     stuckGroups = plan.obstacles().size();
     if (!plan.moves().isEmpty()) {
       for (GroupMove move : plan.moves()) {
-        LOG.info("replica move planned group={} to={}", move.getGroup(), move.getTargetList());
+        LOG.info("replica move planned raftGroup={} to={}", move.getGroup(), move.getTargetList());
       }
       await(command(plan));
     }

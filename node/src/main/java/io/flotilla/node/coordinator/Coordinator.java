@@ -102,8 +102,8 @@ final class Coordinator {
         }
       }
     }
-    LOG.info(
-        "became the leader of a coordinator group={} consumerGroups={}", group, groups().size());
+    int count = groups().size();
+    LOG.info("became the leader of a coordinator raftGroup={} consumerGroups={}", group, count);
     refreshTopics();
   }
 

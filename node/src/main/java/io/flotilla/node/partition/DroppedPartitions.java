@@ -81,7 +81,7 @@ final class DroppedPartitions {
                 (outcome, fault) -> {
                   underWay.remove(id);
                   if (fault == null) {
-                    LOG.info("partition dropped partition={} group={}", id, replica.group());
+                    LOG.info("partition dropped partition={} raftGroup={}", id, replica.group());
                   } else {
                     LOG.debug("could not drop partition {}; retrying", id, fault);
                   }
@@ -97,6 +97,6 @@ final class DroppedPartitions {
         .map(PartitionId::topicId)
         .distinct()
         .forEach(topicId -> LogReader.reclaimTopic(topicId, store));
-    LOG.info("partitions removed with their Raft group partitions={} group={}", partitions, group);
+    LOG.info("partitions removed with their Raft group partitions={} raftGroup={}", partitions, group);
   }
 }

@@ -111,7 +111,7 @@ public final class LeaderBalancer implements AutoCloseable {
             .thenAccept(
                 done ->
                     LOG.info(
-                        "leadership transfer group={} to={} done={}",
+                        "leadership transfer raftGroup={} to={} done={}",
                         replica.group(),
                         preferred,
                         done));

@@ -331,7 +331,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
       }
     }
     if (open.size() > openBefore) {
-      LOG.info("partitions opened group={} opened={}", group.group(), open.size() - openBefore);
+      LOG.info("partitions opened raftGroup={} opened={}", group.group(), open.size() - openBefore);
     }
   }
 

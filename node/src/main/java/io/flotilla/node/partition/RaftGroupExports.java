@@ -95,7 +95,7 @@ public final class RaftGroupExports implements AutoCloseable {
     raft.holdLog(group, fresh, before.index(), OPEN_TIME_MAX);
     RaftGroupExport export = export(fresh, group, before);
     open.put(fresh, export);
-    LOG.info("exporting a Raft group to another node group={} at={}", group, export.at());
+    LOG.info("exporting a Raft group to another node raftGroup={} at={}", group, export.at());
     return export;
   }
 
@@ -124,7 +124,7 @@ public final class RaftGroupExports implements AutoCloseable {
   /** Ends an export after all of it was sent. */
   public void complete(RaftGroupExport export) {
     LOG.info(
-        "Raft group was exported group={} at={} MB={}",
+        "Raft group was exported raftGroup={} at={} MB={}",
         export.group(),
         export.at(),
         export.totals().bytes() / 1_000_000);

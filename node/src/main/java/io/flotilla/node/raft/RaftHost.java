@@ -237,7 +237,7 @@ public final class RaftHost implements AutoCloseable {
     }
     open(group);
     leaderWatch.added(raftGroup.getGroupId(), peers);
-    LOG.info("group added group={} recoveries={} peers={}", group, recoveries, peers);
+    LOG.info("group added raftGroup={} recoveries={} peers={}", group, recoveries, peers);
   }
 
   /** How often the group was recovered from a single copy, as known to this node. */
@@ -258,7 +258,7 @@ public final class RaftHost implements AutoCloseable {
       }
       RaftGroupId id = RaftGroupIds.toRatis(group, recoveries);
       LOG.warn(
-          "recovering a Raft group with this node as its only member group={} recoveries={}",
+          "recovering a Raft group with this node as its only member raftGroup={} recoveries={}",
           group,
           recoveries);
       listener.rebuilding(group);
@@ -300,7 +300,7 @@ public final class RaftHost implements AutoCloseable {
       adapters.remove(group);
       removals.end(group);
     }
-    LOG.info("group removed group={}", group);
+    LOG.info("group removed raftGroup={}", group);
   }
 
   /** Each group's last entry that was committed to the store, durable or not. */

@@ -73,7 +73,7 @@ final class Rebuild implements RebuildSource.Sink {
         if (Thread.currentThread().isInterrupted()) {
           throw e;
         }
-        LOG.info("rebuild interrupted group={} peer={} why={}", group, peer, e.getMessage());
+        LOG.info("rebuild interrupted raftGroup={} peer={} why={}", group, peer, e.getMessage());
         if (totals.chunks() > before) {
           vain = -1; // Resume the same stream. The sender must ensure that it ends.
         } else {
@@ -81,7 +81,8 @@ final class Rebuild implements RebuildSource.Sink {
         }
       } catch (FlotillaException e) {
         LOG.warn(
-            "rebuild restarts: the received data is damaged group={} peer={} chunks={} " + "why={}",
+            "rebuild restarts: the received data is damaged raftGroup={} peer={} chunks={}"
+                + " why={}",
             group,
             peer,
             totals.chunks(),
@@ -110,7 +111,7 @@ final class Rebuild implements RebuildSource.Sink {
       startOver();
       token = newToken;
       at = newAt;
-      LOG.info("rebuild begins group={} at={} minIndex={}", group, at, minIndex);
+      LOG.info("rebuild begins raftGroup={} at={} minIndex={}", group, at, minIndex);
     }
   }
 
@@ -152,7 +153,7 @@ final class Rebuild implements RebuildSource.Sink {
     double seconds = (System.nanoTime() - started) / 1e9;
     double megabytes = totals.bytes() / MEGA;
     return String.format(
-        "group=%d at=%s chunks=%d MB=%.1f seconds=%.1f MB/s=%.1f",
+        "raftGroup=%d at=%s chunks=%d MB=%.1f seconds=%.1f MB/s=%.1f",
         group, at, totals.chunks(), megabytes, seconds, megabytes / seconds);
   }
 }

@@ -93,7 +93,7 @@ final class Rebuilds implements AutoCloseable {
     if (before != null) {
       return before;
     }
-    LOG.info("rebuild is needed group={} why={}", group, why);
+    LOG.info("rebuild is needed raftGroup={} why={}", group, why);
     threads.execute(() -> run(group, new ArrayList<>(peers), minIndex, from, result));
     return result;
   }
@@ -110,7 +110,7 @@ final class Rebuilds implements AutoCloseable {
       failures.remove(group);
     } catch (RuntimeException | InterruptedException e) {
       failures.merge(group, 1, Integer::sum);
-      LOG.warn("rebuild failed; retrying group={}", group, e);
+      LOG.warn("rebuild failed; retrying raftGroup={}", group, e);
     } finally {
       outdated.remove(group);
       running.remove(group);

@@ -290,7 +290,7 @@ public final class Replica {
             (reply, fault) -> {
               boolean done = fault == null && reply.isSuccess();
               if (!done && reply != null && isStuck(reply.getException())) {
-                LOG.warn("leader steps down after a failed transfer group={}", group);
+                LOG.warn("leader steps down after a failed transfer raftGroup={}", group);
                 var unused = transfer(null);
               }
               return done;

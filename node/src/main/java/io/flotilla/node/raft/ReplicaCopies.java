@@ -43,7 +43,7 @@ public final class ReplicaCopies {
       if (host.replica(group) != null && recoveries <= host.recoveries(group)) {
         return; // Already done.
       }
-      LOG.warn("discarding the local replica in favour of the recovered one group={}", group);
+      LOG.warn("discarding the local replica in favour of the recovered one raftGroup={}", group);
       listener.rebuilding(group);
       try {
         giveUp(group);
@@ -65,7 +65,7 @@ public final class ReplicaCopies {
         listener.rebuilt(group);
       }
     }
-    LOG.info("local replica removed: its Raft group has moved to other nodes group={}", group);
+    LOG.info("local replica removed: its Raft group has moved to other nodes raftGroup={}", group);
   }
 
   void giveUp(long group) {
@@ -84,7 +84,7 @@ public final class ReplicaCopies {
     }
     synchronized (rebuildSwitch) { // excludes removals and rebuilds
       if (isClosed(group)) {
-        LOG.info("reopening a replica that Ratis closed group={}", group);
+        LOG.info("reopening a replica that Ratis closed raftGroup={}", group);
         listener.rebuilding(group);
         try {
           lifecycle.close(group).reopen().run();

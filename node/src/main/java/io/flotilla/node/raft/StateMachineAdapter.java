@@ -148,7 +148,7 @@ final class StateMachineAdapter extends BaseStateMachine {
       throw e;
     } catch (RuntimeException e) {
       LOG.error(
-          "replica stops: entry could not be applied group={} term={} index={} bytes={}",
+          "replica stops: entry could not be applied raftGroup={} term={} index={} bytes={}",
           group,
           at.term(),
           at.index(),
@@ -281,7 +281,7 @@ final class StateMachineAdapter extends BaseStateMachine {
   @Override
   public void notifyServerShutdown(RoleInfoProto role, boolean allServer) {
     if (allServer) {
-      LOG.info("raft server closed group={}", group);
+      LOG.info("raft server closed raftGroup={}", group);
     }
   }
 

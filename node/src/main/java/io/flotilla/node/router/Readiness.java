@@ -140,7 +140,7 @@ public final class Readiness implements AutoCloseable {
     } else if (memberState == RaftMemberState.LEADERLESS) {
       long since = leaderlessSince.computeIfAbsent(group, g -> time.nanos());
       if (time.nanos() - since >= ELECTION_MAX.toNanos()) {
-        LOG.warn("Raft group has no leader; readiness no longer waits for it group={}", group);
+        LOG.warn("Raft group has no leader; readiness no longer waits for it raftGroup={}", group);
         missing.remove(group);
       }
     }

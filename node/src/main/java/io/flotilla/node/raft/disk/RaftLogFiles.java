@@ -47,7 +47,7 @@ public final class RaftLogFiles {
         long group = Keys.number(rows.key(), 0);
         if (AppliedRow.discardsLog(store, group)) {
           Applied at = AppliedRow.of(store, group);
-          LOG.info("finishing a rebuild after a restart group={} at={}", group, at);
+          LOG.info("finishing a rebuild after a restart raftGroup={} at={}", group, at);
           discard(store, groups, group, at);
         }
       }

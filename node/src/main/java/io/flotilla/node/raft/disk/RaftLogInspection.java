@@ -143,7 +143,7 @@ final class RaftLogInspection {
   /** Truncates a torn last write. This is safe, because the write was never acknowledged. */
   private void cut(SegmentFile segment, SegmentFile.Content content) throws IOException {
     LOG.warn(
-        "truncating a torn last write group={} file={} after entry={}: {}",
+        "truncating a torn last write raftGroup={} file={} after entry={}: {}",
         group,
         segment.path().getFileName(),
         content.last(),

@@ -267,7 +267,7 @@ public final class LeaderWatch implements AutoCloseable {
                 .thenAccept(first -> decide(here, division, gone, first));
       }
     } catch (IOException | RuntimeException e) {
-      LOG.warn("could not start an election group={}", RaftGroupIds.fromRatis(group), e);
+      LOG.warn("could not start an election raftGroup={}", RaftGroupIds.fromRatis(group), e);
     }
   }
 
@@ -284,14 +284,14 @@ public final class LeaderWatch implements AutoCloseable {
                     .getServerReply()
                     .getSuccess();
         LOG.info(
-            "leader is down group={} leader={} term={} startedElection={}",
+            "leader is down raftGroup={} leader={} term={} startedElection={}",
             group,
             gone,
             division.getInfo().getCurrentTerm(),
             standing);
       }
     } catch (IOException | RuntimeException e) {
-      LOG.warn("could not start an election group={}", group, e);
+      LOG.warn("could not start an election raftGroup={}", group, e);
     }
   }
 

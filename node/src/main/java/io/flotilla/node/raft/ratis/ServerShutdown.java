@@ -64,7 +64,7 @@ public final class ServerShutdown {
       try {
         groups.add(server.getDivision(id));
       } catch (IOException e) {
-        LOG.debug("a group is closed already group={}", id, e);
+        LOG.debug("a group is closed already raftGroup={}", id, e);
       }
     }
     return groups;

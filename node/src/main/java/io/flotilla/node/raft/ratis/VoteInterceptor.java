@@ -103,11 +103,11 @@ public final class VoteInterceptor implements ServerInterceptor {
         Method start = division.getClass().getDeclaredMethod("startAsPeer", RaftPeerRole.class);
         start.setAccessible(true);
         start.invoke(division, RaftPeerRole.FOLLOWER);
-        LOG.info("started a joining replica as a follower so that it can vote group={}", group);
+        LOG.info("started a joining replica as a follower so that it can vote raftGroup={}", group);
       } catch (ReflectiveOperationException e) {
         LOG.warn(
             "could not start a joining replica as a follower; it cannot vote, so the election may"
-                + " fail group={}",
+                + " fail raftGroup={}",
             group,
             e);
       }

@@ -107,7 +107,8 @@ final class Bootstrap {
               + configured
               + ", but this node's cluster was formed by nodes "
               + self.nodes()
-              + ": name those; their addresses may change, and others join by cluster.join");
+              + ": list those nodes. Their addresses may change. Other nodes join with"
+              + " cluster.join");
     }
     return self;
   }
@@ -172,7 +173,7 @@ final class Bootstrap {
     }
     if (isLogDue()) {
       LOG.warn(
-          "node {} runs already, at {}: this process waits until the other one exits. Each"
+          "node {} is already running at {}: this process waits until the other one exits. Each"
               + " node needs its own id and its own data folder",
           self.nodeId(),
           DisplayFormat.address(other.getHost(), other.getGrpcPort()));
@@ -308,7 +309,7 @@ final class Bootstrap {
                   + node
                   + " refuses this node: "
                   + Status.fromThrowable(e).getDescription()
-                  + ". Name those, or form another cluster of new nodes",
+                  + ". List those nodes, or form another cluster of new nodes",
               e);
         }
         LOG.debug("node {} does not answer", node.id(), e);
@@ -320,9 +321,9 @@ final class Bootstrap {
   private static void demandExpected(ClusterNode node, HelloResponse answer) {
     if (answer.getNodeId() != node.id()) {
       throw new IllegalStateException(
-          "cluster.nodes: at "
+          "cluster.nodes: the address "
               + DisplayFormat.address(node.host(), node.grpcPort())
-              + " is node "
+              + " belongs to node "
               + answer.getNodeId()
               + ", expected node "
               + node.id());

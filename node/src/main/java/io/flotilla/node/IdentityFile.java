@@ -79,11 +79,11 @@ final class IdentityFile {
     if (logs || Files.exists(dir.resolve("store").resolve("CURRENT"))) {
       throw new IllegalStateException(
           file
-              + " is missing, beside the data of a node: it says under which name the cluster knows"
-              + " this data. Put it back. If it is lost, and the other nodes of the cluster have"
-              + " everything, empty "
+              + " is missing, but the folder has a node's data. The file identifies this node to"
+              + " the cluster. Restore it. If it is lost and the other nodes have all the data,"
+              + " empty "
               + dir
-              + ": the node then begins anew, and they give it what it had");
+              + ": the node's replicas are then rebuilt from the other nodes");
     }
   }
 

@@ -118,7 +118,7 @@ public final class Joining {
               + port
               + " cannot be used here ("
               + e.getMessage()
-              + "): choose another one, by FLOTILLA_"
+              + "): choose another one with FLOTILLA_"
               + which.toUpperCase(Locale.ROOT)
               + "_PORT",
           e);
@@ -168,8 +168,8 @@ public final class Joining {
   private static String why(Status status) {
     return switch (status.getCode()) {
       case UNAVAILABLE, DEADLINE_EXCEEDED ->
-          "does not answer as a node that serves (" + status.getDescription() + ")";
-      case UNIMPLEMENTED -> "is not a node's port for clients";
+          "does not answer as a running node (" + status.getDescription() + ")";
+      case UNIMPLEMENTED -> "is not a node's client port";
       default -> "says: " + status.getDescription();
     };
   }
@@ -198,7 +198,7 @@ public final class Joining {
       return hostTowards(ELSEWHERE); // None of the host names resolves at the moment.
     } catch (IOException | UncheckedIOException e) {
       throw new IllegalStateException(
-          "this machine has no network by which others could reach it: set node.host", e);
+          "this machine has no network address that other nodes can reach: set node.host", e);
     }
   }
 

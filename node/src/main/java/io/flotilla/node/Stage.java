@@ -5,9 +5,9 @@ import io.flotilla.node.router.Router;
 
 /** A node's lifecycle stage before and after it serves, as {@code /ready} reports it. */
 enum Stage {
-  FORMING("starting: asks the other nodes; the log says what it waits for"),
-  OPENING("starting: opens its Raft groups, "),
-  REGISTERING("starting: waits until the metadata has a leader and names this node"),
+  FORMING("starting: contacting the other nodes; see the log for details"),
+  OPENING("starting: opening Raft groups, "),
+  REGISTERING("starting: waiting for a metadata leader and for this node's registration"),
   SERVING(""),
   LEAVING("leaving");
 

@@ -176,7 +176,7 @@ final class StartupRecovery {
       Files.move(storeDir, aside.resolve("store"));
       folders.forget(groups);
     } catch (IOException e) {
-      throw new UncheckedIOException("what is damaged in " + config.dir() + " cannot be moved", e);
+      throw new UncheckedIOException("the damaged data in " + config.dir() + " cannot be moved", e);
     }
   }
 
@@ -235,10 +235,10 @@ final class StartupRecovery {
               + what
               + "), and group "
               + group
-              + " has too few members, "
+              + " has too few members ("
               + members
-              + ", for the others to give back what this node would drop."
-              + " Keep this folder: other nodes cannot replace what it holds");
+              + ") to rebuild this node's replica. Keep this folder: other nodes cannot replace its"
+              + " data");
     }
   }
 }

@@ -98,7 +98,7 @@ final class NodeCommandTest {
                 + " did you mean topics.retention-bytes? (line 5)");
     assertThat(check(Map.of(), "node: {id: 4").err()).contains("not readable as YAML", "line 1");
     assertThat(check(Map.of(), "node: {id: 4, dir: d}\ncluster.nodes: 1@a:1:2").err())
-        .contains("node.id is 4, which cluster.nodes does not name (line 1)");
+        .contains("node.id is 4, which is not in cluster.nodes (line 1)");
   }
 
   @Test

@@ -47,7 +47,7 @@ class IdentityFileTest {
     for (String dir : List.of("logs", "rows")) {
       assertThatThrownBy(() -> new IdentityFile(folder.resolve(dir)).open(1))
           .hasMessageContaining("identity.json is missing")
-          .hasMessageContaining("Put it back");
+          .hasMessageContaining("Restore it");
       assertThat(folder.resolve(dir).resolve("identity.json")).doesNotExist();
     }
   }

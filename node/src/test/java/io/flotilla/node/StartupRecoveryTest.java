@@ -136,7 +136,7 @@ class StartupRecoveryTest {
     assertThatThrownBy(() -> node(List.of("1@127.0.0.1:1:2")).openStore())
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("raft-meta")
-        .hasMessageContaining("group 1 has too few members, 1");
+        .hasMessageContaining("group 1 has too few members (1)");
     assertThat(metadata()).isDirectory();
     assertThat(new IdentityFile(data()).open(1)).isEqualTo(formed("1.aa"));
   }
@@ -233,7 +233,7 @@ class StartupRecoveryTest {
     assertThatThrownBy(node::openStore)
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("a block does not match its checksum")
-        .hasMessageContaining("too few members, 1");
+        .hasMessageContaining("too few members (1)");
     assertThat(data().resolve("store")).isDirectory();
     assertThat(new IdentityFile(data()).open(1)).isEqualTo(before);
   }

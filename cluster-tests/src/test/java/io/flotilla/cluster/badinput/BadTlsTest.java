@@ -304,7 +304,7 @@ class BadTlsTest {
           AccessServiceGrpc.newBlockingStub(wire.channel())
               .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
       assertThatThrownBy(() -> stub.whoAmI(WhoAmIRequest.getDefaultInstance()))
-          .hasMessageContaining("1000 headers at most");
+          .hasMessageContaining("at most 1000 headers");
     }
   }
 

@@ -155,7 +155,7 @@ final class Stage {
     Await.until(
         "the second node " + id + " says for what it waits",
         STOP_MAX,
-        () -> Files.readString(twin.log()).contains("node " + id + " runs already, at "));
+        () -> Files.readString(twin.log()).contains("node " + id + " is already running at "));
     twin.kill();
   }
 

@@ -37,7 +37,7 @@ final class ConfigFile {
     try (YAMLParser parser = new YAMLFactory().createParser("")) {
       return new ConfigFile(parser);
     } catch (IOException e) {
-      throw new UncheckedIOException("no text can be read", e);
+      throw new UncheckedIOException("cannot create an empty YAML parser", e);
     }
   }
 
@@ -76,7 +76,7 @@ final class ConfigFile {
       return "must be keys with values, such as node: {id: 1}";
     }
     object("");
-    return parser.nextToken() == null ? "" : "has a second document, which nobody would read";
+    return parser.nextToken() == null ? "" : "has a second YAML document; only one is allowed";
   }
 
   private void object(String prefix) throws IOException {
@@ -109,7 +109,7 @@ final class ConfigFile {
 
   private String plain(String key) throws IOException {
     if (parser.isCurrentAlias()) {
-      faults.add(key + " is an alias, which is not followed: write its value" + at(line()));
+      faults.add(key + " is a YAML alias, which is not supported: write its value" + at(line()));
     }
     return parser.getText();
   }

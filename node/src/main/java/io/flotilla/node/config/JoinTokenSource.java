@@ -28,7 +28,7 @@ public final class JoinTokenSource {
           .strip();
     } catch (IOException e) { // Omit the path: it may be the token, set by mistake.
       throw new ConfigException(
-          "the environment", List.of(FILE + " names no file that this user can read"));
+          "the environment", List.of(FILE + " is not a file that this user can read"));
     }
   }
 

@@ -95,7 +95,7 @@ public record NodeConfig(
       faults.add(
           "cluster.nodes names "
               + nodes.size()
-              + " nodes; 1, 3 or 5 form a cluster, and others join it by cluster.join");
+              + " nodes; 1, 3 or 5 form a cluster, and others join it with cluster.join");
     }
     join.stream()
         .filter(server -> !server.matches("[^@/]+:\\d{1,5}"))
@@ -111,7 +111,7 @@ public record NodeConfig(
       }
     }
     if (nodes.stream().noneMatch(node -> node.id() == id)) {
-      faults.add("node.id is " + id + ", which cluster.nodes does not name");
+      faults.add("node.id is " + id + ", which is not in cluster.nodes");
     }
     if (batchBytesMax < 1 << 10 || batchBytesMax > raft.entryBytesMax() - ENTRY_OVERHEAD) {
       faults.add("batch.max-bytes must be 1KiB to 64KiB less than raft.entry-bytes-max");

@@ -134,7 +134,7 @@ public record PartitionConfig(
       faults.add("partitions.groups-per-node must be at least 1");
     }
     if (tailCacheBytes < 0) {
-      faults.add("partitions.tail-cache must not be negative; 0 = by the heap");
+      faults.add("partitions.tail-cache must not be negative; 0 = derived from the heap size");
     }
     if (!scrubInterval.isZero() && scrubInterval.compareTo(SCRUB_INTERVAL_MIN) < 0) {
       faults.add("partitions.scrub-interval must be at least 1s, or 0s for never");

@@ -103,7 +103,7 @@ public record SecurityConfig(
     List<String> faults = new ArrayList<>();
     if (mode == Mode.UNSET) {
       faults.add(
-          "security.mode must be set, for other machines reach this node. Either set"
+          "security.mode must be set, because other machines can reach this node. Either set"
               + " security.cluster-file to the file that all nodes of the cluster have; flotilla"
               + " certs init makes the first one. Or join with a token, from flotilla node token."
               + " Or set security.mode to none: then everybody on"
@@ -116,7 +116,8 @@ public record SecurityConfig(
     }
     names.stream()
         .filter(name -> !name.matches("[A-Za-z0-9._:-]+"))
-        .forEach(name -> faults.add("security.names: \"" + name + "\" is no name or address"));
+        .forEach(
+            name -> faults.add("security.names: \"" + name + "\" is not a host name or address"));
     return faults;
   }
 
@@ -151,12 +152,12 @@ public record SecurityConfig(
       faults.add(
           "security.mode is "
               + mode.word()
-              + ", which needs security.cluster-file: make one by flotilla certs init, and copy it"
-              + " to each node. Or set security.certificate");
+              + ", which needs security.cluster-file: create one with flotilla certs init, and copy"
+              + " it to each node. Or set security.certificate");
     }
     if (!clusterFile.isEmpty() && !certificate.isEmpty()) {
       faults.add(
-          "security.certificate takes the place of security.cluster-file: remove one of them");
+          "security.certificate and security.cluster-file cannot both be set: remove one of them");
     }
     if (certificate.isEmpty() != key.isEmpty() || certificate.isEmpty() != ca.isEmpty()) {
       faults.add(

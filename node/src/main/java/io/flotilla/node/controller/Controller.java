@@ -204,9 +204,9 @@ public final class Controller {
       throw FlotillaException.invalid(
           "node "
               + known.nodeId()
-              + " runs already, at "
+              + " is already running at "
               + DisplayFormat.address(known.host(), known.grpcPort())
-              + ": leave out node.id, and the cluster gives one");
+              + ": omit node.id, and the cluster assigns one");
     }
   }
 

@@ -68,14 +68,14 @@ record Destinations(
       return "has a full disk";
     }
     if (!disks.fits(group, load.id(), DiskRoom.FILLED_MAX)) {
-      return "would use over " + DiskRoom.FILLED_MAX + " % of its room on disk";
+      return "would use over " + DiskRoom.FILLED_MAX + " % of its disk capacity";
     }
     if (load.groups >= limits.groupsMax()) {
-      return "has " + load.groups + " Raft groups, as many as it may";
+      return "has " + load.groups + " Raft groups, which is its limit";
     }
     return replicas <= limits.maxPerNode()
         ? ""
-        : "would hold " + replicas + " replicas, and may hold " + limits.maxPerNode();
+        : "would hold " + replicas + " replicas, but its limit is " + limits.maxPerNode();
   }
 
   /** Why no node can get another replica; see {@link #best}. */
@@ -85,7 +85,7 @@ record Destinations(
             .filter(load -> load.id() != leaves && !others.contains(load.id()))
             .map(load -> "node " + load.id() + " " + refusal(load, group))
             .collect(Collectors.joining(", "));
-    return refusals.isEmpty() ? "all other nodes have one" : refusals;
+    return refusals.isEmpty() ? "all other nodes already have a replica" : refusals;
   }
 
   boolean sharesRack(int node, List<Integer> others) {
@@ -131,7 +131,7 @@ record Destinations(
         + node
         + " uses over "
         + DiskRoom.RELIEVED_ABOVE
-        + " % of its room on disk, and no node that may take this replica would stay below "
+        + " % of its disk capacity, and no node that may take this replica would stay below "
         + DiskRoom.BALANCED_MAX
         + " %";
   }

@@ -145,7 +145,7 @@ final class MovePlan {
     stuck.forEach(
         (node, why) ->
             obstacles.put(
-                group.group(), "its replica on node " + node + " has nowhere to go: " + why));
+                group.group(), "its replica on node " + node + " cannot move to any node: " + why));
     boolean changes = !next.equals(placed);
     List<Integer> down = group.nodeIds().stream().filter(node -> !state(node).answers()).toList();
     if ((changes || group.moves()) && 2 * down.size() >= group.nodeIds().size()) {

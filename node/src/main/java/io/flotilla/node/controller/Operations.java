@@ -30,7 +30,7 @@ public final class Operations {
 
   private static final int LISTED_MAX = 1_000;
   private static final int NAMED_MAX = 20;
-  private static final String BUSY = "its nodes take part in other moves first";
+  private static final String BUSY = "its nodes are busy with other moves";
 
   /**
    * The moves that have the same cause.

@@ -303,7 +303,7 @@ final class Placement {
     if (held > max) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_PARTITION_LIMIT,
-          "a node would hold " + held + " " + what + "; it may hold " + max,
+          "a node would hold " + held + " " + what + "; the limit is " + max,
           Map.of("what", what, "held", Integer.toString(held), "max", Integer.toString(max)),
           null,
           null);

@@ -84,7 +84,7 @@ final class TopicCommandQueue {
     synchronized (this) { // guards waiting
       if (waiting.size() + changes.size() > WAITING_MAX) {
         throw FlotillaException.throttled(
-            waiting.size() + " topics wait to be created or deleted", RETRY_AFTER);
+            waiting.size() + " topics are waiting to be created or deleted", RETRY_AFTER);
       }
       waiting.addAll(changes);
     }

@@ -152,7 +152,7 @@ final class Coordinator {
       enter(session, wanted, name + "-" + idOf(wanted.getSessionToken()), false);
     } else {
       throw FlotillaException.fenced(
-          "the membership is over: its session timed out, or the member left");
+          "the membership has ended: its session timed out, or the member left");
     }
   }
 

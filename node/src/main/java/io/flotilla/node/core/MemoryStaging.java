@@ -46,7 +46,7 @@ public abstract class MemoryStaging implements Staging {
     bytes += block.size();
     if (sent != table || partition != 0 || bytes > bytesMax) {
       throw FlotillaException.corrupt(
-          "more than " + bytesMax + " bytes of " + what + ", or rows of " + sent);
+          "more than " + bytesMax + " bytes of " + what + ", or unexpected rows of table " + sent);
     }
     try {
       RowBlock.read(block.asReadOnlyByteBuffer(), this::addRow);

@@ -52,7 +52,7 @@ public final class DiskGuard implements AutoCloseable {
       logLevelChange(DiskLevel.NORMAL);
       releaseIfNeeded();
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot ask how much is free in " + dir, e);
+      throw new UncheckedIOException("cannot read the free disk space of " + dir, e);
     }
   }
 

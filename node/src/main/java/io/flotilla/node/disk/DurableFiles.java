@@ -62,7 +62,8 @@ public final class DurableFiles {
   }
 
   private static Path folder(Path file) {
-    return Objects.requireNonNull(file.toAbsolutePath().getParent(), "a file is in a folder");
+    return Objects.requireNonNull(
+        file.toAbsolutePath().getParent(), "the file has no parent folder");
   }
 
   /** Syncs a folder, which makes creations, renames and deletions in it durable. */

@@ -89,7 +89,9 @@ public final class ServiceHealth {
   /** Ends the Watch streams after their final status. They would otherwise delay the shutdown. */
   void endWatches() {
     watched.forEach(
-        call -> call.close(Status.UNAVAILABLE.withDescription("the node leaves"), new Metadata()));
+        call ->
+            call.close(
+                Status.UNAVAILABLE.withDescription("the node is shutting down"), new Metadata()));
   }
 
   /** Tracks the streams that never end by themselves. */
@@ -105,7 +107,8 @@ public final class ServiceHealth {
       String from = String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
       if (connections.add(from, 1) >= WATCHES_PER_CONNECTION_MAX) {
         connections.remove(from);
-        String why = "a connection may have " + WATCHES_PER_CONNECTION_MAX + " watches: end one";
+        String why =
+            "a connection may have at most " + WATCHES_PER_CONNECTION_MAX + " watches: end one";
         call.close(Status.RESOURCE_EXHAUSTED.withDescription(why), new Metadata());
         return new ServerCall.Listener<>() {};
       }

@@ -121,7 +121,7 @@ public final class HttpEndpoint implements AutoCloseable {
                 exchange,
                 HttpURLConnection.HTTP_NOT_FOUND,
                 TEXT,
-                "not here; there are /live, /ready and /metrics\n");
+                "not found; the paths are /live, /ready and /metrics\n");
       }
     }
   }
@@ -139,7 +139,11 @@ public final class HttpEndpoint implements AutoCloseable {
       return;
     }
     if (!scrapes.tryAcquire()) {
-      send(exchange, HttpURLConnection.HTTP_UNAVAILABLE, TEXT, "others are being told: later\n");
+      send(
+          exchange,
+          HttpURLConnection.HTTP_UNAVAILABLE,
+          TEXT,
+          "too many concurrent scrapes: retry later\n");
       return;
     }
     try {
@@ -156,7 +160,7 @@ public final class HttpEndpoint implements AutoCloseable {
           exchange,
           HttpURLConnection.HTTP_NOT_FOUND,
           TEXT,
-          "not here: six series a replica are told where metrics.partitions is true\n");
+          "not found: set metrics.partitions to true to get six series per replica\n");
       return;
     }
     String query = exchange.getRequestURI().getQuery();

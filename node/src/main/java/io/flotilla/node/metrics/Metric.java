@@ -38,7 +38,7 @@ public record Metric(
 
   public Metric {
     if (!name.matches("flotilla(_[a-z]+)+") || name.endsWith("_total") != (kind == Kind.COUNTER)) {
-      throw new IllegalArgumentException(name + " is no name for a " + kind);
+      throw new IllegalArgumentException(name + " is not a valid name for a " + kind);
     }
     bounds = List.copyOf(bounds);
     labels = List.copyOf(labels);

@@ -44,7 +44,7 @@ public final class FeatureLevel {
       throw new IllegalStateException(
           "the cluster works at feature level "
               + inForce
-              + ", and this version knows "
+              + ", and this version supports "
               + newest()
               + " at most: start this node with a newer version");
     }

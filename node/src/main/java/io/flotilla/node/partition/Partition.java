@@ -269,7 +269,7 @@ public final class Partition {
       }
     }
     if (closed()) { // Its rows may have been deleted, so an empty result could be wrong.
-      throw FlotillaException.notLeader("partition " + id + " has left this node", null);
+      throw FlotillaException.notLeader("partition " + id + " is no longer on this node", null);
     }
     long next =
         batches.isEmpty()
@@ -337,7 +337,7 @@ public final class Partition {
               if (fault != null) {
                 throw new FlotillaException(
                     ErrorReason.ERROR_REASON_OFFSET_NOT_AVAILABLE,
-                    "the leader of partition " + id + " cannot yet say where the log ends");
+                    "the leader of partition " + id + " does not know the end of the log yet");
               }
               return highWatermark.value();
             });

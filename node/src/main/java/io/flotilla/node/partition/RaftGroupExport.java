@@ -166,7 +166,7 @@ public final class RaftGroupExport {
     if (closed || asReader != reader) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_OFFSET_NOT_AVAILABLE,
-          "the rows of group " + group + " are given to another reader, or were given up");
+          "the export of group " + group + " was closed, or has another reader");
     }
     int index = last.range;
     byte[] from = last.from;

@@ -77,7 +77,7 @@ public final class RaftGroupExports implements AutoCloseable {
     }
     if (closed || open.size() >= OPEN_MAX) {
       throw FlotillaException.throttled(
-          "this node gives " + open.size() + " groups to other nodes already", RETRY_AFTER);
+          "this node is already exporting " + open.size() + " groups to other nodes", RETRY_AFTER);
     }
     RaftGroupInfo info = metadata.get().groups().get(group);
     Applied before = raft.applied(group);

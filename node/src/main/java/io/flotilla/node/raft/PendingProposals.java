@@ -62,7 +62,7 @@ final class PendingProposals {
   private static boolean lost(Open each) {
     each.proposal.failed(
         ProposalException.Kind.NOT_LEADER,
-        "another leader came before the entry was on a majority; it is not in the log",
+        "the leader changed before the entry reached a majority; it is not in the log",
         null);
     return true;
   }

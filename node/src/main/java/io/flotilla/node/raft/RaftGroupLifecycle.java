@@ -120,7 +120,8 @@ final class RaftGroupLifecycle implements RebuildSwitch.Divisions {
   public void follow(long group) {
     Replica replica = replicas.apply(group);
     if (replica != null && !replica.handOver().join()) {
-      throw new RebuildSource.RebuildSourceException("group " + group + " goes on leading here");
+      throw new RebuildSource.RebuildSourceException(
+          "group " + group + " could not transfer its leadership away from this node");
     }
   }
 
@@ -131,7 +132,10 @@ final class RaftGroupLifecycle implements RebuildSwitch.Divisions {
       boolean gap = log.getStartIndex() > at.index() + 1 && log.getFlushIndex() > at.index();
       if (gap || replicas.apply(group) == null) {
         throw new RebuildSource.RebuildSourceException(
-            "group " + group + " is gone, or its log begins behind the rows, which are at " + at);
+            "group "
+                + group
+                + " is gone, or its log begins after the rebuilt state, which is at "
+                + at);
       }
     } catch (IOException e) {
       throw new RebuildSource.RebuildSourceException("group " + group + " is not open here", e);

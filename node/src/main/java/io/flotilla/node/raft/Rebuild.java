@@ -91,7 +91,8 @@ final class Rebuild implements RebuildSource.Sink {
         turn++;
       }
     }
-    throw new RebuildSourceException("no peer of " + peers + " gave all of group " + group);
+    throw new RebuildSourceException(
+        "none of the peers " + peers + " sent a complete copy of group " + group);
   }
 
   private void startOver() {
@@ -118,7 +119,12 @@ final class Rebuild implements RebuildSource.Sink {
   @Override
   public void chunk(RaftGroupChunk chunk) {
     if (chunk.number() != totals.chunks() + 1 || !chunk.intact()) {
-      throw corrupt("chunk " + chunk.number() + " behind " + totals.chunks() + " is not intact");
+      throw corrupt(
+          "chunk "
+              + chunk.number()
+              + ", received after chunk "
+              + totals.chunks()
+              + ", is corrupt or out of order");
     }
     Table table;
     try {
@@ -130,7 +136,7 @@ final class Rebuild implements RebuildSource.Sink {
       pace.take(chunk.block().size());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new RebuildSourceException("the node stops", e);
+      throw new RebuildSourceException("the node is shutting down", e);
     }
     staging.add(table, chunk.partition(), chunk.block());
     totals = totals.plus(chunk);
@@ -143,7 +149,7 @@ final class Rebuild implements RebuildSource.Sink {
   @Override
   public void ended(RaftGroupTotals sent) {
     if (!sent.equals(totals)) {
-      throw corrupt("it sent " + sent + ", but " + totals + " came");
+      throw corrupt("the peer sent " + sent + ", but " + totals + " arrived");
     }
     ended = true;
   }

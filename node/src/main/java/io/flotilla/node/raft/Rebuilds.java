@@ -86,7 +86,8 @@ final class Rebuilds implements AutoCloseable {
     RebuildSource from = source;
     if (from == null || peers.isEmpty() || closed()) {
       return CompletableFuture.failedFuture(
-          new IllegalStateException("group " + group + " has nobody to be rebuilt from"));
+          new IllegalStateException(
+              "group " + group + " cannot be rebuilt: no source replica is available"));
     }
     CompletableFuture<Applied> result = new CompletableFuture<>();
     CompletableFuture<Applied> before = running.putIfAbsent(group, result);
@@ -153,7 +154,8 @@ final class Rebuilds implements AutoCloseable {
       Applied at = pull(rebuild, from, peers);
       synchronized (rebuildSwitch) { // excludes a concurrent deletion of the replica
         if (outdated.contains(group)) {
-          throw new RebuildSource.RebuildSourceException("group " + group + " has left this node");
+          throw new RebuildSource.RebuildSourceException(
+              "group " + group + " is no longer on this node");
         }
         rebuildSwitch.run(group, at, staging);
       }

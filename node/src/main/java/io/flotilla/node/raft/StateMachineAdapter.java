@@ -134,7 +134,8 @@ final class StateMachineAdapter extends BaseStateMachine {
   private ByteString apply(Applied at, ByteString command) {
     StateMachine target = machine;
     if (target == null) {
-      throw new IllegalStateException("group " + group + " applies before it is initialised");
+      throw new IllegalStateException(
+          "group " + group + " got an entry to apply before it was initialised");
     }
     ByteString outcome;
     try (WriteBatch batch = store.newBatch()) {
@@ -144,7 +145,7 @@ final class StateMachineAdapter extends BaseStateMachine {
     } catch (CorruptStoreException e) {
       // This process cannot continue. After a restart, the store is rebuilt from other nodes.
       store.giveUp(String.valueOf(e.getMessage()));
-      listener.fatal("an entry of group " + group + " met damaged rows in the store", e);
+      listener.fatal("an entry of group " + group + " found damaged rows in the store", e);
       throw e;
     } catch (RuntimeException e) {
       LOG.error(

@@ -178,7 +178,7 @@ public final class AddressExchange implements AutoCloseable {
               + nodeId
               + " is not in this cluster, which was formed by nodes "
               + founders
-              + "; others join it by cluster.join, or flotilla node --join");
+              + "; other nodes join it with cluster.join or flotilla node --join");
     }
   }
 

@@ -43,7 +43,7 @@ public final class CoordinatorRoutes {
     if (!known && fault != null) {
       // Returning false would imply that its consumer groups have no committed offsets.
       throw FlotillaException.notLeader(
-          "whether coordinator " + coordinator + " is made is not known here yet", null);
+          "this node does not know yet whether coordinator " + coordinator + " exists", null);
     }
     return known;
   }
@@ -56,7 +56,7 @@ public final class CoordinatorRoutes {
   public Route leaderOf(long coordinator) {
     RaftGroupInfo group = router.image().groups().get(coordinator);
     return group == null
-        ? new Route.Nowhere("coordinator " + coordinator + " is not made yet")
+        ? new Route.Nowhere("coordinator " + coordinator + " has not been created yet")
         : router.leaderOf(group, "coordinator " + coordinator, () -> true);
   }
 

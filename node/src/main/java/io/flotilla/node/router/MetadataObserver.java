@@ -212,7 +212,8 @@ public final class MetadataObserver implements AutoCloseable {
       failedLeader = node;
       heard = heard.toBuilder().clearLeader().build();
     }
-    return FlotillaException.notLeader("node " + node + " gives no metadata: " + why, null);
+    return FlotillaException.notLeader(
+        "node " + node + " did not return the metadata: " + why, null);
   }
 
   private void answered(

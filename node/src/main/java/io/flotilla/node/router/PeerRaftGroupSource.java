@@ -113,7 +113,7 @@ public final class PeerRaftGroupSource implements RebuildSource {
         item = items.poll(SILENCE_SECONDS_MAX, TimeUnit.SECONDS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new RebuildSourceException("the node stops", e);
+        throw new RebuildSourceException("the node is shutting down", e);
       }
       if (item == null) {
         throw new RebuildSourceException("no data for " + SILENCE_SECONDS_MAX + " s");
@@ -134,7 +134,7 @@ public final class PeerRaftGroupSource implements RebuildSource {
     void cancel() {
       ClientCallStreamObserver<StreamGroupRequest> open = call;
       if (open != null) {
-        open.cancel("what was needed has been taken", null);
+        open.cancel("no more data is needed", null);
       }
     }
 

@@ -38,7 +38,7 @@ public final class Readiness implements AutoCloseable {
   /** The timeout for a Raft group that does not respond. */
   private static final Duration ANSWER_MAX = Duration.ofSeconds(10);
 
-  private static final String NO_METADATA = "starting: waits for the metadata's leader";
+  private static final String NO_METADATA = "starting: waiting for a metadata leader";
 
   /** The replicas that this node has and should have. Thread-safe; never blocks. */
   interface Replicas {
@@ -125,8 +125,8 @@ public final class Readiness implements AutoCloseable {
       thread.finish();
     } else {
       obstacle =
-          ("starting: %d of %d Raft groups are whole here;"
-                  + " %d are being rebuilt or wait to be let in, %d catch up")
+          ("starting: %d of %d Raft groups are ready here; %d are being rebuilt or waiting to join,"
+               + " %d are catching up")
               .formatted(all - missing.size(), all, outside, Math.max(0, missing.size() - outside));
     }
   }

@@ -71,7 +71,7 @@ public final class IdentityProviders implements AutoCloseable {
   private static AuthenticatedUser account(Map<String, Object> claims, Instant until) {
     Matcher account = ACCOUNT.matcher(String.valueOf(claims.get("sub")));
     if (!account.matches()) {
-      throw AuthenticatedUser.refusal("the token is not one of a service account");
+      throw AuthenticatedUser.refusal("the token is not a service account token");
     }
     return new AuthenticatedUser(
         "k8s:" + account.group(1) + "/" + account.group(2), List.of(), "", until);
@@ -94,7 +94,7 @@ public final class IdentityProviders implements AutoCloseable {
   public AuthenticatedUser verify(String token) {
     if (providers.isEmpty()) {
       throw AuthenticatedUser.refusal(
-          "this node takes no JWT: it has neither security.oidc.issuer nor"
+          "this node does not accept JWTs: it has neither security.oidc.issuer nor"
               + " security.kubernetes-accounts");
     }
     SignedJWT parsed;
@@ -103,7 +103,7 @@ public final class IdentityProviders implements AutoCloseable {
       parsed = SignedJWT.parse(token);
       issuer = String.valueOf(parsed.getJWTClaimsSet().getIssuer());
     } catch (ParseException | RuntimeException e) {
-      throw AuthenticatedUser.refusal("the token is no signed JWT, or only a part of one");
+      throw AuthenticatedUser.refusal("the token is not a signed JWT, or is incomplete");
     }
     return providers.stream()
         .filter(provider -> issuer.equals(provider.issuer()))

@@ -94,7 +94,7 @@ public final class NodeSecurity implements AutoCloseable {
     String token = texts.get(0).strip();
     if (token.length() < METRICS_TOKEN_CHARS_MIN) {
       throw new IllegalArgumentException(
-          "a token has " + METRICS_TOKEN_CHARS_MIN + " characters at least");
+          "a token must have at least " + METRICS_TOKEN_CHARS_MIN + " characters");
     }
     return token;
   }

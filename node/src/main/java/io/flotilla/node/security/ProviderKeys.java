@@ -35,7 +35,9 @@ record ProviderKeys(String issuer, JWKSet keys) {
     Map<String, Object> found = read(web, config.issuer().replaceFirst("/$", "") + DISCOVERY);
     if (!config.issuer().equals(found.get("issuer"))) {
       throw new IOException(
-          "it calls itself " + found.get("issuer") + "; security.oidc.issuer must be the same");
+          "it reports the issuer "
+              + found.get("issuer")
+              + "; security.oidc.issuer must be the same");
     }
     return new ProviderKeys(
         config.issuer(), JWKSet.parse(read(web, String.valueOf(found.get("jwks_uri")))));
@@ -74,7 +76,7 @@ record ProviderKeys(String issuer, JWKSet keys) {
   private static Map<String, Object> read(DefaultResourceRetriever web, String url)
       throws IOException, ParseException {
     if (!OidcConfig.isSafeUrl(url)) {
-      throw new IOException(url + " is no https URL");
+      throw new IOException(url + " is not an https URL");
     }
     return JSONObjectUtils.parse(web.retrieveResource(URI.create(url).toURL()).getContent());
   }

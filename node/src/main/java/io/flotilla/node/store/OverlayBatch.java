@@ -126,7 +126,8 @@ public final class OverlayBatch implements WriteBatch {
   /** Passes all changes to the sink. */
   public void writeTo(Sink sink) {
     if (closed) {
-      throw new IllegalStateException("write batch is closed: it was committed or given up before");
+      throw new IllegalStateException(
+          "write batch is closed: it was already committed or discarded");
     }
     tables.forEach(
         (table, changes) -> {

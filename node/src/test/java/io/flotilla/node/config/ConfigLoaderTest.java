@@ -275,7 +275,8 @@ class ConfigLoaderTest {
   void aNodeThatOthersReachIsNotOpenUnlessSomebodySaysSo() throws IOException {
     Path three = Files.writeString(folder.resolve("three.yaml"), THREE);
     assertThatThrownBy(() -> ConfigLoader.load(three, Map.of()))
-        .hasMessageContaining("security.mode must be set, for other machines reach this node")
+        .hasMessageContaining(
+            "security.mode must be set, because other machines can reach this node")
         .hasMessageContaining("flotilla certs init")
         .hasMessageContaining("set security.mode to none");
     assertThat(load(THREE, Map.of("FLOTILLA_SECURITY_MODE", "none")).security().secured())
@@ -344,10 +345,10 @@ class ConfigLoaderTest {
     assertThatThrownBy(() -> load("node", Map.of()))
         .hasMessageContaining("must be keys with values, such as node: {id: 1} (line 1)");
     assertThatThrownBy(() -> load(THREE + "---\nnode: {id: 3}", Map.of()))
-        .hasMessageContaining("has a second document, which nobody would read");
+        .hasMessageContaining("has a second YAML document; only one is allowed");
     assertThatThrownBy(() -> load(THREE + "http: {host: &a x}\ngrpc: {host: *a}", Map.of()))
         .hasMessageContaining(
-            "grpc.host is an alias, which is not followed: write its value (line 5)");
+            "grpc.host is a YAML alias, which is not supported: write its value (line 5)");
     assertThatThrownBy(() -> load("node:\n  id: 1\n dir: [", Map.of()))
         .isInstanceOfSatisfying(
             ConfigException.class,

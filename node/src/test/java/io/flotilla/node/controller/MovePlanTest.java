@@ -212,7 +212,7 @@ class MovePlanTest {
     }
     topics.put(1000, topic(1000, 5));
     assertThat(plan().obstacles().get(1000L))
-        .contains("it lacks a replica: all other nodes have one");
+        .contains("it lacks a replica: all other nodes already have a replica");
   }
 
   private static TopicInfo topic(int id, int replicas) {
@@ -326,7 +326,7 @@ class MovePlanTest {
     assertThat(plan().moves()).as("what is on its way counts").isEmpty();
     assertThat(plan().obstacles().values())
         .hasSize(2)
-        .allMatch(why -> why.endsWith("node 2 would use over 85 % of its room on disk"));
+        .allMatch(why -> why.endsWith("node 2 would use over 85 % of its disk capacity"));
   }
 
   @Test

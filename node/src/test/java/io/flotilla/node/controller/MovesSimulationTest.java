@@ -98,7 +98,7 @@ class MovesSimulationTest {
         String said = world.plan().obstacles().toString();
         for (int node : world.disks.keySet()) {
           if (i == 7 && node == 2 && world.used(node) > 0) {
-            assertThat(said).contains("its replica on node 2 has nowhere to go");
+            assertThat(said).contains("its replica on node 2 cannot move to any node");
           } else if (world.used(node) > 0.8 * world.disk(node)
               && !hasReasonForEachReplica(world, node)) {
             assertThat(said).contains("node " + node + " uses over 80 %");

@@ -193,7 +193,7 @@ class PlacementTest {
     assertThat(joined(placement, topic(1, 3))).as("nobody joins it").doesNotContain(0L);
     assertThat(joined(placement, own)).containsExactly(0L);
     assertThatThrownBy(() -> joined(placement, own))
-        .hasMessage("a node would hold 6 Raft groups; it may hold 5");
+        .hasMessage("a node would hold 6 Raft groups; the limit is 5");
     assertThat(placement.opened()).as("what was refused opens none").hasSize(2);
   }
 
@@ -201,7 +201,7 @@ class PlacementTest {
   void aTopicThatIsTooLargeIsRefusedAndLeavesItsRoomToOthers() {
     Placement placement = over("", "", "");
     assertThatThrownBy(() -> place(placement, topic(101, 3)))
-        .hasMessage("a node would hold 101 partition replicas; it may hold 100");
+        .hasMessage("a node would hold 101 partition replicas; the limit is 100");
     assertThat(placement.opened()).isEmpty();
     assertThat(place(placement, topic(100, 3))).hasSize(3);
   }
@@ -264,7 +264,7 @@ class PlacementTest {
     Placement placement =
         new Placement(carrying(1), nodes("", "", ""), List.of(), limits(1, PER_NODE, 50));
     assertThatThrownBy(() -> grow(placement, 1, 101))
-        .hasMessage("a node would hold 101 partition replicas; it may hold 100");
+        .hasMessage("a node would hold 101 partition replicas; the limit is 100");
   }
 
   @Test

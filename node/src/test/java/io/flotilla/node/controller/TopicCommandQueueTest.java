@@ -165,6 +165,6 @@ class TopicCommandQueueTest {
     queue.add(many);
 
     assertThatThrownBy(() -> queue.add(List.of(create("one more"))))
-        .hasMessage("20000 topics wait to be created or deleted");
+        .hasMessage("20000 topics are waiting to be created or deleted");
   }
 }

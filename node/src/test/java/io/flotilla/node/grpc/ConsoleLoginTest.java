@@ -127,7 +127,9 @@ class ConsoleLoginTest {
         .contains(
             "refused,user:bruno" + from + ",reason:UNAUTHENTICATED",
             "refused,user:bruno" + from + ",reason:PERMISSION_DENIED",
-            "refused,user:" + from + ",reason:UNAUTHENTICATED,message:this is no token");
+            "refused,user:"
+                + from
+                + ",reason:UNAUTHENTICATED,message:the token is not a Flotilla token");
   }
 
   @Test

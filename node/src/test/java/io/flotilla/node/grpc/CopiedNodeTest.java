@@ -41,7 +41,8 @@ class CopiedNodeTest extends ClusterFixture {
           .until(
               () ->
                   List.copyOf(log.list).stream()
-                      .anyMatch(line -> line.getFormattedMessage().contains("runs already, at")));
+                      .anyMatch(
+                          line -> line.getFormattedMessage().contains("is already running at")));
       assertThat(started).isNotDone();
       publish(3, topic, 0, "through the original");
     } finally {

@@ -152,7 +152,7 @@ class HealthTest {
       assertThat(alone).isNotDone();
       await().atMost(SOON).ignoreExceptions().until(() -> !ready().isEmpty());
       assertThat(ready())
-          .isEqualTo("not ready: starting: asks the other nodes; the log says what it waits for\n");
+          .isEqualTo("not ready: starting: contacting the other nodes; see the log for details\n");
       var watched = watch(channel, "flotilla.v1.ProducerService");
       watched.await(1);
 

@@ -166,7 +166,7 @@ class JoinTokenTest {
       String token = eve.access().createJoinToken();
       admin.access().lockUser("eve", true);
       assertThatThrownBy(() -> fetch("data", token))
-          .hasMessageContaining("no administrator any more");
+          .hasMessageContaining("no longer an administrator");
       admin.access().lockUser("eve", false);
       assertThat(fetch("data", token)).exists();
     }
@@ -186,7 +186,7 @@ class JoinTokenTest {
     String token = admin.access().createJoinToken();
     String body = token.substring(0, token.lastIndexOf('_') + 1) + "0".repeat(64);
     for (String mangled : List.of(token.substring(0, 80), body + token.substring(body.length()))) {
-      assertThatThrownBy(() -> fetch("data", mangled)).hasMessageContaining("not whole");
+      assertThatThrownBy(() -> fetch("data", mangled)).hasMessageContaining("is incomplete");
     }
 
     byte[] check =
@@ -201,7 +201,7 @@ class JoinTokenTest {
     try (FlotillaClient ops =
         nodes.client(admin.access().createUser("ops", List.of("viewer"), List.of(all)))) {
       assertThatThrownBy(() -> ops.access().createJoinToken())
-          .hasMessageContaining("ops is no administrator");
+          .hasMessageContaining("ops is not an administrator");
     }
     var stub =
         SecuredNodes.with(nodes.adminToken(), JoinServiceGrpc.newBlockingStub(nodes.channel(1)));
@@ -244,7 +244,7 @@ class JoinTokenTest {
       try (FlotillaClient anybody = FlotillaClient.connect(other.servers());
           FlotillaClient owner = other.admin()) {
         assertThatThrownBy(() -> anybody.access().createJoinToken())
-            .hasMessageContaining("is no administrator");
+            .hasMessageContaining("is not an administrator");
         assertThatThrownBy(() -> owner.access().createJoinToken())
             .hasMessageContaining("need security.mode enforce");
       }

@@ -142,7 +142,7 @@ class OwnCertificatesTest {
           .hasMessageContaining("cannot have tokens");
       onNode("user", "lock", "cert:Anna Smith", "-s", server());
       assertThatThrownBy(() -> admin.access().deleteUser("cert:Anna Smith"))
-          .hasMessageContaining("would be let in again");
+          .hasMessageContaining("would restore its access");
       assertThatThrownBy(() -> anna.access().whoAmI()).hasMessageContaining("is locked out");
     }
   }
@@ -178,7 +178,7 @@ class OwnCertificatesTest {
     assertThat(hello(client, pretender)).isEqualTo(Status.Code.PERMISSION_DENIED);
     assertThat(hello(raft, pretender)).isEqualTo(Status.Code.UNAVAILABLE);
     assertThatThrownBy(() -> name(user(pretender).token(() -> NodeTls.KEY_HOLDER + "root")))
-        .hasMessageContaining("no token of Flotilla");
+        .hasMessageContaining("not a Flotilla token");
     for (Issued wrong :
         List.of(
             company.issue("node", "node.staging.flotilla"),

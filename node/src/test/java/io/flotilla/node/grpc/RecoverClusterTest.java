@@ -62,7 +62,7 @@ class RecoverClusterTest extends ClusterFixture {
         .isCloseTo(System.currentTimeMillis(), within(60_000L));
     assertThat(plan.getMetadataNode()).isOne();
     assertThat(plan.getLostNodesList()).containsExactly(2, 3);
-    assertThat(refusal(() -> recover(1, false, 3))).hasMessageContaining("those of nodes [2, 3]");
+    assertThat(refusal(() -> recover(1, false, 3))).hasMessageContaining("are on nodes [2, 3]");
 
     assertThat(recover(1, false, 2, 3)).isEqualTo(plan);
 

@@ -131,7 +131,7 @@ class SecureInTurnTest {
           .contains(
               "administrators: whoever has",
               "not encrypted",
-              "this is no token",
+              "the token is not a Flotilla token",
               "flotilla acl allow anna describe topic:orders",
               "reads /metrics without");
     }

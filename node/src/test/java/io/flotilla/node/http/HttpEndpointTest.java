@@ -120,7 +120,7 @@ class HttpEndpointTest {
 
   @Test
   void partitionsAreToldOnlyWhereThatIsSwitchedOn() throws Exception {
-    assertThat(call("GET", "/metrics/partitions").body()).contains("metrics.partitions is true");
+    assertThat(call("GET", "/metrics/partitions").body()).contains("metrics.partitions to true");
     endpoint.close();
     endpoint =
         new HttpEndpoint(

@@ -79,7 +79,7 @@ class ReadinessTest {
     replicas.memberStates.put(METADATA, RaftMemberState.LEADERLESS);
     readiness.start();
     time.pass(Duration.ofHours(1));
-    awaitObstacle("waits for the metadata's leader");
+    awaitObstacle("waiting for a metadata leader");
 
     replicas.memberStates.put(METADATA, RaftMemberState.LED);
     replicas.heard.complete(null);
@@ -99,7 +99,7 @@ class ReadinessTest {
             RaftMemberState.LED));
     replicas.behind.add(AUDIT);
     readiness.start();
-    awaitObstacle("1 of 3 Raft groups are whole here; 1 are being rebuilt or wait to be let in");
+    awaitObstacle("1 of 3 Raft groups are ready here; 1 are being rebuilt or waiting to join");
 
     replicas.behind.clear();
     awaitObstacle("2 of 3");

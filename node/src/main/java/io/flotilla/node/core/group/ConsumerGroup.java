@@ -81,7 +81,7 @@ final class ConsumerGroup {
     }
     Member instance = before == null ? holder(join.getInstanceId()) : null;
     if (before == null && instance == null && members.size() >= GroupLimits.MEMBERS_MAX) {
-      throw limit(members.size() + " members of " + GroupLimits.MEMBERS_MAX);
+      throw limit(members.size() + " members; the limit is " + GroupLimits.MEMBERS_MAX);
     }
     addTopics(join);
     Member member = Member.of(row(join, before, timeMs));
@@ -93,7 +93,7 @@ final class ConsumerGroup {
     }
     members.put(member.id(), member);
     if (instance != null) {
-      addEvent(timeMs, "%s joined and took the place of %s".formatted(member.id(), instance.id()));
+      addEvent(timeMs, "%s joined and replaced %s".formatted(member.id(), instance.id()));
     } else if (before == null) {
       addEvent(timeMs, member.name() + " joined");
     }
@@ -129,7 +129,7 @@ final class ConsumerGroup {
     }
     if (count > GroupLimits.TOPICS_MAX || partitions > GroupLimits.PARTITIONS_MAX) {
       throw limit(
-          "%d topics of %d, %d partitions of %d"
+          "%d topics (limit %d), %d partitions (limit %d)"
               .formatted(count, GroupLimits.TOPICS_MAX, partitions, GroupLimits.PARTITIONS_MAX));
     }
     for (GroupTopic topic : join.getKnownTopicsList()) {
@@ -180,7 +180,7 @@ final class ConsumerGroup {
     if (gone != null) {
       fenceDue |= !gone.owned.isEmpty();
       boolean left = command.getReason() == RemovalReason.REMOVAL_REASON_LEFT;
-      addEvent(timeMs, gone.name() + (left ? " left" : " was not heard of and is expelled"));
+      addEvent(timeMs, gone.name() + (left ? " left" : " stopped responding and was removed"));
     }
   }
 

@@ -195,7 +195,11 @@ public final class ConsumerGroupMachine implements StateMachine {
       case DELETE -> delete(name, command.getDelete().getIfIdleSinceBeforeUnixMs(), batch);
       case COMMAND_NOT_SET ->
           throw new IllegalStateException(
-              "coordinator " + coordinator + " cannot apply " + at + ": its command is newer");
+              "coordinator "
+                  + coordinator
+                  + " cannot apply "
+                  + at
+                  + ": its command is of a newer version");
     }
   }
 
@@ -216,7 +220,10 @@ public final class ConsumerGroupMachine implements StateMachine {
     if (groups.size() >= GroupLimits.GROUPS_MAX) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_GROUP_LIMIT,
-          "its coordinator has " + groups.size() + " consumer groups of " + GroupLimits.GROUPS_MAX);
+          "its coordinator has "
+              + groups.size()
+              + " consumer groups; the limit is "
+              + GroupLimits.GROUPS_MAX);
     }
     return ConsumerGroup.create(name, generationFloor + 1, timeMs);
   }

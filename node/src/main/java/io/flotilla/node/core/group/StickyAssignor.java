@@ -150,7 +150,7 @@ final class StickyAssignor implements PartitionAssignor {
     private Load choose(PartitionId id, int below) {
       Pool pool = poolOf.get(id.topicId());
       if (pool == null) {
-        throw new IllegalStateException("nobody wants " + id);
+        throw new IllegalStateException("no member subscribes to " + id);
       }
       if (byRack) {
         for (Load load : pool.loads) {

@@ -59,7 +59,12 @@ public final class BatchRows {
     StoredBatch batch = decode(partition, row);
     if (batch.getBaseOffset() != offset) {
       throw corrupt(
-          "at offset " + offset + " of " + partition + " is the batch of " + batch.getBaseOffset());
+          "the batch at offset "
+              + offset
+              + " of "
+              + partition
+              + " has base offset "
+              + batch.getBaseOffset());
     }
     if (!BatchCodec.crcMatches(batch.getBatch())) {
       throw corrupt("the batch at offset " + offset + " of " + partition + " fails its checksum");

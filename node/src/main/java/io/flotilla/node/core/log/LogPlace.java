@@ -47,7 +47,8 @@ public record LogPlace(long number) {
   /** The partition's initial key prefix, used until it is rebuilt. */
   public static LogPlace first(PartitionId partition) {
     if (partition.partition() >= PARTITIONS_MAX) {
-      throw new IllegalArgumentException("no place for partition " + partition);
+      throw new IllegalArgumentException(
+          "the number is too large for a key prefix: partition " + partition);
     }
     return new LogPlace(
         ((long) partition.topicId() << 32) | ((long) partition.partition() << GENERATION_BITS));

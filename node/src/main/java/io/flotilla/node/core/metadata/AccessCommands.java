@@ -35,8 +35,8 @@ record AccessCommands(MetadataState state) {
       if (AccessImage.isExternal(who) && state.access().isLocked(who)) {
         throw FlotillaException.invalid(
             who
-                + " is locked out, and would be let in again: others vouch for it. If that is"
-                + " meant, first run flotilla user lock --undo");
+                + " is locked out and is authenticated externally, so deleting it would restore its"
+                + " access. If you intend that, first run flotilla user lock --undo");
       }
       if (before != null) { // Otherwise already applied.
         state.putAccess(who, null, batch);
@@ -131,7 +131,7 @@ record AccessCommands(MetadataState state) {
     boolean external = AccessImage.isExternal(next.getWho());
     if (external && next.getTokensCount() > 0) {
       throw FlotillaException.invalid(
-          next.getWho() + " cannot have tokens of this cluster: others vouch for it");
+          next.getWho() + " cannot have tokens of this cluster: it is authenticated externally");
     }
     if (!user
         && !external
@@ -184,7 +184,7 @@ record AccessCommands(MetadataState state) {
       throw FlotillaException.invalid(
           cluster
               ? "a rule for the cluster has no name, not \"" + rule.getName() + "\""
-              : "\"" + rule.getName() + "\" must be a name, or the beginning of one with * behind");
+              : "\"" + rule.getName() + "\" must be a name, or a prefix followed by *");
     }
   }
 }

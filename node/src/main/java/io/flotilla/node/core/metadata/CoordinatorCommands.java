@@ -35,7 +35,7 @@ record CoordinatorCommands(MetadataState state) {
 
   private static void check(CoordinatorPlacement placement) {
     if (!Coordinators.isCoordinator(placement.getGroup())) {
-      throw FlotillaException.invalid("group " + placement.getGroup() + " is no coordinator");
+      throw FlotillaException.invalid("group " + placement.getGroup() + " is not a coordinator");
     }
     if (placement.getReplicas().getPeersCount() == 0) {
       throw FlotillaException.invalid("group " + placement.getGroup() + " has no replicas");

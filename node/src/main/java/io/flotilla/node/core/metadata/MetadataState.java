@@ -264,7 +264,7 @@ final class MetadataState {
   RaftGroupInfo group(long number) {
     RaftGroupInfo group = groups.get(number);
     if (group == null) {
-      throw new IllegalStateException("a topic names group " + number + ", which is no more");
+      throw new IllegalStateException("a topic names group " + number + ", which no longer exists");
     }
     return group;
   }

@@ -47,7 +47,11 @@ record MoveCommands(MetadataState state) {
     List<String> target = move.getTargetList();
     if (target.isEmpty() || !areNodes(target) || new TreeSet<>(target).size() != target.size()) {
       throw FlotillaException.invalid(
-          "group " + move.getGroup() + " cannot move to " + target + ": those are no nodes");
+          "group "
+              + move.getGroup()
+              + " cannot move to "
+              + target
+              + ": the target must list distinct, registered nodes");
     }
   }
 

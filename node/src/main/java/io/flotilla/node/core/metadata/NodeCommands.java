@@ -92,7 +92,7 @@ record NodeCommands(MetadataState state) {
             && (promoted != null || voters().count() > MetadataLimits.VOTERS_MAX);
     if (!fits) {
       throw FlotillaException.invalid(
-          "node %d cannot take the vote of node %d: the voters are %s"
+          "node %d cannot replace node %d as a voter: the voters are %s"
               .formatted(
                   command.getPromoted(),
                   command.getDemoted(),
@@ -131,7 +131,7 @@ record NodeCommands(MetadataState state) {
     }
     if (before == null && state.nodes().size() >= nodesMax()) {
       throw FlotillaException.invalid(
-          "the cluster has " + state.nodes().size() + " nodes, the most that it may have");
+          "the cluster has " + state.nodes().size() + " nodes, which is the maximum");
     }
   }
 
@@ -143,7 +143,7 @@ record NodeCommands(MetadataState state) {
               + level
               + ", and "
               + node.version()
-              + " knows "
+              + " supports "
               + node.featureLevel()
               + " at most: start this node with a newer version");
     }
@@ -155,7 +155,8 @@ record NodeCommands(MetadataState state) {
               + node.version()
               + " needs "
               + command.getFeatureLevelMin()
-              + ": first upgrade all nodes to a version between, and run flotilla cluster upgrade");
+              + ": first upgrade all nodes to an intermediate version, and run flotilla cluster"
+              + " upgrade");
     }
   }
 

@@ -35,7 +35,7 @@ public record NodeInfo(
               + nodeId
               + " runs "
               + version
-              + ", which knows feature level "
+              + ", which supports feature level "
               + featureLevel
               + " at most: upgrade it first, or remove it");
     }

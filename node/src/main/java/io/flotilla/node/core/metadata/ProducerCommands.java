@@ -21,7 +21,7 @@ record ProducerCommands(MetadataState state) {
     if (count < 1 || count > MetadataLimits.PRODUCER_IDS_PER_COMMAND_MAX) {
       throw FlotillaException.invalid(
           count
-              + " producer ids are not between 1 and "
+              + " producer ids were requested; allowed are 1 to "
               + MetadataLimits.PRODUCER_IDS_PER_COMMAND_MAX);
     }
     outcome.setProducerId(take(count, batch));
@@ -52,9 +52,9 @@ record ProducerCommands(MetadataState state) {
       // Not THROTTLED, which clients retry: waiting frees no name.
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_STREAM_LIMIT,
-          "the cluster remembers "
+          "the cluster has reached its limit of "
               + MetadataLimits.PRODUCER_NAMES_MAX
-              + " producer names, and no more: use a known name, or no name");
+              + " producer names: use an existing name, or no name");
     }
     state.addProducerName();
     return NamedProducerState.newBuilder().setName(name).setProducerId(take(1, batch)).build();

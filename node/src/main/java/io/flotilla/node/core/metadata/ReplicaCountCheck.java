@@ -21,7 +21,7 @@ public final class ReplicaCountCheck {
         nodes.stream().filter(node -> !node.draining() && !drained.contains(node.nodeId())).count();
     String without = "without nodes " + drained + " there are " + left;
     if (left == 0) {
-      throw tooFew(without + " that may hold replicas");
+      throw tooFew(without + " nodes that may hold replicas");
     }
     List<String> larger =
         topics.stream()

@@ -127,15 +127,15 @@ public final class SettingRules {
     int wanted = change.getPartitions() == 0 ? now : change.getPartitions();
     if (wanted < now || wanted > MetadataLimits.PARTITIONS_PER_TOPIC_MAX) {
       throw FlotillaException.invalid(
-          "partitions is %d; topic \"%s\" has %d, of which none can be removed, and may have %d"
+          "partitions is %d; topic \"%s\" has %d, cannot have fewer, and may have at most %d"
               .formatted(wanted, topic.name(), now, MetadataLimits.PARTITIONS_PER_TOPIC_MAX));
     }
     boolean grown = wanted > now || !topic.growths().isEmpty();
     if (grown && TopicInfo.compacts(altered(topic.settings(), change))) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_POLICY_VIOLATION,
-          "a compacted topic keeps the partitions that it was created with: a key would be in two,"
-              + " and its older event would stay for ever");
+          "partitions cannot be added to a compacted topic: a key could then be in two partitions,"
+              + " and its older event would never be removed");
     }
     return wanted - now;
   }

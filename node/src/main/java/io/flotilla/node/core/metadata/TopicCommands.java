@@ -91,13 +91,13 @@ record TopicCommands(MetadataState state) {
     if (partitions < 1 || partitions > MetadataLimits.PARTITIONS_PER_TOPIC_MAX) {
       throw FlotillaException.invalid(
           partitions
-              + " partitions are not between 1 and "
+              + " partitions were requested; allowed are 1 to "
               + MetadataLimits.PARTITIONS_PER_TOPIC_MAX);
     }
     int groups = command.getGroupsCount();
     if (groups < 1 || groups > partitions) {
       throw FlotillaException.invalid(
-          groups + " groups cannot carry " + partitions + " partitions");
+          groups + " Raft groups cannot hold " + partitions + " partitions");
     }
   }
 
@@ -167,7 +167,7 @@ record TopicCommands(MetadataState state) {
     boolean own = state.group(topic.groups().get(0)).exclusive();
     NewRaftGroups groups = new NewRaftGroups(state, command.getOpenedList(), batch);
     if (command.getGroupsCount() == 0) {
-      throw FlotillaException.invalid("no group is to carry the new partitions");
+      throw FlotillaException.invalid("the command names no Raft group for the new partitions");
     }
     command.getGroupsList().stream()
         .filter(choice -> !topic.groups().contains(choice.getGroup()))

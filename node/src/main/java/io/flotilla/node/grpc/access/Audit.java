@@ -105,7 +105,7 @@ public final class Audit {
     try {
       LOG.info("{}", UserTokens.hidden(json.writeValueAsString(line)));
     } catch (JsonProcessingException e) {
-      throw new IllegalStateException("texts and numbers are always JSON", e);
+      throw new IllegalStateException("cannot write the audit record as JSON", e);
     }
   }
 }

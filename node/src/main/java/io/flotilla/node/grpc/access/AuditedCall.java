@@ -127,7 +127,7 @@ final class AuditedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
       return DiscardUnknownFieldsParser.wrap(request.getParserForType())
           .parseFrom(request.toByteString());
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a request that was parsed once can be parsed again", e);
+      throw new IllegalStateException("cannot parse the request a second time", e);
     }
   }
 }

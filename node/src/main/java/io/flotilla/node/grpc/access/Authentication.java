@@ -147,7 +147,7 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
   /** Authenticates a token outside of a call. Rejects it as a call would, but records nothing. */
   Caller ofToken(String token) {
     return ofToken(
-        Objects.requireNonNull(security.tls(), "an open cluster has no users"),
+        Objects.requireNonNull(security.tls(), "a cluster without security has no users"),
         token,
         proof -> Caller.user(proof, true, () -> router.image().access(), refusal -> {}, time));
   }
@@ -192,7 +192,7 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
   private AuthenticatedUser local(String token) {
     String id = UserTokens.id(token);
     if (id == null) {
-      throw AuthenticatedUser.refusal("this is no token of Flotilla, or only a part of one");
+      throw AuthenticatedUser.refusal("the token is not a Flotilla token, or is incomplete");
     }
     AccessState user = bearer(id);
     AccessToken stored = user == null ? null : AccessImage.token(user, id);

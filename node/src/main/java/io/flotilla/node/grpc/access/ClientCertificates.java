@@ -81,7 +81,7 @@ final class ClientCertificates extends ServerTransportFilter {
               .map(part -> part.getValue().toString())
               .reduce("", (outer, inner) -> inner);
     } catch (InvalidNameException e) {
-      throw new IllegalStateException("Java wrote a name that it cannot read", e);
+      throw new IllegalStateException("cannot parse the certificate's subject name", e);
     }
   }
 }

@@ -71,7 +71,9 @@ public final class ClusterFileFetch {
     }
     String fingerprint = JoinTokens.fingerprint(token);
     if (fingerprint == null) {
-      throw refusal("it is no join token, or not whole: copy all that flotilla node token printed");
+      throw refusal(
+          "it is not a join token, or is incomplete: copy the whole token that flotilla node token"
+              + " printed");
     }
     new ClusterFileFetch(token, fingerprint, config).from(config.join());
   }

@@ -86,7 +86,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
     try {
       if (JoinTokens.fingerprint(token) == null
           || call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION) == null) {
-        throw AuthenticatedUser.refusal("this call needs TLS and a whole join token");
+        throw AuthenticatedUser.refusal("this call needs TLS and a complete join token");
       }
       JoinTokenState stored =
           find(token)
@@ -98,7 +98,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
                           "the join token has expired, or is not of this cluster"));
       if (!stored.getCreator().isEmpty() && !isAdministrator(stored.getCreator())) {
         throw AuthenticatedUser.refusal(
-            "the user who made the join token is no administrator any more");
+            "the user who made the join token is no longer an administrator");
       }
       return Caller.administrator(stored.getName()); // Only for this method.
     } catch (FlotillaException refusal) {

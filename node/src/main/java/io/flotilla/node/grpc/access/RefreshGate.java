@@ -26,7 +26,7 @@ final class RefreshGate {
     long now = time.nanos();
     if (nextNanos - now > 0) {
       throw FlotillaException.throttled(
-          "this node has not heard of the token yet", Duration.ofNanos(nextNanos - now));
+          "this node does not know the token yet", Duration.ofNanos(nextNanos - now));
     }
     nextNanos = now + EVERY.toNanos();
   }

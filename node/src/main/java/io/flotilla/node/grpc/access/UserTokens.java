@@ -77,7 +77,7 @@ final class UserTokens {
   static AccessToken stored(String token, long nowMs) {
     String id = id(token);
     if (id == null) {
-      throw new IllegalArgumentException("no token that this class has made");
+      throw new IllegalArgumentException("not a valid user token");
     }
     return AccessToken.newBuilder()
         .setId(id)

@@ -132,7 +132,7 @@ final class RaftGroupStreamCall {
     fail(
         new FlotillaException(
             ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED,
-            "nothing was taken for " + STALL_MAX.toSeconds() + " s"));
+            "the receiver read nothing for " + STALL_MAX.toSeconds() + " s"));
   }
 
   private void cancelled() {

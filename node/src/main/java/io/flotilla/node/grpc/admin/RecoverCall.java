@@ -104,9 +104,9 @@ record RecoverCall(
       throw FlotillaException.invalid(
           "lost_nodes is "
               + request.getLostNodesList()
-              + ", but the replicas that are lost are those of nodes "
+              + ", but the lost replicas are on nodes "
               + lost
-              + ": look again with validate_only");
+              + ": check again with validate_only");
     }
     if (plan.recoverable().isEmpty()) {
       return done(plan);

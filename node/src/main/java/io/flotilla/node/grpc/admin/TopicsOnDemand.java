@@ -63,7 +63,7 @@ public final class TopicsOnDemand {
       return CompletableFuture.failedFuture(
           new FlotillaException(
               ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND,
-              "topic \"" + topic + "\" was deleted, and publishing does not bring it back"));
+              "topic \"" + topic + "\" was deleted, and publishing does not create it again"));
     }
     return topics
         .create(CreateTopicRequest.newBuilder().setTopic(topic).build(), scope.asking(CREATE_MAX))

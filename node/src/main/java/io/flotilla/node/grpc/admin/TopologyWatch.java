@@ -90,7 +90,7 @@ final class TopologyWatch extends StreamCall<WatchTopologyResponse> {
     if (!caller.rights().equals(rights)) { // A new stream starts with all topics now visible.
       fail(
           new FlotillaException(
-              ErrorReason.ERROR_REASON_STREAM_ENDED, "what the caller may see has changed"));
+              ErrorReason.ERROR_REASON_STREAM_ENDED, "the caller's permissions have changed"));
     } else if (writer.ready() && image.revision() > lastSent.revision()) {
       writer.send(difference(image));
       lastSent = image;

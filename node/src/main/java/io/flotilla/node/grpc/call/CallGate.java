@@ -89,7 +89,8 @@ public final class CallGate implements ServerInterceptor {
 
   private CallScope admit(ServerCall<?, ?> call, Metadata headers) {
     if (CallThreads.hasTooMany(headers)) {
-      throw FlotillaException.invalid("a call has " + CallThreads.HEADERS_MAX + " headers at most");
+      throw FlotillaException.invalid(
+          "a call may have at most " + CallThreads.HEADERS_MAX + " headers");
     }
     if (headers.containsKey(CallThreads.TURNED_AWAY)) {
       throw FlotillaException.throttled(

@@ -253,7 +253,7 @@ public final class Caller {
     if (kind != Kind.NODE && !equals(ANYBODY) && !isAnonymous()) {
       throw reported(
           new FlotillaException(
-              ErrorReason.ERROR_REASON_PERMISSION_DENIED, "this service is for nodes alone"));
+              ErrorReason.ERROR_REASON_PERMISSION_DENIED, "only nodes may call this service"));
     }
   }
 
@@ -262,7 +262,7 @@ public final class Caller {
     boolean role = rights().stream().anyMatch(r -> r.getRolesList().contains(AccessImage.ADMIN));
     demandValid();
     if (isAnonymous() || (kind == Kind.USER && !role)) {
-      String why = name + " is no administrator: this takes the role admin, or the cluster file";
+      String why = name + " is not an administrator: this needs the role admin or the cluster file";
       throw reported(new FlotillaException(ErrorReason.ERROR_REASON_PERMISSION_DENIED, why));
     }
   }

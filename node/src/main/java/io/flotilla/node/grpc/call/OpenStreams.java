@@ -25,10 +25,11 @@ public final class OpenStreams {
   public static final Duration END_MAX = Duration.ofSeconds(1);
 
   private static final GoAway LOST =
-      message("what the caller may do has changed: open a new stream", END_MAX);
+      message("the caller's permissions have changed: open a new stream", END_MAX);
 
   private static final GoAway TOKEN_ENDS =
-      message("the token ends: open a new stream with a new one", Caller.ENDED_GRACE.dividedBy(2));
+      message(
+          "the token expires: open a new stream with a new token", Caller.ENDED_GRACE.dividedBy(2));
 
   /** A stream's timer for the maximum connection age, and its caller. */
   private record Open(Alarm old, Caller caller) {}
@@ -69,7 +70,7 @@ public final class OpenStreams {
     GoAway old =
         tokenMs < leftMs + grace.toMillis()
             ? TOKEN_ENDS
-            : message("the stream is old: open a new one", grace);
+            : message("the stream has reached its maximum age: open a new one", grace);
     Alarm alarm =
         CallThreads.after(
             Math.max(0, Math.min(leftMs, tokenMs)), executor, () -> stream.goAway(old));

@@ -46,6 +46,6 @@ public final class PageToken {
   }
 
   private static FlotillaException foreign() {
-    return FlotillaException.invalid("page_token is not one that this list gave out");
+    return FlotillaException.invalid("page_token was not returned by this list call");
   }
 }

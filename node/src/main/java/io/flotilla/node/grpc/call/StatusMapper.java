@@ -130,7 +130,7 @@ public final class StatusMapper {
     LOG.error("call failed with an internal error fault={}", id, cause);
     return new FlotillaException(
         ErrorReason.ERROR_REASON_INTERNAL,
-        "the node met a fault of its own; its log has it as fault=" + id,
+        "internal error; search the node's log for fault=" + id,
         Map.of("fault", id),
         null,
         null);
@@ -161,7 +161,7 @@ public final class StatusMapper {
           default -> ErrorReason.ERROR_REASON_INTERNAL;
         };
     return new FlotillaException(
-        reason, "another node had to be asked and answered " + status.getCode() + ": " + text);
+        reason, "a call to another node failed with " + status.getCode() + ": " + text);
   }
 
   /** Converts a leader's location to its wire format. */

@@ -80,7 +80,7 @@ final class JoinChecks {
   private static void text(String field, String value) {
     if (value.length() > TEXT_CHARS_MAX) {
       throw FlotillaException.invalid(
-          field + " has " + value.length() + " characters of " + TEXT_CHARS_MAX);
+          field + " has " + value.length() + " characters; the limit is " + TEXT_CHARS_MAX);
     }
   }
 

@@ -110,7 +110,7 @@ public final class LocalOffsets {
               partition.id(), command, wire.hasInitial() ? wire.getInitial() : null));
     } catch (InvalidProtocolBufferException e) {
       return CompletableFuture.failedFuture(
-          FlotillaException.invalid("command is not a OffsetCommand: " + e.getMessage()));
+          FlotillaException.invalid("command is not an OffsetCommand: " + e.getMessage()));
     } catch (FlotillaException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -121,7 +121,7 @@ public final class LocalOffsets {
     try {
       id = PartitionId.of(partitionId);
     } catch (IllegalArgumentException e) {
-      throw FlotillaException.invalid("partition id " + partitionId + " can be none");
+      throw FlotillaException.invalid("partition id " + partitionId + " is not valid");
     }
     Partition partition = router.local(id);
     if (partition == null || !partition.leads()) {

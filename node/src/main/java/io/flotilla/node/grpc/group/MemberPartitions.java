@@ -122,7 +122,7 @@ final class MemberPartitions {
     List<HeldPartition> gone =
         held.all().stream().filter(one -> !named.contains(one.id())).toList();
     dead.keySet().retainAll(named);
-    lose(gone, FlotillaException.fenced("the partition is no longer this member's"));
+    lose(gone, FlotillaException.fenced("the partition is no longer assigned to this member"));
     revoke(revoked);
     begin(fresh);
     if (late && !lateDue) {
@@ -263,7 +263,7 @@ final class MemberPartitions {
 
   private void expired(HeldPartition one) {
     if (held.has(one)) {
-      lose(List.of(one), FlotillaException.fenced("the partition was not let go in time"));
+      lose(List.of(one), FlotillaException.fenced("the partition was not released in time"));
       context.release(one.id().toLong(), one.generation());
     }
   }
@@ -302,7 +302,7 @@ final class MemberPartitions {
       HeldPartition one = held.find(event.getTopic(), event.getPartition());
       try {
         if (one == null || !one.claimed()) {
-          throw FlotillaException.fenced("the partition is not this member's");
+          throw FlotillaException.fenced("the partition is not assigned to this member");
         }
         held.acked(one.ack(event.getOffset(), delivers()));
         due.add(one);
@@ -342,7 +342,7 @@ final class MemberPartitions {
         fenced.add(one);
       }
     }
-    lose(fenced, FlotillaException.fenced("the partition has gone to another member"));
+    lose(fenced, FlotillaException.fenced("the partition was assigned to another member"));
     listener.committed(commits.stream().map(MemberCommits.Committed::result).toList());
     commits.forEach(commit -> release(commit.partition()));
   }

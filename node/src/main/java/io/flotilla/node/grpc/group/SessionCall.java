@@ -56,7 +56,9 @@ final class SessionCall extends StreamCall<OpenSessionResponse>
     } else if (request.hasLeave() && open != null) {
       open.leave();
     } else {
-      fail(FlotillaException.invalid("a session begins with join, and only with that"));
+      fail(
+          FlotillaException.invalid(
+              "join must be the first request of a session, and may come only once"));
     }
   }
 
@@ -69,7 +71,8 @@ final class SessionCall extends StreamCall<OpenSessionResponse>
   protected void goAway(GoAway goAway) {
     fail(
         new FlotillaException(
-            ErrorReason.ERROR_REASON_SHUTTING_DOWN, "go on elsewhere: " + goAway.getMessage()));
+            ErrorReason.ERROR_REASON_SHUTTING_DOWN,
+            "continue on another node: " + goAway.getMessage()));
   }
 
   @Override

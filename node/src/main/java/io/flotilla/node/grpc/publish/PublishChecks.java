@@ -23,10 +23,10 @@ final class PublishChecks {
       session(request.getProducer());
       if (!request.hasFirstSequence()) {
         throw FlotillaException.invalid(
-            "producer needs first_sequence beside it: 0 at first, then one more an event");
+            "producer requires first_sequence, which starts at 0 and increases by 1 per event");
       }
     } else if (request.hasFirstSequence()) {
-      throw FlotillaException.invalid("first_sequence needs producer beside it");
+      throw FlotillaException.invalid("first_sequence requires producer");
     }
     if (request.hasFirstSequence()) {
       FieldChecks.notNegative("first_sequence", request.getFirstSequence());

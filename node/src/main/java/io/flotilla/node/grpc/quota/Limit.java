@@ -11,9 +11,9 @@ import java.util.Map;
 
 /** The limits that make up a quota. */
 enum Limit {
-  PUBLISH_RATE("publish-rate", "bytes published a second"),
-  READ_RATE("read-rate", "bytes read a second"),
-  REQUEST_RATE("request-rate", "requests a second"),
+  PUBLISH_RATE("publish-rate", "bytes published per second"),
+  READ_RATE("read-rate", "bytes read per second"),
+  REQUEST_RATE("request-rate", "requests per second"),
   STREAMS("streams", "open streams");
 
   /** The limit's name in errors, in metrics and on the command line. */

@@ -157,7 +157,7 @@ final class FetchRelay implements FetchSource {
       serial.execute(
           () -> {
             if (response.hasGoAway()) {
-              ended(gone("node " + nodeId + " asked to go elsewhere"));
+              ended(gone("node " + nodeId + " sent go_away"));
             } else if (!over && !response.equals(FetchStreamResponse.getDefaultInstance())) {
               held.add(response);
               signal.run();

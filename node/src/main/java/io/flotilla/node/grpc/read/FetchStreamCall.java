@@ -126,7 +126,7 @@ final class FetchStreamCall extends StreamCall<FetchStreamResponse>
               + (credit + more)
               + " bytes of credit, at most "
               + CREDIT_MAX
-              + " may stand");
+              + " are allowed");
     }
     int named = Math.max(request.getAddCount(), request.getRemoveCount());
     if (named > fetchesMax) {
@@ -147,7 +147,7 @@ final class FetchStreamCall extends StreamCall<FetchStreamResponse>
       if (fetches.size() >= fetchesMax) {
         throw new FlotillaException(
             ErrorReason.ERROR_REASON_STREAM_LIMIT,
-            "the stream reads " + fetches.size() + " partitions already, which is the most");
+            "the stream reads " + fetches.size() + " partitions already, which is the maximum");
       }
       FieldChecks.topicId(asked.getTopicId());
       ReadChecks.position(asked.getFrom());

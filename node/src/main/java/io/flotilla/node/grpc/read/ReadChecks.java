@@ -29,7 +29,7 @@ public final class ReadChecks {
               "time_unix_ms", position.getTimeUnixMs(), BatchLimits.TIMESTAMP_MS_MAX);
       case START_FROM_UNSPECIFIED, UNRECOGNIZED ->
           throw FlotillaException.invalid(
-              "the position must say from where: START_FROM_EARLIEST, START_FROM_LATEST,"
+              "the position must say where to start: START_FROM_EARLIEST, START_FROM_LATEST,"
                   + " START_FROM_OFFSET or START_FROM_TIME");
     }
   }

@@ -255,8 +255,8 @@ final class PartitionVerifier {
                     ReplicaVerdict.REPLICA_VERDICT_DIFFERENT,
                     at,
                     decided
-                        ? "most replicas hold another batch here"
-                        : "no majority says which replica is right"));
+                        ? "most replicas have a different batch at this offset"
+                        : "the replicas differ, and no majority agrees"));
       }
     }
   }
@@ -290,7 +290,7 @@ final class PartitionVerifier {
                   replica.bad(
                       ReplicaVerdict.REPLICA_VERDICT_DIFFERENT,
                       from,
-                      "its hash chain differs: it was given other batches below log start"));
+                      "its hash chain differs: it had different batches before the log start"));
         }
       }
     }

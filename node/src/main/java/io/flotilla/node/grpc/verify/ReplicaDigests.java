@@ -136,7 +136,7 @@ public final class ReplicaDigests {
   /** Validates a partition id that a peer sent. */
   public static PartitionId id(long number) {
     if ((int) (number >>> 32) < 1 || (int) number < 0) {
-      throw FlotillaException.invalid("partition_id is not that of a partition");
+      throw FlotillaException.invalid("partition_id is not a valid partition id");
     }
     return PartitionId.of(number);
   }

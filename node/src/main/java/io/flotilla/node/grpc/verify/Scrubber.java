@@ -176,7 +176,7 @@ public final class Scrubber implements AutoCloseable {
 
   private void requireRunning() {
     if (closed.getCount() == 0) {
-      throw new CancellationException("the node stops");
+      throw new CancellationException("the node is shutting down");
     }
   }
 

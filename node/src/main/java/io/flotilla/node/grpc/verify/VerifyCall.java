@@ -111,7 +111,7 @@ public final class VerifyCall {
     } catch (RejectedExecutionException e) {
       unregister.run();
       throw FlotillaException.throttled(
-          "node " + router.nodeId() + " verifies other partitions already", RETRY_AFTER);
+          "node " + router.nodeId() + " is busy verifying other partitions", RETRY_AFTER);
     }
   }
 

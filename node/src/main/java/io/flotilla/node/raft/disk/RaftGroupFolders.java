@@ -60,7 +60,8 @@ public final class RaftGroupFolders {
     DurableIndexes durable = DurableIndexes.read(indexFile);
     if (durable == null) {
       all.add(RaftGroupIds.METADATA);
-      String what = indexFile + " is missing or damaged, so nothing says how far the logs were";
+      String what =
+          indexFile + " is missing or damaged, so the last durable index of each log is unknown";
       return all.stream().map(group -> new DamagedReplica(group, what)).toList();
     }
     // A power cut may have corrupted the unsynced file. Then only the synced indexes are used.

@@ -66,7 +66,7 @@ final class RaftLogInspection {
       return meta
           + (term < 0
               ? " has no term and vote"
-              : " has only term " + term + " of " + durable.term());
+              : " has term " + term + ", expected at least " + durable.term());
     }
     return log(segments, term);
   }
@@ -110,9 +110,9 @@ final class RaftLogInspection {
     }
     // An empty log is valid after a rebuild.
     if ((segments.isEmpty() ? applied : last) < needed) {
-      return "its log ends at entry " + last + " of " + needed;
+      return "its log ends at entry " + last + ", expected at least " + needed;
     }
-    return lastTerm > term ? "term " + term + " is behind its log's, " + lastTerm : null;
+    return lastTerm > term ? "term " + term + " is lower than its log's term " + lastTerm : null;
   }
 
   private static boolean follows(SegmentFile before, long last, SegmentFile segment) {
@@ -123,14 +123,14 @@ final class RaftLogInspection {
       throws IOException {
     if (!segment.open()) {
       return content.fault() != null || content.last() != segment.end()
-          ? "it ends at entry " + content.last() + " of " + segment.end() + reason(content)
+          ? "it ends at entry " + content.last() + ", expected " + segment.end() + reason(content)
           : null;
     }
     if (content.fault() == null) {
       return null;
     }
     if (content.goesOn() || content.last() < needed) {
-      return "it ends at entry " + content.last() + " of " + needed + reason(content);
+      return "it ends at entry " + content.last() + ", needed up to " + needed + reason(content);
     }
     cut(segment, content);
     return null;

@@ -111,7 +111,8 @@ record SegmentFile(Path path, long first, long end) {
     int header = matching(bytes);
     if (header < HEADER.length) {
       boolean torn = onlyZeros(bytes, header);
-      return new Content(first - 1, 0, 0, torn ? null : "its header is not a log's", false);
+      return new Content(
+          first - 1, 0, 0, torn ? null : "its header is not a Raft log header", false);
     }
     return entries(bytes);
   }
@@ -135,7 +136,7 @@ record SegmentFile(Path path, long first, long end) {
       last = termIndex[1];
       at = frame.next;
     }
-    String fault = onlyZeros(bytes, at) ? null : "data behind the end, at byte " + at;
+    String fault = onlyZeros(bytes, at) ? null : "data after the last entry, at byte " + at;
     return new Content(last, lastTerm, at, fault, false);
   }
 
@@ -180,7 +181,7 @@ record SegmentFile(Path path, long first, long end) {
 
     @Nullable String fault(byte[] bytes) {
       if (length < 0) {
-        return "an entry's length makes no sense";
+        return "an entry's length is invalid";
       }
       if (next > bytes.length) {
         return "the file ends within an entry";
@@ -210,7 +211,7 @@ record SegmentFile(Path path, long first, long end) {
         }
         return values;
       } catch (IOException e) {
-        throw new IllegalStateException("an entry with a right checksum cannot be read", e);
+        throw new IllegalStateException("an entry with a correct checksum cannot be read", e);
       }
     }
   }

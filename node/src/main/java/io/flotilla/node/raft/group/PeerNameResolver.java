@@ -128,7 +128,7 @@ public final class PeerNameResolver extends NameResolverProvider {
               .orElse(known);
       known = node;
       if (node == null) {
-        return unavailable("where peer " + peerId + " is, is not known yet");
+        return unavailable("the address of peer " + peerId + " is not known yet");
       }
       try {
         List<SocketAddress> all =

@@ -51,7 +51,7 @@ final class PeerIdInterceptor implements ServerInterceptor {
     }
     if (!request.getReplyId().equals(self)) {
       return Status.FAILED_PRECONDITION.withDescription(
-          "addressed to a peer that is no more; its place has been taken");
+          "addressed to a peer that has been replaced");
     }
     RaftGroupId group = ProtoUtils.toRaftGroupId(request.getRaftGroupId());
     return message instanceof InstallSnapshotRequestProto && !isOpen.test(group)

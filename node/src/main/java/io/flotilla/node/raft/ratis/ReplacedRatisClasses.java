@@ -34,7 +34,8 @@ public final class ReplacedRatisClasses {
               name
                   + " comes from "
                   + found
-                  + ", but with Ratis' own a power cut can take back votes and log files: put "
+                  + ", but with the original Ratis class a power cut can lose votes and log files:"
+                  + " put "
                   + own
                   + " ahead of it on the class path");
         }

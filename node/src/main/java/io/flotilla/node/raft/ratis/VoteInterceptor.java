@@ -83,7 +83,7 @@ public final class VoteInterceptor implements ServerInterceptor {
     try {
       RaftServer.Division division = server.get().getDivision(id);
       if (division.getRaftLog().getNextIndex() <= votesFrom.applyAsLong(group)) {
-        return Status.FAILED_PRECONDITION.withDescription("this replica has yet to catch up");
+        return Status.FAILED_PRECONDITION.withDescription("this replica has not caught up yet");
       }
       if (division.getRaftConf().getPeer(RaftPeerId.valueOf(request.getRequestorId())) != null) {
         startAsFollower(group, division);

@@ -45,7 +45,7 @@ final class ReferenceCount {
             (USES_MAX - free.availablePermits())
                 + " cursors or calls still use the store "
                 + END_WAIT_SECONDS
-                + " s after it was to close");
+                + " s after closing began");
       }
       return true;
     } catch (InterruptedException e) {

@@ -89,7 +89,8 @@ public final class RocksStore implements Store {
       Path givenUp = directory.resolve(GIVEN_UP);
       if (Files.exists(givenUp)) {
         throw new CorruptStoreException(
-            "the store in " + directory + " was given up: " + Files.readString(givenUp), null);
+            "the store in " + directory + " is marked as corrupt: " + Files.readString(givenUp),
+            null);
       }
       demandWhole(directory);
     } catch (IOException e) {
@@ -117,7 +118,7 @@ public final class RocksStore implements Store {
     try {
       demandWhole(directory);
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot look into " + directory, e);
+      throw new UncheckedIOException("cannot read the folder " + directory, e);
     }
     return openFiles(directory, settings, (what, cause) -> {});
   }
@@ -213,7 +214,7 @@ public final class RocksStore implements Store {
       return RocksStats.read(
           database, handles.values(), options.cache, options.settings.memoryBytes());
     } catch (RocksDBException e) {
-      throw RocksFault.ofRead("cannot read how the store is doing", e);
+      throw RocksFault.ofRead("cannot read the store's statistics", e);
     }
   }
 

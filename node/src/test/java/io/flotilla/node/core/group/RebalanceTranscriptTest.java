@@ -78,7 +78,7 @@ class RebalanceTranscriptTest {
     sees("gen 3 | b: 1-0@3 1-1@2 1-2@3 1-3@2");
     assertThat(groups.image().state().getEventsList())
         .extracting(event -> event.getGeneration() + " " + event.getWhat())
-        .containsExactly("2 a joined", "2 b joined", "3 a was not heard of and is expelled");
+        .containsExactly("2 a joined", "2 b joined", "3 a stopped responding and was removed");
   }
 
   @Test

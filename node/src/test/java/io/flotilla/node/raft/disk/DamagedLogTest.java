@@ -162,7 +162,7 @@ class DamagedLogTest {
   void anOlderVoteIsFoundAndUsedToBeTakenForTheLast() throws Exception {
     found(
         after(true, file -> Files.writeString(file, "term=0\nvotedFor=1.aa\n")),
-        "raft-meta has only term 0");
+        "raft-meta has term 0, expected");
   }
 
   @Test

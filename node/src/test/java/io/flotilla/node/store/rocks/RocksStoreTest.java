@@ -248,7 +248,7 @@ class RocksStoreTest extends StoreContractTest {
 
     assertThatThrownBy(this::open)
         .isInstanceOf(CorruptStoreException.class)
-        .hasMessageContaining("given up")
+        .hasMessageContaining("marked as corrupt")
         .hasMessageContaining("checksum mismatch");
     RocksStore.openGivenUp(opened, SMALL).close();
   }

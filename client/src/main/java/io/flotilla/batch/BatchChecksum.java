@@ -35,7 +35,7 @@ final class BatchChecksum {
     try {
       UnsafeByteOperations.unsafeWriteTo(payload, new Sink(crc));
     } catch (IOException e) {
-      throw new UncheckedIOException("a checksum does no input or output", e);
+      throw new UncheckedIOException("unexpected I/O error while computing a checksum", e);
     }
   }
 

@@ -72,7 +72,7 @@ public final class BatchCompaction {
         slices.add(in.readBytes());
       }
     } catch (IOException e) {
-      throw BadBatchException.corrupt("the payload breaks off: " + e.getMessage());
+      throw BadBatchException.corrupt("the payload is truncated: " + e.getMessage());
     }
     return slices;
   }
@@ -85,7 +85,7 @@ public final class BatchCompaction {
       out.flush();
       slice.writeTo(plain);
     } catch (IOException e) {
-      throw new UncheckedIOException("memory does no input or output", e);
+      throw new UncheckedIOException("unexpected I/O error on a memory buffer", e);
     }
   }
 

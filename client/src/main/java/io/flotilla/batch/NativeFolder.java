@@ -43,10 +43,10 @@ public final class NativeFolder {
       }
     }
     throw new IllegalStateException(
-        "native code can be loaded from none of "
+        "native code cannot be loaded from any of "
             + folders
             + ": they are mounted noexec or cannot be written to;"
-            + " set -Djava.io.tmpdir to a folder that is not");
+            + " set -Djava.io.tmpdir to a writable folder without noexec");
   }
 
   /** Whether a file in the folder is executable. On a noexec mount none is, whatever its mode. */

@@ -49,7 +49,7 @@ final class PayloadCompression {
         new LZ4FrameOutputStream(target, LZ4FrameOutputStream.BLOCKSIZE.SIZE_64KB)) {
       out.write(plain, 0, length);
     } catch (IOException e) {
-      throw new UncheckedIOException("memory does no input or output", e);
+      throw new UncheckedIOException("unexpected I/O error on a memory buffer", e);
     }
     return UnsafeByteOperations.unsafeWrap(target.toByteArray());
   }
@@ -82,10 +82,11 @@ final class PayloadCompression {
       found = Zstd.decompressByteArray(plain, 0, declared, payload, 0, payload.length);
     } catch (ZstdException e) {
       throw BadBatchException.corrupt(
-          "zstd frame does not open to " + declared + " bytes: " + e.getMessage());
+          "zstd frame does not decompress to " + declared + " bytes: " + e.getMessage());
     }
     if (found != declared) {
-      throw BadBatchException.corrupt("zstd frame opens to " + found + " bytes, not " + declared);
+      throw BadBatchException.corrupt(
+          "zstd frame decompresses to " + found + " bytes, not " + declared);
     }
     return UnsafeByteOperations.unsafeWrap(plain);
   }
@@ -96,11 +97,12 @@ final class PayloadCompression {
         LZ4FrameInputStream in = new LZ4FrameInputStream(bytes, true)) {
       int found = in.readNBytes(plain, 0, declared);
       if (found != declared) {
-        throw BadBatchException.corrupt("lz4 frame opens to " + found + " bytes, not " + declared);
+        throw BadBatchException.corrupt(
+            "lz4 frame decompresses to " + found + " bytes, not " + declared);
       }
       if (in.read() != -1) {
         throw BadBatchException.corrupt(
-            "lz4 frame opens to more than the declared " + declared + " bytes");
+            "lz4 frame decompresses to more than the declared " + declared + " bytes");
       }
       if (bytes.available() > 0) {
         throw BadBatchException.corrupt(bytes.available() + " bytes follow the lz4 frame");
@@ -109,7 +111,7 @@ final class PayloadCompression {
       throw refusal;
     } catch (IOException | RuntimeException e) {
       // The library throws various unchecked exceptions for some malformed frames.
-      throw BadBatchException.corrupt("lz4 frame does not open: " + e.getMessage());
+      throw BadBatchException.corrupt("lz4 frame cannot be decompressed: " + e.getMessage());
     }
     return UnsafeByteOperations.unsafeWrap(plain);
   }

@@ -33,7 +33,7 @@ public record Authorities(List<X509Certificate> certificates, X509ExtendedTrustM
       return new Authorities(
           List.copyOf(certificates), (X509ExtendedTrustManager) factory.getTrustManagers()[0]);
     } catch (GeneralSecurityException | IOException e) {
-      throw new IllegalStateException("this Java cannot check certificates", e);
+      throw new IllegalStateException("this Java runtime cannot check certificates", e);
     }
   }
 

@@ -46,7 +46,7 @@ record CertifiedKey(PrivateKey key, List<X509Certificate> chain) {
             switch (key.getAlgorithm()) {
               case "EC" -> Issuer.SIGNATURE;
               case "RSA" -> "SHA256withRSA";
-              default -> throw new IllegalArgumentException("the key must be of RSA or ECDSA");
+              default -> throw new IllegalArgumentException("the key must be an RSA or ECDSA key");
             });
     probe.initSign(key);
     byte[] signature = probe.sign();

@@ -83,7 +83,7 @@ public final class ClusterFile {
       Instant from = now.minus(Duration.ofDays(1)).truncatedTo(ChronoUnit.SECONDS);
       return new ClusterFile(List.of(issuer.own(from, VALID)), List.of(keys.getPrivate()));
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java cannot sign certificates", e);
+      throw new IllegalStateException("this Java runtime cannot sign certificates", e);
     }
   }
 
@@ -175,7 +175,7 @@ public final class ClusterFile {
       Files.createFile(file, attributes);
     } catch (FileAlreadyExistsException e) {
       throw new FileAlreadyExistsException(
-          file.toString(), null, "it is there already; a new CA would shut out nodes that have it");
+          file.toString(), null, "it already exists; a new CA would lock out nodes that use it");
     }
     Files.writeString(file, text, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
   }
@@ -314,7 +314,7 @@ public final class ClusterFile {
       mac.init(new SecretKeySpec(key.getEncoded(), "HmacSHA256"));
       return HexFormat.of().formatHex(mac.doFinal(text.getBytes(StandardCharsets.US_ASCII)));
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java has no HMAC", e);
+      throw new IllegalStateException("this Java runtime has no HMAC", e);
     }
   }
 }

@@ -48,7 +48,7 @@ final class IssuedCertificate implements Supplier<CertifiedKey> {
     try {
       this.keys = Issuer.newKeys();
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java makes no keys for certificates", e);
+      throw new IllegalStateException("this Java runtime cannot generate keys for certificates", e);
     }
   }
 

@@ -36,7 +36,7 @@ public final class ServerAuthority {
         return authority(context, plain, host, address.getPort());
       }
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java has no TLS", e);
+      throw new IllegalStateException("this Java runtime has no TLS", e);
     }
   }
 

@@ -163,7 +163,7 @@ public record GroupOptions(
     public GroupOptions build() {
       if (from == null) {
         throw new IllegalArgumentException(
-            "say where a new group begins: from(StartPosition.earliest())");
+            "set the start position of a new group: from(StartPosition.earliest())");
       }
       return new GroupOptions(
           group,

@@ -20,7 +20,7 @@ public sealed interface StartPosition {
   record AtOffset(long offset) implements StartPosition {
     public AtOffset {
       if (offset < 0) {
-        throw new IllegalArgumentException("an offset is not negative, found " + offset);
+        throw new IllegalArgumentException("an offset must not be negative, found " + offset);
       }
     }
   }
@@ -35,7 +35,7 @@ public sealed interface StartPosition {
     public AtTime {
       Arguments.notNull("time", time);
       if (time.isBefore(Instant.EPOCH) || time.isAfter(LAST_TIME)) {
-        throw new IllegalArgumentException("a time is between 1970 and 9999, found " + time);
+        throw new IllegalArgumentException("a time must be between 1970 and 9999, found " + time);
       }
     }
   }

@@ -54,7 +54,7 @@ public record SubscribeOptions(
       Arguments.range("an offset of resume", entry.getValue(), 0, Long.MAX_VALUE);
     }
     if (from == null && resume.isEmpty()) {
-      throw new IllegalArgumentException("say where to begin: from(StartPosition.earliest())");
+      throw new IllegalArgumentException("set a start position: from(StartPosition.earliest())");
     }
     Arguments.range("maxEvents", maxEvents, 0, Long.MAX_VALUE);
     Arguments.range("bufferBytes", bufferBytes, 1, BUFFER_BYTES_MAX);

@@ -66,7 +66,7 @@ class ClusterFileTest {
     assertThat(read.validUntil()).isAfter(Instant.now().plus(Duration.ofDays(19 * 365)));
     assertThatThrownBy(() -> made.write(file))
         .isInstanceOf(FileAlreadyExistsException.class)
-        .hasMessageContaining("it is there already");
+        .hasMessageContaining("it already exists");
   }
 
   @Test

@@ -52,7 +52,7 @@ class ClosingTest {
         catchThrowableOfType(FlotillaClientException.class, client::close);
     assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(Duration.ofSeconds(5));
     assertThat(gaveUp.kind()).isNotEqualTo(Kind.REFUSED);
-    assertThat(gaveUp).hasMessageContaining("published events were given up");
+    assertThat(gaveUp).hasMessageContaining("published events failed");
     assertThat(gaveUp.getSuppressed()).hasSize(7);
     assertThat(sent).allMatch(CompletableFuture::isCompletedExceptionally);
   }

@@ -164,7 +164,7 @@ class CompressionTest {
     assertThat(application.waitFor()).as(said).isZero();
     assertThat(said)
         .containsOnlyOnce("batches are not compressed")
-        .contains("refused: native code can be loaded from none of");
+        .contains("refused: native code cannot be loaded from any of");
     assertThat(stored())
         .hasSize(2)
         .allMatch(batch -> batch.getCompression().name().equals("COMPRESSION_NONE"));

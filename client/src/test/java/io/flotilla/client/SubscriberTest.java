@@ -217,7 +217,7 @@ class SubscriberTest {
     try (Subscriber subscriber = client.subscribe(resumed)) {
       FlotillaClientException other = failure(subscriber);
       assertThat(other.reason()).isEqualTo(ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION);
-      assertThat(other).hasMessageContaining("deleted and made again");
+      assertThat(other).hasMessageContaining("deleted and recreated");
     }
   }
 

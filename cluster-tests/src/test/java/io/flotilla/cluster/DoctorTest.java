@@ -56,7 +56,7 @@ class DoctorTest {
 
     Script.Result gone = doctor(cluster.server(3), "--timeout", "2s");
     assertThat(gone.exitCode()).as(gone.output()).isEqualTo(1);
-    assertThat(gone.output()).contains("name resolved, nobody accepts a connection");
+    assertThat(gone.output()).contains("name resolved, but no connection is accepted");
     cluster.start(3);
     cluster.awaitReady();
   }

@@ -70,7 +70,7 @@ class ExplainTest {
     assertThat(ill.exitCode()).as(ill.output()).isEqualTo(1);
     assertThat(ill.output())
         .contains("orders-0 has no leader: nothing can be written to it")
-        .contains("2 of its 3 replicas are silent: node 2 at ", ", node 3 at ")
+        .contains("2 of its 3 replicas do not answer: node 2 at ", ", node 3 at ")
         .containsPattern("node 3 at \\S+ for \\d+ (ms|s|min);")
         .contains("a leader needs 2 of 3 that answer", "bring back node 2 or node 3: start it");
     JsonNode json =
@@ -126,7 +126,7 @@ class ExplainTest {
     assertThat(ill.exitCode()).as(ill.output()).isEqualTo(1);
     assertThat(ill.output())
         .startsWith("billing has no members; 3 events wait, the oldest for ")
-        .contains("bills-0: nobody reads: the group has no members; 3 events wait for ")
+        .contains("bills-0: the group has no members; 3 events wait for ")
         .contains("flotilla subscribe bills --group billing");
     JsonNode json =
         new ObjectMapper().readTree(flotilla("explain", "group", "billing", "-o", "json").output());

@@ -45,39 +45,39 @@ final class ExplainErrorCommand extends Action {
       @Doc("Whether to retry the call.") String retry) {}
 
   private static final String PREFIX = "ERROR_REASON_";
-  private static final String NEVER = "no: what was asked for, or the state, must change first";
+  private static final String NEVER = "no: the request or the state must change first";
 
   private static final List<Row> OWN =
       List.of(
           own(
               "UNREACHABLE",
               ExitCode.UNREACHABLE,
-              "no server that was named could be reached, or none of them is a node",
+              "none of the given servers could be reached, or none of them is a node",
               "start a cluster: flotilla up; or name a running node: --server HOST:PORT",
               "yes: nothing was done"),
           own(
               "USAGE",
               ExitCode.USAGE,
-              "the command line does not fit the command, or what it was given is wrong",
+              "the command's arguments or its input are invalid",
               "see its help: flotilla help COMMAND",
               NEVER),
           own(
               "LOCAL",
               ExitCode.NO,
-              "something on this machine is in the way: a file, a port, a process",
+              "there is a problem with a file, a port or a process on this machine",
               "see the message, which names it",
               NEVER),
           own(
               "INTERRUPTED",
               ExitCode.INTERRUPTED,
               "Ctrl-C, or SIGTERM, ended the command before it was done",
-              "see the message, which says how far it came",
-              "it may have happened in part: go on from where the message says"),
+              "see the message, which says what was completed",
+              "it may be partly done: continue from where the message says"),
           own(
               "NOT_FOUND",
               ExitCode.NO,
-              "the topic is there, and what was looked for in it is not",
-              "see the message, which says where was looked",
+              "the topic exists, but has no matching event",
+              "see the message, which says what was searched",
               NEVER));
 
   @Parameters(
@@ -170,7 +170,7 @@ final class ExplainErrorCommand extends Action {
       case RETRY_ELSEWHERE -> "yes: on another node, or shortly on the same; nothing was written";
       case RETRY_LATER -> "yes: after the delay that the error names; nothing was written";
       case RETRY_UNKNOWN_OUTCOME ->
-          "it may have happened: with the same producer id and sequence a repetition is safe";
+          "it may have happened: with the same producer id and sequence a retry is safe";
       case RETRY_NEVER, RETRY_UNSPECIFIED, UNRECOGNIZED -> NEVER;
     };
   }

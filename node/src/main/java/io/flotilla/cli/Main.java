@@ -99,15 +99,15 @@ public final class Main {
     Throwable cause = e instanceof UncheckedIOException && e.getCause() != null ? e.getCause() : e;
     if (cause instanceof FileSystemException file && file.getFile() != null) {
       return CliException.local(
-              "cannot use " + file.getFile(), because(file), "fix that, or name another place")
+              "cannot use " + file.getFile(), because(file), "fix that, or use another path")
           .report();
     }
     return new ErrorReport(
         "INTERNAL",
         ExitCode.NO.number(),
-        "flotilla met a fault of its own: " + e,
+        "internal error in flotilla: " + e,
         null,
-        "this should not happen, whatever was asked",
+        "this is a bug in flotilla",
         "run it again with --verbose and report what it shows",
         null);
   }
@@ -116,8 +116,8 @@ public final class Main {
   private static ErrorReport notWritten(OutputException e) {
     return CliException.local(
             "cannot write to standard output: " + e.getMessage(),
-            "what is there may end in the middle of a line",
-            "make room, or write elsewhere, and run it again")
+            "the output may end in the middle of a line",
+            "free disk space, or write elsewhere, and run it again")
         .report();
   }
 
@@ -126,7 +126,7 @@ public final class Main {
       return Permission.denied(Path.of(file.getFile()));
     }
     if (file instanceof FileAlreadyExistsException) {
-      return "it is there already, and is not a folder";
+      return "it already exists, and is not a folder";
     }
     return file instanceof NoSuchFileException
         ? "there is no such file"

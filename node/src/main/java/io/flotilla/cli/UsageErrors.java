@@ -37,7 +37,7 @@ final class UsageErrors {
     }
     return CliException.usage(
         "cannot run \"" + name + "\": " + firstLine(String.valueOf(e.getMessage())),
-        "the command line does not fit the command",
+        "the command's arguments are invalid",
         help);
   }
 
@@ -60,8 +60,8 @@ final class UsageErrors {
     String name = command.getCommandSpec().qualifiedName();
     String verbs = String.join(", ", command.getSubcommands().keySet());
     return CliException.usage(
-        "cannot run \"" + name + "\": it needs a verb",
-        "its verbs are: " + verbs,
+        "cannot run \"" + name + "\": it needs a subcommand",
+        "its subcommands are: " + verbs,
         name + " --help");
   }
 

@@ -141,7 +141,7 @@ public final class Console implements HttpHandler, AutoCloseable {
       threads.execute(() -> answer(exchange, () -> route(exchange, session)));
       return true;
     } catch (RejectedExecutionException e) {
-      throw new Refusal(Refusal.BUSY, "too many requests wait: later");
+      throw new Refusal(Refusal.BUSY, "too many requests are waiting: try again later");
     }
   }
 

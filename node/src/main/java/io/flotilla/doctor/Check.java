@@ -27,11 +27,11 @@ public enum Check {
       "PartitionsLeaderless",
       true,
       "bring back a node that is down; nobody can publish there until most replicas are up."
-          + " If their disks are lost for good: flotilla cluster recover"),
+          + " If their disks are permanently lost: flotilla cluster recover"),
   REPLICA_DAMAGED(
       "ReplicaDamaged",
       true,
-      "once: nothing, it is being rebuilt; again on the same node: replace its disk"),
+      "wait for the rebuild; if it happens again on the same node, replace its disk"),
   UNDER_REPLICATED(
       "UnderReplicated",
       true,
@@ -46,7 +46,7 @@ public enum Check {
   DISK_FULL_SOON(
       "DiskFullSoon",
       true,
-      "shorten retention (flotilla topic alter), trim (flotilla topic trim), or a larger disk"),
+      "shorten retention (flotilla topic alter), trim (flotilla topic trim), or use a larger disk"),
   CLOCK_SKEW(
       "ClockSkew",
       false,
@@ -60,7 +60,8 @@ public enum Check {
   GROUP_LAGGING(
       "GroupLagging",
       true,
-      "flotilla group describe GROUP: start members, up to one a partition; restart what hangs");
+      "flotilla group describe GROUP: start members, up to one per partition;"
+          + " restart members that hang");
 
   private static final String RUNBOOK = "docker/monitoring/ALERTS.md";
 

@@ -42,7 +42,7 @@ public final class GroupCheck {
     int left = evidence.groupsLeft();
     return found.orOk(
         DisplayFormat.count(evidence.groups().size(), "group")
-            + " looked at"
+            + " checked"
             + (left > 0 ? ", " + DisplayFormat.count(left) + " more were not" : ""));
   }
 

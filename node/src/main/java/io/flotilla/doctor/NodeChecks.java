@@ -43,7 +43,12 @@ public final class NodeChecks {
       if (node.state() == State.UNREACHABLE) {
         found.fail(name(node) + " at " + at + " does not answer the others");
       } else if (reached.get(at) != null) {
-        found.warn(name(node) + " runs, but not for this machine: " + at + ": " + reached.get(at));
+        found.warn(
+            name(node)
+                + " runs, but is not reachable from this machine: "
+                + at
+                + ": "
+                + reached.get(at));
       }
     }
     return found.orOk(
@@ -64,7 +69,8 @@ public final class NodeChecks {
       if (!node.observer()
           && !cluster.metadataVoters().isEmpty()
           && !cluster.metadataVoters().contains(node.nodeId())) {
-        found.warn(name(node) + " has no vote yet: it has a new or damaged disk to catch up with");
+        found.warn(
+            name(node) + " has no vote yet: it is catching up on a new or damaged disk");
       }
     }
     return found.orOk(
@@ -111,7 +117,7 @@ public final class NodeChecks {
       reportClockSkew(found, "node " + cluster.answeredBy(), ahead, "this machine");
     }
     return found.orOk(
-        "clocks differ by " + DisplayFormat.duration(most) + " at most, as far as asking tells");
+        "clocks differ by " + DisplayFormat.duration(most) + " at most (estimated)");
   }
 
   private static void reportClockSkew(Finding.Collector found, String who, Duration ahead, String ofWhom) {
@@ -165,7 +171,7 @@ public final class NodeChecks {
         near(found, node, load.openFiles(), load.openFilesMax(), "open files");
       }
     }
-    return found.orOk("replicas and open files are far from what nodes may have");
+    return found.orOk("replicas and open files are well below the nodes' limits");
   }
 
   private static void near(

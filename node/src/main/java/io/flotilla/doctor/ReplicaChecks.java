@@ -41,8 +41,8 @@ public final class ReplicaChecks {
   private static String seen(ClusterDescription cluster, int checked) {
     int left = cluster.partitionCount() - checked;
     return DisplayFormat.count(checked, "partition")
-        + " looked at"
-        + (left > 0 ? ", " + DisplayFormat.count(left) + " more are not told by one call" : "");
+        + " checked"
+        + (left > 0 ? ", " + DisplayFormat.count(left) + " more exceed the limit of one call" : "");
   }
 
   private static Finding leaderless(
@@ -103,7 +103,7 @@ public final class ReplicaChecks {
   private static Finding stuck(ClusterDescription cluster) {
     Finding.Collector found = new Finding.Collector(Check.REPLICAS_STUCK);
     cluster.stuckMoves().forEach(move -> found.warn(DisplayFormat.printable(move)));
-    return found.orOk("all replicas that should move can");
+    return found.orOk("no replica move is blocked");
   }
 
   private static Finding behind(ClusterDescription cluster, String seen) {

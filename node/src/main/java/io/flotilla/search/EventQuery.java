@@ -41,7 +41,8 @@ public record EventQuery(
     for (int partition : partitions) {
       if (partition < 0 || partition >= count) {
         throw new IllegalArgumentException(
-            "topic \"%s\" has no partition %d, but 0 to %d".formatted(topic, partition, count - 1));
+            "topic \"%s\" has no partition %d, only 0 to %d"
+                .formatted(topic, partition, count - 1));
       }
     }
     byte[] key = filter.key();

@@ -24,7 +24,7 @@ public final class Permission {
   public static Optional<String> obstacle(Path folder) {
     Path there = nearest(folder);
     if (!Files.isDirectory(there)) {
-      return Optional.of(there + " is not a folder: remove it, or name another place");
+      return Optional.of(there + " is not a folder: remove it, or use another path");
     }
     if (!there.equals(folder.toAbsolutePath())) {
       return Files.isWritable(there) ? Optional.empty() : Optional.of(denied(there));
@@ -41,9 +41,9 @@ public final class Permission {
     String self = owner(Path.of("/proc/self")).orElse(System.getProperty("user.name"));
     String owner = owner(there).orElse("somebody else");
     return owner.equals(self)
-        ? "%s may not be written to, though it belongs to %s, who runs this: chmod -R u+rwX %s"
+        ? "%s is not writable, although the current user %s owns it: chmod -R u+rwX %s"
             .formatted(there, self, there)
-        : "%s belongs to %s, and this runs as %s: chown -R %s %s"
+        : "%s belongs to %s, and this process runs as %s: chown -R %s %s"
             .formatted(there, owner, self, self, there);
   }
 

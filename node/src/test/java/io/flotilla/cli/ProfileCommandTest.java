@@ -75,7 +75,8 @@ final class ProfileCommandTest {
     environment.put("FLOTILLA_SERVERS", "127.0.0.1:2");
     environment.put("FLOTILLA_BASE_PORT", "9095");
     assertThat(run("version").err())
-        .isEqualTo("note: FLOTILLA_SERVERS means nothing; did you mean FLOTILLA_SERVER?\n");
+        .isEqualTo(
+            "note: FLOTILLA_SERVERS is not a known variable; did you mean FLOTILLA_SERVER?\n");
   }
 
   @Test

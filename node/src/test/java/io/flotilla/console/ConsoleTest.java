@@ -178,13 +178,13 @@ class ConsoleTest {
     assertThat(post("/api/actions/create-topic", JSON, "[]").body()).contains("JSON object");
     assertThat(post("/api/actions/create-topic", JSON, "{").statusCode()).isEqualTo(400);
     assertThat(post("/api/actions/create-topic", JSON, "{\"name\":\"a\",\"partitions\":0}").body())
-        .contains("partitions is a whole number from 1 to 5000");
+        .contains("partitions must be a whole number from 1 to 5000");
     assertThat(post("/api/actions/delete-topic", JSON, "{\"name\":\"a\",\"confirm\":\"b\"}").body())
         .contains("type the name");
     assertThat(
             post("/api/actions/move-leader", JSON, "{\"topic\":\"a\",\"partition\":0,\"node\":0}")
                 .body())
-        .contains("node is a whole number from 1 to");
+        .contains("node must be a whole number from 1 to");
     assertThat(post("/api/actions/dance", JSON, "{}").statusCode()).isEqualTo(404);
     assertThat(post("/api/actions/publish", JSON, "\"" + "x".repeat(3 << 20)).statusCode())
         .isEqualTo(413);

@@ -27,7 +27,7 @@ final class ClusterPool implements Store.CloseableResource, AutoCloseable {
   private final Thread hook = new Thread(this::closeAll, "flotilla-test-stop");
 
   private ClusterPool() {
-    // For a run that is cut short.
+    // Cleans up if the test run is aborted.
     Runtime.getRuntime().addShutdownHook(hook);
   }
 
@@ -43,7 +43,7 @@ final class ClusterPool implements Store.CloseableResource, AutoCloseable {
     }
   }
 
-  /** To be given back by {@link #release}. */
+  /** The caller must return the cluster with {@link #release}. */
   synchronized FlotillaCluster take(int nodes, boolean secure) {
     Shared shared =
         clusters.stream()

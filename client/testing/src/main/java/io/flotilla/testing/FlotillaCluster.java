@@ -33,7 +33,7 @@ public final class FlotillaCluster {
   /** Another process may take a port between its choice and its use. */
   private static final int ATTEMPTS = 3;
 
-  /** Topics after which it is full: each takes threads and memory in every node. */
+  /** The topic limit of a cluster. Each topic uses threads and memory in every node. */
   private static final int TOPICS_MAX = 100;
 
   /** An election takes a second or two, on a busy machine several. */
@@ -120,7 +120,7 @@ public final class FlotillaCluster {
   public Path caFile() {
     if (security == null) {
       throw new IllegalStateException(
-          "an open cluster has no CA: write @FlotillaTest(secure = true)");
+          "an unsecured cluster has no CA: write @FlotillaTest(secure = true)");
     }
     return security.caFile();
   }
@@ -168,7 +168,7 @@ public final class FlotillaCluster {
       return Waiting.until(
           LEADER_MAX,
           () -> leader(client, topic, partition),
-          () -> "partition %d of %s has no leader that runs".formatted(partition, topic));
+          () -> "partition %d of %s has no running leader".formatted(partition, topic));
     }
   }
 
@@ -187,12 +187,12 @@ public final class FlotillaCluster {
     return folder;
   }
 
-  /** A topic was made. */
+  /** Counts a created topic. */
   void topicCreated() {
     topics.incrementAndGet();
   }
 
-  /** Whether others should take another one. */
+  /** Whether the topic limit is reached, so that later classes need a new cluster. */
   boolean full() {
     return topics.get() >= TOPICS_MAX;
   }
@@ -202,7 +202,7 @@ public final class FlotillaCluster {
     return nodes.stream().filter(node -> !node.running()).toList();
   }
 
-  /** Throws when a node met a fault after which its process would have ended. */
+  /** Throws if a node had a fatal error, which would have ended its process. */
   void check() {
     for (NodeHandle node : nodes) {
       Throwable fatal = node.fatal();
@@ -212,7 +212,7 @@ public final class FlotillaCluster {
     }
   }
 
-  /** Leaves the folder where it is when the cluster is closed. */
+  /** Keeps the folder when the cluster is closed. */
   void keepFolder() {
     kept = true;
   }

@@ -47,7 +47,7 @@ public final class FlotillaExtension
   /** What to do with the cluster when the class is done. */
   private static final String END = "end";
 
-  /** How a test that was not run, rather than failed, ends. */
+  /** The exception of a test that was aborted. Such a test has not failed. */
   private static final String ABORTED = "org.opentest4j.TestAbortedException";
 
   private static final Map<Class<?>, Function<TestScope, Object>> BY_TYPE =
@@ -133,7 +133,7 @@ public final class FlotillaExtension
   private static <T> T stored(ExtensionContext context, Class<T> type) {
     T found = context.getStore(NAMESPACE).get(type, type);
     if (found == null) {
-      throw new IllegalStateException("FlotillaExtension is registered in a static field");
+      throw new IllegalStateException("FlotillaExtension must be registered in a static field");
     }
     return found;
   }
@@ -184,11 +184,11 @@ public final class FlotillaExtension
     System.err.println("--- flotilla: " + test + " failed; the nodes' last log lines:");
     lines.forEach(System.err::println);
     if (lines.isEmpty()) {
-      System.err.println("none are kept: only Logback's are, ch.qos.logback:logback-classic");
+      System.err.println("none captured; this needs ch.qos.logback:logback-classic");
     }
-    cluster.down().forEach(node -> System.err.println("--- flotilla: " + node + " did not run"));
+    cluster.down().forEach(node -> System.err.println("--- flotilla: " + node + " was stopped"));
     System.err.println(
-        "--- flotilla: what the nodes stored is kept in %s; delete it when you have looked"
+        "--- flotilla: the nodes' data is kept in %s; delete it when you are done"
             .formatted(cluster.folder()));
   }
 
@@ -225,7 +225,7 @@ public final class FlotillaExtension
     return scope.topic(name(parameter, wanted, Topic::value), wanted.orElseThrow());
   }
 
-  /** What the annotation says, or else the parameter's name. */
+  /** The annotation's value, or else the parameter's name. */
   private static <A extends Annotation> String name(
       ParameterContext context, Optional<A> annotation, Function<A, String> value) {
     String declared = annotation.map(value).orElseThrow();

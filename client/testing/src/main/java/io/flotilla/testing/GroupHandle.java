@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GroupHandle {
 
-  /** Leaders may be on their way to another node. */
+  /** Allows time for leader changes. */
   private static final Duration LEADERS_MAX = Duration.ofSeconds(20);
 
   private final String name;
@@ -76,7 +76,7 @@ public final class GroupHandle {
     return lag != null && lag == 0;
   }
 
-  /** Null while a leader could not tell. */
+  /** Null if a leader did not report its offsets. */
   private static @Nullable Long lag(@Nullable GroupDescription group) {
     long lag = 0;
     for (GroupPartitionDescription partition : partitions(group)) {
@@ -103,10 +103,10 @@ public final class GroupHandle {
     return group == null ? List.of() : group.partitions();
   }
 
-  /** For whoever waited in vain. */
+  /** Describes the group's state for a timeout message. */
   private static String summary(@Nullable GroupDescription group) {
     if (group == null) {
-      return "nobody has joined it";
+      return "no consumer has joined it";
     }
     return partitions(group).stream()
         .map(
@@ -114,7 +114,7 @@ public final class GroupHandle {
               Long behind = behind(p);
               return p.partition()
                   + (behind == null ? " unknown, " + p.problem() : " " + behind + " events behind")
-                  + (p.memberId().isEmpty() ? ", no member has it" : "");
+                  + (p.memberId().isEmpty() ? ", not assigned" : "");
             })
         .collect(Collectors.joining("; ", group.state() + ", ", ""));
   }

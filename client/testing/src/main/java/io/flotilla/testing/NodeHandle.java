@@ -16,7 +16,7 @@ public final class NodeHandle {
   private final NodeConfig config;
   private volatile @Nullable FlotillaNode running;
 
-  /** What the node gave up for; the tests that follow are told. */
+  /** The fatal error that stopped the node. It is reported to later tests. */
   private volatile @Nullable Throwable fatal;
 
   NodeHandle(NodeConfig config) {

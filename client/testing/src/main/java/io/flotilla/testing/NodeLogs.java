@@ -22,7 +22,7 @@ final class NodeLogs {
   private static final String LOGBACK = "ch.qos.logback.classic.LoggerContext";
   private static final Queue<String> LINES = new ArrayDeque<>();
 
-  /** Held, since the JDK forgets the level of a logger that nobody holds. */
+  /** A strong reference: the JDK garbage-collects an unreferenced logger, and its level. */
   private static final java.util.logging.Logger RATIS_NETWORK =
       java.util.logging.Logger.getLogger("org.apache.ratis.thirdparty");
 

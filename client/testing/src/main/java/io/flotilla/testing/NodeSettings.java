@@ -32,7 +32,7 @@ final class NodeSettings {
 
   private NodeSettings() {}
 
-  /** One without a saved login: the clients of the program under test would use that. */
+  /** A free port without a saved login. Clients under test would use such a login. */
   private static int clientPort() {
     int port = FreePorts.take();
     return SavedLogin.find(System.getenv(), List.of(DisplayFormat.address(HOST, port))) == null
@@ -72,7 +72,7 @@ final class NodeSettings {
         TracingConfig.defaults());
   }
 
-  /** A lone node need not wait for others; three must not depose each other on a busy machine. */
+  /** Short for one node. Longer for several, to avoid needless elections on a busy machine. */
   private static RaftConfig raft(ClusterNode self, int size) {
     RaftConfig d = RaftConfig.defaults();
     return new RaftConfig(

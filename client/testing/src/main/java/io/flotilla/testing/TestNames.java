@@ -27,7 +27,7 @@ public final class TestNames {
             + "-");
   }
 
-  /** Only what a topic's name may have, and not too much of it. */
+  /** Keeps only characters that are valid in a topic name, and limits the length. */
   private static String part(String name) {
     String clean = name.replaceAll("[^a-zA-Z0-9_]+", "_");
     return clean.substring(0, Math.min(PART_MAX, clean.length()));

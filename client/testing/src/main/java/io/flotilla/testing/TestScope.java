@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class TestScope {
 
-  /** More than any answer of a node. */
+  /** Larger than any response of a node. */
   private static final int MESSAGE_BYTES_MAX = 16 << 20;
 
   private final FlotillaCluster cluster;

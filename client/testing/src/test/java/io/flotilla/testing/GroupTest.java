@@ -39,7 +39,7 @@ class GroupTest {
     assertThatThrownBy(() -> billing.awaitCaughtUp(AT_ONCE))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("is not caught up after PT0.001S: EMPTY, ")
-        .hasMessageContaining("1 events behind, no member has it");
+        .hasMessageContaining("1 events behind, not assigned");
   }
 
   @Test
@@ -64,7 +64,7 @@ class GroupTest {
     assertThat(nobody.lag()).isZero();
     assertThatThrownBy(() -> nobody.awaitCaughtUp(AT_ONCE))
         .isInstanceOf(AssertionError.class)
-        .hasMessageContaining("nobody has joined it");
+        .hasMessageContaining("no consumer has joined it");
   }
 
   private static GroupOptions options(TopicHandle topic, GroupHandle group) {

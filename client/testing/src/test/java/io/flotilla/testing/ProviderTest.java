@@ -31,7 +31,7 @@ class ProviderTest {
     assertThat(failed)
         .contains(
             "fails(FlotillaCluster) failed; the nodes' last log lines:",
-            "none are kept: only Logback's are, ch.qos.logback:logback-classic",
+            "none captured; this needs ch.qos.logback:logback-classic",
             "is kept in " + folder)
         .doesNotContain("SLF4J")
         .endsWith("passed 0, failed 1\n");

@@ -52,8 +52,8 @@ final class CertsInitCommand extends Action {
     boolean there = Files.exists(file);
     if (there && !once) {
       throw CliException.local(
-          "cannot make " + file,
-          "it is there already, and nodes that have it would not know a new one",
+          "cannot create " + file,
+          "it already exists, and nodes that use it would not trust a new one",
           "use it, or name another file: --file FILE");
     }
     ClusterFile cluster = there ? ClusterFile.read(file) : ClusterFile.create(Instant.now());
@@ -68,7 +68,7 @@ final class CertsInitCommand extends Action {
 
   private static List<String> text(Answer made) {
     if (!made.made()) {
-      return List.of(made.file() + " is there already");
+      return List.of(made.file() + " already exists");
     }
     return List.of(
         "made " + made.file() + ". Keep it secret: whoever has it is an administrator.",

@@ -47,7 +47,7 @@ final class CertsRotateCommand extends ClusterAction {
           "give programs the new flotilla certs ca, and Prometheus the new flotilla certs"
               + " metrics-token;\n"
               + "       after that: flotilla certs rotate --step 2",
-          "flotilla certs rotate --step 3; people run flotilla login again",
+          "flotilla certs rotate --step 3; users must run flotilla login again",
           "nothing: the CA is replaced");
 
   /** The command's output. */
@@ -105,7 +105,7 @@ final class CertsRotateCommand extends ClusterAction {
                 + node.nodeId()
                 + (node.mode().isEmpty()
                     ? " does not answer"
-                    : " has another cluster file than " + path),
+                    : " has a different cluster file than " + path),
             "give all nodes the newest file, and run this with it; flotilla security status shows"
                 + " what they have");
       }

@@ -72,7 +72,7 @@ final class CertsSecretCommand extends Action {
     printer.one(
         new Answer(name, made),
         answer ->
-            List.of("the Secret " + name + (answer.made() ? " is created" : " is there already")));
+            List.of("the Secret " + name + (answer.made() ? " is created" : " already exists")));
     return ExitCode.DONE;
   }
 }

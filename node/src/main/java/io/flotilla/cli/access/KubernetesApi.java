@@ -34,7 +34,7 @@ record KubernetesApi(String server, Path account) {
   static KubernetesApi of(Map<String, String> environment, Path account) throws IOException {
     String host = environment.getOrDefault("KUBERNETES_SERVICE_HOST", "");
     if (host.isEmpty()) {
-      throw new IOException("this is no pod: KUBERNETES_SERVICE_HOST is not set");
+      throw new IOException("not running in a pod: KUBERNETES_SERVICE_HOST is not set");
     }
     int port = Integer.parseInt(environment.getOrDefault("KUBERNETES_SERVICE_PORT", "443"));
     return new KubernetesApi(DisplayFormat.address(host, port), account);

@@ -105,8 +105,8 @@ public final class LoginCommand extends Action {
       return ServerAuthority.of(ServerOptions.checked(server, "the server"));
     } catch (IOException e) {
       throw CliException.local(
-          "cannot learn who " + server + " is",
-          e.getMessage() + "; where security.mode is none, nobody logs in",
+          "cannot get the CA of " + server,
+          e.getMessage() + "; with security.mode none, no login is needed",
           "check that this is the client port of a node, and that it has a security.cluster-file");
     }
   }
@@ -117,7 +117,7 @@ public final class LoginCommand extends Action {
     if (certificate == null ? key != null : tokenFile != null) {
       throw CliException.usage(
           "cannot log in to " + server,
-          "a login is by a token or by a certificate",
+          "a login uses either a token or a certificate",
           "give either --token-file, or --certificate with --key");
     }
     if (ca != null && caFile != null) {
@@ -145,12 +145,12 @@ public final class LoginCommand extends Action {
       throw CliException.usage(
           "cannot log in to " + server,
           ca == null
-              ? "nobody has said by which CA this cluster is recognised; the server shows "
+              ? "the cluster's CA is not confirmed; the server shows "
                   + fingerprint
               : "its CA is " + fingerprint + ", not " + ca,
           ca == null
-              ? "compare that with what an administrator says, and add --ca " + fingerprint
-              : "check the address; if it is right, somebody else may answer there");
+              ? "confirm this fingerprint with an administrator, and add --ca " + fingerprint
+              : "check the address; if it is right, another server may be impersonating the node");
     }
     return NodeTrust.pem(authority);
   }

@@ -35,7 +35,7 @@ record Target(Resource resource, String name) {
             case "producer" -> Resource.RESOURCE_PRODUCER;
             default ->
                 throw new TypeConversionException(
-                    "\"" + text + "\" is no TOPIC, group:NAME, producer:NAME or cluster");
+                    "\"" + text + "\" is not TOPIC, group:NAME, producer:NAME or cluster");
           };
       return new Target(resource, resource == Resource.RESOURCE_CLUSTER ? "" : name);
     }

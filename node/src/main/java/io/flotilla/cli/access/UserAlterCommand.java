@@ -101,7 +101,7 @@ final class UserAlterCommand extends ClusterAction {
     boolean roles = !add.isEmpty() || !remove.isEmpty();
     if (!limits && !roles) {
       throw cannot(
-          "nothing is to be changed", "flotilla user alter '" + who + "' --publish-rate 10MB");
+          "no change was given", "flotilla user alter '" + who + "' --publish-rate 10MB");
     }
     if (limits) {
       client.access().changeQuota(who, quota);

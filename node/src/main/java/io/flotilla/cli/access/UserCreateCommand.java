@@ -89,7 +89,7 @@ final class UserCreateCommand extends ClusterAction {
         new Answer(name, token),
         answer ->
             List.of(
-                "created user " + answer.name() + ". Its token is shown this once:",
+                "created user " + answer.name() + ". Its token is shown only once:",
                 answer.token(),
                 "Next, where it is needed: flotilla login " + login(printer)));
     return ExitCode.DONE;

@@ -52,8 +52,8 @@ final class UserLockCommand extends ClusterAction {
       printer
           .terminal()
           .note(
-              "note: others vouch for this user, so its name is not checked; it must be exactly as"
-                  + " flotilla login or the audit log show it");
+              "note: this user is authenticated externally, so its name is not checked; it must"
+                  + " be exactly as flotilla login or the audit log show it");
     }
     printer.one(
         new Answer(name, !undo),
@@ -61,10 +61,10 @@ final class UserLockCommand extends ClusterAction {
             List.of(
                 answer.locked()
                     ? answer.name()
-                        + " is locked out. To let it in: flotilla user lock "
+                        + " is locked out. To unlock it: flotilla user lock "
                         + answer.name()
                         + " --undo"
-                    : answer.name() + " is let in again"));
+                    : answer.name() + " is unlocked"));
     return ExitCode.DONE;
   }
 }

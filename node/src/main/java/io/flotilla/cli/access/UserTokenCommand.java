@@ -66,6 +66,6 @@ final class UserTokenCommand extends ClusterAction {
   private static List<String> text(Answer answer) {
     return answer.token() == null
         ? List.of("token " + answer.deleted() + " of " + answer.name() + " is no longer valid")
-        : List.of("a new token of " + answer.name() + ", shown this once:", answer.token());
+        : List.of("a new token of " + answer.name() + ", shown only once:", answer.token());
   }
 }

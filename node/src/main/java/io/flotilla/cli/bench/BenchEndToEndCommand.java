@@ -36,7 +36,7 @@ public final class BenchEndToEndCommand extends LoadAction {
     if (rate < 1) {
       throw CliException.usage(
           "cannot publish " + rate + " events a second",
-          "a rate is at least 1",
+          "the rate must be at least 1",
           "use for example --rate 1000");
     }
     time.check();

@@ -79,7 +79,7 @@ public final class BenchFailoverCommand extends Action {
     if (kills < 1 || (nodes != 3 && nodes != 5) || rate < 20 || rate > 10_000) {
       throw CliException.usage(
           "cannot measure with these numbers",
-          "--kills is at least 1, --nodes 3 or 5, --rate 20 to 10000",
+          "--kills must be at least 1, --nodes 3 or 5, --rate 20 to 10000",
           "use for example --kills 5 --nodes 3");
     }
     LibraryLogs.turnOff();
@@ -172,7 +172,7 @@ public final class BenchFailoverCommand extends Action {
   private static int leader(FlotillaClient client) {
     Leader leader = client.admin().describeTopic(TOPIC).partitions().get(0).leader();
     if (leader == null) {
-      throw new IllegalStateException("the partition has no leader while nothing is killed");
+      throw new IllegalStateException("the partition has no leader, although no node is down");
     }
     return leader.nodeId();
   }

@@ -69,11 +69,11 @@ public final class BenchPartitionsCommand extends ClusterAction {
     if (count < 1 || count > COUNT_MAX) {
       throw CliException.usage(
           "cannot measure " + count + " partitions",
-          "--count is 1 to " + COUNT_MAX,
+          "--count must be 1 to " + COUNT_MAX,
           "use for example --count 100");
     }
     Processes nodes = Processes.nodes(client);
-    printer.terminal().progress("watching the nodes at rest");
+    printer.terminal().progress("measuring the idle nodes");
     Cost before = atRest(nodes);
     List<String> topics = new ArrayList<>();
     PartitionsFigures figures;
@@ -82,7 +82,7 @@ public final class BenchPartitionsCommand extends ClusterAction {
       long begun = System.nanoTime();
       int replicas = create(client, topics);
       long ledMs = since(begun);
-      printer.terminal().progress("watching the nodes at rest, with the partitions");
+      printer.terminal().progress("measuring the idle nodes, with the partitions");
       Cost with = atRest(nodes);
       int made = topics.size();
       begun = System.nanoTime();
@@ -109,7 +109,7 @@ public final class BenchPartitionsCommand extends ClusterAction {
       replicas = made.replicationFactor();
       if (!made.ready()) {
         Await.until(
-            "all partitions of " + name + " are led",
+            "all partitions of " + name + " have leaders",
             timeout(),
             () -> client.admin().describeTopic(name).ready());
       }
@@ -129,7 +129,7 @@ public final class BenchPartitionsCommand extends ClusterAction {
       try {
         client.admin().deleteTopic(topic);
       } catch (FlotillaClientException e) {
-        printer.terminal().note("topic " + topic + " may be left: " + e.getMessage());
+        printer.terminal().note("topic " + topic + " may not have been deleted: " + e.getMessage());
       }
     }
   }

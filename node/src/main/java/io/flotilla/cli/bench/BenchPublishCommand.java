@@ -53,7 +53,9 @@ public final class BenchPublishCommand extends LoadAction {
     if (producers < 1 || producers > PRODUCERS_MAX || inFlight < 1 || rate < 0) {
       throw CliException.usage(
           "cannot measure with these numbers",
-          "--producers is 1 to " + PRODUCERS_MAX + ", --in-flight at least 1, --rate not negative",
+          "--producers must be 1 to "
+              + PRODUCERS_MAX
+              + ", --in-flight at least 1, --rate not negative",
           "use for example --producers 4 --in-flight 1000");
     }
     return publish(client, printer, new LoadGenerator.Plan(where.topic, producers, inFlight, rate));

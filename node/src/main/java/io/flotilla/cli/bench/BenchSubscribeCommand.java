@@ -72,7 +72,7 @@ public final class BenchSubscribeCommand extends ClusterAction {
     if (readers < 1 || readers > READERS_MAX || rounds < 1 || rounds > ROUNDS_MAX) {
       throw CliException.usage(
           "cannot measure with these numbers",
-          "--readers and --rounds are 1 to " + READERS_MAX,
+          "--readers and --rounds must be 1 to " + READERS_MAX,
           "use for example --readers 3 --rounds 5");
     }
     client.admin().describeTopic(topic);

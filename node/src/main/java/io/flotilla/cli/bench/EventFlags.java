@@ -66,19 +66,19 @@ final class EventFlags {
     if (size < 1 || size > SIZE_MAX || keys < 0) {
       throw CliException.usage(
           "cannot publish events of " + size + " bytes with " + keys + " keys",
-          "a size is 1 to " + SIZE_MAX + ", the number of keys not negative",
+          "the size must be 1 to " + SIZE_MAX + ", the number of keys not negative",
           "use for example --size 1000 --keys 10000");
     }
     if (skew < 0 || skew > 100 || (skew > 0 && keys < 2)) {
       throw CliException.usage(
-          "cannot give the first of " + keys + " keys to " + skew + " of a hundred events",
-          "--skew is 0 to 100, and needs at least two keys",
+          "cannot give the first of " + keys + " keys to " + skew + " percent of the events",
+          "--skew must be 0 to 100, and needs at least two keys",
           "use for example --keys 1000 --skew 80");
     }
     if (batch < 1 || batch > ProducerOptions.BATCH_BYTES_MAX) {
       throw CliException.usage(
           "cannot send batches of " + batch + " bytes",
-          "--batch is 1 to " + ProducerOptions.BATCH_BYTES_MAX,
+          "--batch must be 1 to " + ProducerOptions.BATCH_BYTES_MAX,
           "use for example --batch 524288");
     }
   }

@@ -21,7 +21,7 @@ final class FigureTable {
     add(
         "nodes",
         nodes == null
-            ? "not all on this machine, so not looked at"
+            ? "not measured: not all on this machine"
             : nodes.processes() + " here: " + nodes.text());
     return client == null ? this : add("this client", client.text());
   }

@@ -29,10 +29,10 @@ record PartitionsFigures(
                     + Text.count(topics, "topic")
                     + ", replication factor "
                     + replicationFactor)
-            .add("created and led", Text.duration(Duration.ofMillis(ledMs)))
+            .add("created with leaders", Text.duration(Duration.ofMillis(ledMs)))
             .add("deleted", Text.duration(Duration.ofMillis(deletedMs)));
     if (before != null && with != null) {
-      figures.add("nodes at rest before", before.text()).add("nodes at rest then", with.text());
+      figures.add("idle nodes before", before.text()).add("idle nodes after", with.text());
     }
     return figures.lines();
   }

@@ -30,7 +30,7 @@ final class TimeFlags {
     if (duration.compareTo(SHORTEST) < 0) {
       throw CliException.usage(
           "cannot measure for " + duration.toMillis() + " ms",
-          "windows of less than 100 ms say nothing",
+          "windows of less than 100 ms are too short to measure",
           "use for example --duration 20s");
     }
   }

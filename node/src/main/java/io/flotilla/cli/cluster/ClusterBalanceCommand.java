@@ -107,7 +107,7 @@ final class ClusterBalanceCommand extends ClusterAction {
 
   private static List<String> text(Answer answer) {
     return answer.moves().isEmpty()
-        ? List.of("nothing is to move: the nodes are about equally loaded")
+        ? List.of("nothing to move: the nodes are about equally loaded")
         : new Table<Move>()
             .text("WHAT", Move::what)
             .text("FROM NODE", Move::left)

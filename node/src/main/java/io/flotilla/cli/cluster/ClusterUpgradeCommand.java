@@ -55,9 +55,9 @@ final class ClusterUpgradeCommand extends ClusterAction {
         answer ->
             List.of(
                 after.known() > after.inForce()
-                    ? "all nodes know feature level "
+                    ? "all nodes support feature level "
                         + after.known()
-                        + ", and the cluster works at "
+                        + ", and the cluster uses level "
                         + after.inForce()
                         + ". Nothing changed."
                     : after.inForce() > before.inForce()

@@ -23,8 +23,8 @@ final class DrainWait {
         left = client.admin().drainNodes(nodes, true); // It may have been cancelled.
         if (!left.draining()) {
           throw CliException.local(
-              "cannot go on: " + who + " would take replicas again",
-              "somebody has cancelled the drain",
+              "cannot continue: " + who + " would accept replicas again",
+              "the drain was cancelled",
               "run the command again if the drain is still wanted");
         }
       }

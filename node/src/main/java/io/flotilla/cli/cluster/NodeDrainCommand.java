@@ -66,7 +66,7 @@ final class NodeDrainCommand extends ClusterAction {
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) throws InterruptedException {
     if (cancel && dryRun) {
-      throw cannot("--cancel moves nothing that --dry-run could show", "leave one out");
+      throw cannot("--cancel cannot be combined with --dry-run", "leave one out");
     }
     NodeDrain left =
         cancel ? client.admin().cancelDrain(nodes) : client.admin().drainNodes(nodes, dryRun);
@@ -86,7 +86,7 @@ final class NodeDrainCommand extends ClusterAction {
     if (cancel) {
       return List.of(
           who
-              + (one ? " takes replicas again; it holds " : " take replicas again; they hold ")
+              + (one ? " accepts replicas again; it holds " : " accept replicas again; they hold ")
               + DrainWait.held(left));
     }
     if (left.isDone()) {
@@ -94,7 +94,7 @@ final class NodeDrainCommand extends ClusterAction {
           who
               + (one ? " holds" : " hold")
               + " nothing"
-              + (dryRun ? "" : ", and can be taken away"));
+              + (dryRun ? "" : ", and can be removed"));
     }
     List<String> lines = new ArrayList<>();
     lines.add(

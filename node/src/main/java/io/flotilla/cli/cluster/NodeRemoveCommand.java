@@ -76,7 +76,7 @@ final class NodeRemoveCommand extends ClusterAction {
     if (nodes.isEmpty() == (above == null)) {
       throw CliException.usage(
           "cannot remove nodes",
-          above == null ? "none is named" : "some are named, and others are above " + above,
+          above == null ? "none is named" : "node ids cannot be combined with --above " + above,
           "flotilla node remove 4, or flotilla node remove --above 3");
     }
     if (above != null && above < 1) {

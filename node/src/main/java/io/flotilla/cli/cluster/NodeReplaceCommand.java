@@ -53,8 +53,8 @@ final class NodeReplaceCommand extends ClusterAction {
         .anyMatch(each -> each.nodeId() == node && each.state() == NodeDescription.State.UP)) {
       throw CliException.usage(
           "cannot " + intent() + ": it answers",
-          "only a node that is lost is replaced",
-          "check the id; to take away a node that runs: flotilla node remove " + node);
+          "only a lost node can be replaced",
+          "check the id; to remove a running node: flotilla node remove " + node);
     }
     return NodeRemoveCommand.remove(client, printer, List.of(node), null, dryRun);
   }

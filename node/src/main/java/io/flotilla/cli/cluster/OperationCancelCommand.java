@@ -49,7 +49,7 @@ final class OperationCancelCommand extends ClusterAction {
     String then =
         id.equals("balance")
             ? "it pauses for partitions.balance-after, or until flotilla cluster balance"
-            : "the node takes replicas again";
+            : "the node accepts replicas again";
     printer.one(new Answer(id), answer -> List.of(id + " is cancelled: " + then));
     return ExitCode.DONE;
   }

@@ -30,7 +30,7 @@ import picocli.CommandLine.Command;
     seeAlso = {"flotilla operation watch", "flotilla cluster balance"})
 final class OperationListCommand extends ClusterAction {
 
-  static final String NONE = "there are no operations: no replica is to move";
+  static final String NONE = "there are no operations: no replica needs to move";
 
   /** One operation. */
   @Doc("An operation: all replica moves that have the same cause.")

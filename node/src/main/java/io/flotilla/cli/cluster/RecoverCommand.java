@@ -113,19 +113,20 @@ final class RecoverCommand extends ClusterAction {
     String nodes = names(plan.lostNodes());
     if (!terminal.inIsTerminal()) {
       throw CliException.usage(
-          "cannot give up replicas without being sure",
-          "standard input is not a terminal, so nobody can be asked",
-          "look with --dry-run, then add --give-up " + nodes);
+          "cannot abandon replicas without confirmation",
+          "standard input is not a terminal, so the command cannot prompt",
+          "check with --dry-run, then add --give-up " + nodes);
     }
     table(Answer.of(plan, false)).forEach(terminal::note);
-    terminal.note("Only for disks that never come back. Type the lost nodes to go on: " + nodes);
+    terminal.note(
+        "Only for disks that never come back. Type the lost node ids to continue: " + nodes);
     BufferedReader in =
         new BufferedReader(new InputStreamReader(terminal.in(), StandardCharsets.UTF_8));
     if (!nodes.equals(in.readLine())) {
       throw CliException.local(
           "nothing was recovered",
           "the lost nodes were not typed",
-          "run the command again if you mean it");
+          "run the command again to confirm");
     }
     return plan.lostNodes();
   }
@@ -143,12 +144,12 @@ final class RecoverCommand extends ClusterAction {
       lines.add(
           "recovered without nodes "
               + names(answer.lostNodes())
-              + "; the other nodes are given their copies again."
+              + "; the missing replicas are being rebuilt."
               + " Next: flotilla cluster health --wait");
     } else if (answer.lostNodes().isEmpty()) {
       lines.add("No copy is left: start a lost node with its disk, or delete the topics.");
     } else {
-      lines.add("Nothing changed. To go on: --give-up " + names(answer.lostNodes()));
+      lines.add("Nothing changed. To continue: --give-up " + names(answer.lostNodes()));
     }
     return lines;
   }
@@ -160,7 +161,7 @@ final class RecoverCommand extends ClusterAction {
         "The majority of replicas is lost, with nodes " + names(answer.lostNodes()) + ", of:");
     lines.add("");
     if (answer.metadataNode() != null) {
-      lines.add("the metadata; node " + answer.metadataNode() + " has the copy that goes on");
+      lines.add("the metadata; node " + answer.metadataNode() + " has the copy that is kept");
     }
     if (!answer.forgottenTopics().isEmpty()) {
       lines.add("That copy may lack these topics. Then they are DELETED, so copy them first:");
@@ -177,7 +178,7 @@ final class RecoverCommand extends ClusterAction {
               .render(answer.partitions(), false));
     }
     lines.add("");
-    lines.add("Events that came later and were on the lost nodes alone are gone for good.");
+    lines.add("Later events that were only on the lost nodes are permanently lost.");
     if (answer.partitions().stream().anyMatch(row -> row.node() != null)) {
       lines.add("New events get their offsets: a reader that is past END may skip them silently.");
       lines.add("Stop readers first. Set positions kept outside the cluster back to END at most.");

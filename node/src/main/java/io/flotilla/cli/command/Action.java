@@ -92,7 +92,7 @@ public abstract class Action {
                     CliException.usage(
                         "cannot use the output \"" + output.text() + "\" of " + output.origin(),
                         "it is none of table, wide, json, ndjson, schema, value",
-                        "correct it, or say it by --output"));
+                        "correct it, or override it with --output"));
     return format.eventsOnly() && !givesEvents() ? defaultFormat() : format;
   }
 
@@ -104,7 +104,8 @@ public abstract class Action {
         .mistyped()
         .forEach(
             (variable, meant) ->
-                terminal.note("note: " + variable + " means nothing; did you mean " + meant + "?"));
+                terminal.note(
+                    "note: " + variable + " is not a known variable; did you mean " + meant + "?"));
     Format format = chosen(given);
     chosen = format;
     Printer printer = new Printer(terminal, format);

@@ -56,7 +56,7 @@ public final class ServerOptions {
       throw CliException.usage(
           "cannot use the timeout of " + value.origin(),
           String.valueOf(e.getMessage()),
-          "correct it, or say it by --timeout");
+          "correct it, or override it with --timeout");
     }
   }
 

@@ -27,19 +27,19 @@ public record TypedName(String what, String typed, String verb, String participl
   public void requireTerminal(Terminal terminal) {
     if (!terminal.inIsTerminal()) {
       throw CliException.usage(
-          "cannot " + verb + " " + what + " without being sure",
-          "standard input is not a terminal, so nobody can be asked",
+          "cannot " + verb + " " + what + " without confirmation",
+          "standard input is not a terminal, so the command cannot prompt",
           "add --yes if you are sure");
     }
   }
 
   public void ask(Terminal terminal) throws IOException {
-    terminal.note("Type \"" + typed + "\" to go on:");
+    terminal.note("Type \"" + typed + "\" to continue:");
     if (!typed.equals(terminal.answer())) {
       throw CliException.local(
           "nothing was " + participle,
           "\"" + typed + "\" was not typed",
-          "run the command again if you mean it");
+          "run the command again to confirm");
     }
   }
 }

@@ -130,12 +130,12 @@ final class DemoSteps {
     toPrint.set(EVENTS_PRINTED_PER_STEP);
     Uninterruptibles.sleepUninterruptibly(ACT);
     print(
-        "two of three nodes went on: "
+        "two of three nodes kept running: "
             + Text.count(ledger.acknowledgedEvents() - acknowledgedBefore)
             + " more events acknowledged since the kill");
     cluster.awaitEnded();
     NodeProcess again = cluster.start(victim);
-    print("started node " + victim.id() + " again, pid " + again.pid() + "; publishing goes on");
+    print("started node " + victim.id() + " again, pid " + again.pid() + "; publishing continues");
     awaitCaughtUp(victim);
     toPrint.set(EVENTS_PRINTED_PER_STEP);
     Uninterruptibles.sleepUninterruptibly(ACT);

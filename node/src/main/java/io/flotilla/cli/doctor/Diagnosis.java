@@ -18,7 +18,7 @@ record Diagnosis(
     @Doc("The checks, the worst first.") List<Row> checks) {
 
   private static final String NOT_ASKED =
-      "not asked, since it takes numbers over time: PublishFailing, PublishSlow,"
+      "not checked, because they need metrics over time: PublishFailing, PublishSlow,"
           + " LeadershipFlapping, StoreStalled (docker/monitoring)";
 
   /** One check. */

@@ -112,8 +112,8 @@ final class Examination {
   private static String connectionSteps(Reached reached) {
     return switch (reached) {
       case NOTHING -> "its name cannot be resolved";
-      case NAME_RESOLVED -> "name resolved, nobody accepts a connection";
-      case CONNECTED -> "name resolved, connected, but no gRPC is spoken";
+      case NAME_RESOLVED -> "name resolved, but no connection is accepted";
+      case CONNECTED -> "name resolved, connected, but no gRPC response";
       case GRPC_ANSWERED -> "name resolved, connected, gRPC ok, but not ready";
     };
   }

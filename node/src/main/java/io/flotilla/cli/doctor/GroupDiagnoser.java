@@ -134,10 +134,10 @@ final class GroupDiagnoser {
             + " for "
             + GroupText.span(worst.lag());
     return switch (status) {
-      case UNTOLD -> "its leader cannot tell how far it is: " + worst.now().problem();
-      case NO_MEMBERS -> "nobody reads: the group has no members; " + waiting;
+      case UNTOLD -> "its leader did not report its offsets: " + worst.now().problem();
+      case NO_MEMBERS -> "the group has no members; " + waiting;
       case OWNER_LOST ->
-          owner(worst) + " has lost its connection; " + waiting + " until it is given up";
+          owner(worst) + " has lost its connection; " + waiting + " until its session expires";
       case NOT_COMMITTING ->
           owner(worst)
               + (worst.now().committedOffset() == null
@@ -145,8 +145,8 @@ final class GroupDiagnoser {
                   : " has committed nothing for " + silence(worst) + ", while " + waiting);
       case NO_OWNER ->
           (group.state() == State.REBALANCING
-                  ? "on its way from one member to another; "
-                  : "no member asks for this topic; ")
+                  ? "being reassigned to another member; "
+                  : "no member subscribes to this topic; ")
               + waiting;
       case FALLING_BEHIND -> falling(all) + "; " + waiting;
       case EVENTS_DELETED -> deleted(worst);
@@ -177,7 +177,7 @@ final class GroupDiagnoser {
     long perSecond = Math.round(growth);
     return perSecond > 0
         ? "more is published than read, +" + Text.count(perSecond) + " events/s"
-        : "it does not become less";
+        : "the lag is not shrinking";
   }
 
   private static String deleted(PartitionLag lag) {
@@ -186,7 +186,7 @@ final class GroupDiagnoser {
         + Text.count(Objects.requireNonNull(lag.now().committedOffset()))
         + " was the next offset, "
         + Text.count(progress.logStartOffset())
-        + " is the first that is kept";
+        + " is the first retained one";
   }
 
   private String hint(PartitionLag lag) {
@@ -198,7 +198,7 @@ final class GroupDiagnoser {
               + topic
               + " --group "
               + group.name()
-              + "; or give the group up: flotilla group delete "
+              + "; or delete the group: flotilla group delete "
               + group.name();
       case OWNER_LOST ->
           "wait for its session timeout of "
@@ -208,7 +208,7 @@ final class GroupDiagnoser {
           "look at that member: its processing hangs, or it never commits; restart it";
       case NO_OWNER ->
           group.state() == State.REBALANCING
-              ? "wait: members let go within seconds; if not: flotilla group describe "
+              ? "wait: members release partitions within seconds; if not: flotilla group describe "
                   + group.name()
               : "start a member that subscribes to " + topic;
       case FALLING_BEHIND ->
@@ -217,11 +217,11 @@ final class GroupDiagnoser {
                   + group.members().size()
                   + " for "
                   + Text.count(group.partitions().size(), "partition")
-              : "make processing faster: each partition has its member already";
+              : "make processing faster: each partition already has its own member";
       case EVENTS_DELETED ->
           "keep events for longer: flotilla topic alter "
               + topic
-              + " --set retention.time=7d; reading goes on at the first that is kept";
+              + " --set retention.time=7d; reading continues at the first retained event";
       case CATCHING_UP, NEVER_COMMITTED, KEEPING_UP, CAUGHT_UP -> "nothing";
     };
   }

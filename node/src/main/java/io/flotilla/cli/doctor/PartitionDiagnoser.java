@@ -179,12 +179,12 @@ final class PartitionDiagnoser {
   private String where() {
     return "node "
         + cluster.answeredBy()
-        + ", and by it "
+        + ", which queried "
         + (hasReports
             ? "every node that holds a replica"
-            : "all nodes; more than 10,000 replicas are not told by one call, and those of "
+            : "all nodes; one call reports at most 10,000 replicas, and those of "
                 + name
-                + " are not among them: how far they are is not known");
+                + " are not among them: their offsets are unknown");
   }
 
   private List<Reason> reasons() {
@@ -216,7 +216,7 @@ final class PartitionDiagnoser {
         silent.size()
             + " of its "
             + Text.count(replicas.size(), "replica")
-            + (silent.size() == 1 ? " is silent: " : " are silent: ")
+            + (silent.size() == 1 ? " does not answer: " : " do not answer: ")
             + silent.stream().map(PartitionDiagnoser::nodeText).collect(Collectors.joining(", "));
     long needed = majority - voting;
     if (needed <= 0) {
@@ -224,7 +224,7 @@ final class PartitionDiagnoser {
           Check.NODE_DOWN,
           because
               + (voting == majority
-                  ? "; if one more falls silent nothing can be written"
+                  ? "; if one more fails, nothing can be written"
                   : "; more than a majority answers"));
     }
     String which =
@@ -252,7 +252,7 @@ final class PartitionDiagnoser {
     return Reason.of(
         Check.PARTITIONS_LEADERLESS,
         answering() + ", enough to elect a leader, which takes seconds",
-        "wait, and ask again; if it lasts, see the logs of nodes "
+        "wait, and check again; if it persists, see the logs of nodes "
             + replicas.stream()
                 .map(each -> String.valueOf(each.nodeId()))
                 .collect(Collectors.joining(", ")));
@@ -269,13 +269,13 @@ final class PartitionDiagnoser {
             Reason.of(
                 Check.UNDER_REPLICATED,
                 "node " + replica.nodeId() + " rebuilds its replica, and has no vote meanwhile",
-                "wait; how far it is: flotilla cluster describe --watch"));
+                "wait; to see the progress: flotilla cluster describe --watch"));
       } else if (replica.role() == Role.UNKNOWN && !silent.contains(replica.nodeId())) {
         reasons.add(
             Reason.of(
                 Check.UNDER_REPLICATED,
                 "node " + replica.nodeId() + " answers, but has not opened its replica",
-                "wait while it starts; if it lasts, its log says why"));
+                "wait while it starts; if it persists, its log says why"));
       }
     }
     return reasons;

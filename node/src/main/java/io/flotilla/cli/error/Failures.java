@@ -81,7 +81,7 @@ public final class Failures {
           ExitCode.FORBIDDEN.number(),
           message,
           where,
-          "the server does not allow this to whoever you are",
+          "the server does not allow this with your credentials",
           "ask for the permission, or use other credentials",
           null);
     }
@@ -94,7 +94,7 @@ public final class Failures {
               message,
               where,
               "no answer came back: it may or may not have happened",
-              "look before you repeat it: flotilla cluster describe",
+              "check before you retry: flotilla cluster describe",
               null);
       case REFUSED, DATA_LOSS ->
           new ErrorReport(
@@ -102,8 +102,8 @@ public final class Failures {
               ExitCode.NO.number(),
               message,
               where,
-              "the server refused without naming a reason of Flotilla's",
-              "check that this is the client port of a Flotilla node, of a version like this one",
+              "the server refused without a Flotilla error reason",
+              "check that this is the client port of a Flotilla node, of a compatible version",
               null);
     };
   }
@@ -117,7 +117,7 @@ public final class Failures {
           asked + ": the cluster did not do it in time",
           where,
           failure.getMessage(),
-          "see what is wrong: flotilla doctor; or give it longer: --timeout",
+          "see what is wrong: flotilla doctor; or increase --timeout",
           null);
     }
     Reached furthest =
@@ -155,7 +155,7 @@ public final class Failures {
 
   private static String remedy(Reached furthest) {
     return switch (furthest) {
-      case NOTHING -> "correct --server (or FLOTILLA_SERVER), or check the name service";
+      case NOTHING -> "correct --server (or FLOTILLA_SERVER), or check DNS";
       case NAME_RESOLVED ->
           "start a cluster: flotilla up; or name a running node: --server HOST:PORT";
       case CONNECTED, GRPC_ANSWERED ->

@@ -55,7 +55,7 @@ abstract class BundledFile extends Action {
       if (in == null) {
         throw CliException.local(
             "cannot write " + name(),
-            "this build of Flotilla does not carry it",
+            "this build of Flotilla does not include it",
             "take it from docker/monitoring in the repository");
       }
       return new String(in.readAllBytes(), StandardCharsets.UTF_8);

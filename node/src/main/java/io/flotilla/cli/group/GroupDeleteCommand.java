@@ -90,12 +90,12 @@ final class GroupDeleteCommand extends ClusterAction {
         terminal.note(
             "This deletes "
                 + (topic == null ? "consumer group " + name + " and " : "")
-                + "how far "
+                + "the offsets that "
                 + (topic == null ? "it" : "consumer group " + name)
-                + " is in "
+                + " has committed in "
                 + Text.count(partitions, "partition")
                 + (topic == null ? "" : " of topic " + topic)
-                + ", for good.");
+                + ", permanently.");
         sure.ask(terminal);
       }
       delete(client.admin(), false);

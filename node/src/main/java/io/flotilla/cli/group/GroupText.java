@@ -29,7 +29,7 @@ public final class GroupText {
     text.append(GroupCheck.hasNoMembers(group) ? memberless(known) : lag(known));
     int unknown = group.partitions().size() - known.size();
     if (unknown > 0) {
-      text.append("; ").append(Text.count(unknown, "partition")).append(" cannot be told now");
+      text.append("; ").append(Text.count(unknown, "partition")).append(" with unknown lag");
     }
     return text.append(group.state() == State.REBALANCING ? "; rebalancing" : "").toString();
   }

@@ -17,6 +17,6 @@ final class ToConverter implements ITypeConverter<StartPosition> {
   }
 
   private static TypeConversionException bad(String text) {
-    return new TypeConversionException("\"" + text + "\" is no place to move to; use " + FORMS);
+    return new TypeConversionException("\"" + text + "\" is not a valid position; use " + FORMS);
   }
 }

@@ -28,8 +28,8 @@ public final class Await {
       LockSupport.parkNanos(POLL_INTERVAL_NANOS);
     }
     throw CliException.local(
-        "waited in vain until " + what,
-        "it did not come to pass within " + limit.toSeconds() + " s" + last,
+        "timed out waiting until " + what,
+        "it did not happen within " + limit.toSeconds() + " s" + last,
         "look at the logs of the nodes in the folder named above");
   }
 }

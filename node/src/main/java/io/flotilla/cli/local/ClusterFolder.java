@@ -117,7 +117,7 @@ public final class ClusterFolder {
       try {
         logins.ended(node.address());
       } catch (IOException e) {
-        System.err.println("cannot forget the login for " + node.address() + ": " + e.getMessage());
+        System.err.println("cannot delete the login for " + node.address() + ": " + e.getMessage());
       }
     }
   }

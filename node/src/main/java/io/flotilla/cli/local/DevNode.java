@@ -90,7 +90,7 @@ final class DevNode {
       local.showLogs(terminal);
       throw CliException.local(
           "the node ended with code " + ended.exitCode(),
-          "what it wrote last is above",
+          "its last output is above",
           "start it again: flotilla up --dev");
     }
   }
@@ -172,7 +172,7 @@ final class DevNode {
     terminal.note(
         "for development: one node, publishing creates topics"
             + (gone
-                ? "; data in " + dir + ", removed in the end (--data DIR keeps it)"
+                ? "; data in " + dir + ", removed on exit (--data DIR keeps it)"
                 : "; kept in " + dir));
   }
 }

@@ -271,7 +271,7 @@ public final class LocalCluster implements AutoCloseable {
       dead = running.values().stream().filter(node -> !node.alive()).toList();
     }
     for (NodeProcess node : dead) {
-      terminal.note("--- node " + node.place().id() + " wrote last:");
+      terminal.note("--- node " + node.place().id() + " log (last lines):");
       terminal.note(node.logTail());
       terminal.note("---");
     }

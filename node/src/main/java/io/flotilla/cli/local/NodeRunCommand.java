@@ -124,7 +124,7 @@ public final class NodeRunCommand extends Action {
       throw CliException.usage(
           "no node can start with " + file,
           String.join("; ", faults),
-          "correct what is named there, then check it again; nothing was started");
+          "correct these errors, then check it again; nothing was started");
     }
     json.put("config", file.toString());
     printer.one(mapper.treeToValue(json, NodeAnswer.class), NodeAnswer::text);

@@ -98,7 +98,9 @@ final class Ports {
       return places;
     } catch (IOException e) {
       throw CliException.local(
-          "cannot find free ports", "the system gave none: " + e.getMessage(), "try again");
+          "cannot find free ports",
+          "the operating system provided none: " + e.getMessage(),
+          "try again");
     } finally {
       held.forEach(Ports::close);
     }
@@ -121,7 +123,7 @@ final class Ports {
     try {
       socket.close();
     } catch (IOException e) {
-      throw new IllegalStateException("cannot give back port " + socket.getLocalPort(), e);
+      throw new IllegalStateException("cannot release port " + socket.getLocalPort(), e);
     }
   }
 }

@@ -143,7 +143,7 @@ public final class UpCommand extends Action {
     if (secure && node != null && !folder.isSecured()) {
       throw CliException.usage(
           "cannot secure node " + node + " alone",
-          "the other nodes would not talk to it",
+          "the other nodes could not communicate with it",
           "stop them all, then: flotilla up --dir " + dir() + " --secure");
     }
     if (secure) {
@@ -155,7 +155,7 @@ public final class UpCommand extends Action {
     if (dev && (nodes != null || node != null || dir != null)) {
       throw CliException.usage(
           "cannot use --nodes, --node or --dir with --dev",
-          "it is one node, in a folder that is removed in the end",
+          "it is one node, in a folder that is removed on exit",
           "keep its data with --data DIR, or leave out --dev");
     }
     if (!dev && data != null) {
@@ -202,7 +202,7 @@ public final class UpCommand extends Action {
     return CliException.usage(
         "cannot use " + flag + " with " + dir(),
         "the cluster in that folder has " + kept,
-        "leave the flag out, begin anew with another --dir, or add a node: --node N");
+        "leave the flag out, start over with another --dir, or add a node: --node N");
   }
 
   private int checkedNodes() {
@@ -221,7 +221,7 @@ public final class UpCommand extends Action {
     if (wanted < 0 || wanted > BASE_PORT_MAX) {
       throw CliException.usage(
           "cannot use --base-port " + wanted,
-          "it is between 1 and " + BASE_PORT_MAX + ", or 0 for any free ports",
+          "it must be between 1 and " + BASE_PORT_MAX + ", or 0 for any free ports",
           "flotilla up --base-port 9200");
     }
     return wanted;

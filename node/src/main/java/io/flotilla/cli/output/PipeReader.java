@@ -62,7 +62,7 @@ interface PipeReader {
       try {
         return (int) poll.invoke(null, FileDescriptor.out, 0, 0L) != 0;
       } catch (ReflectiveOperationException e) {
-        throw new IllegalStateException("cannot ask for the reader of standard output", e);
+        throw new IllegalStateException("cannot check whether standard output has a reader", e);
       }
     }
 

@@ -53,7 +53,7 @@ final class ProfileShowCommand extends ProfileAction {
     if (effective && !name.isEmpty()) {
       throw CliException.usage(
           "cannot show \"" + name + "\" with --effective",
-          "that is about whatever profile is in use",
+          "--effective applies to the profile in use",
           "flotilla profile show --effective --profile " + name);
     }
     Map<String, String> environment = printer.terminal().environment();

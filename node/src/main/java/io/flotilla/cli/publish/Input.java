@@ -47,7 +47,7 @@ public final class Input {
       throw CliException.local(
           "cannot publish \"" + file + "\"",
           "it cannot be read: " + e,
-          "check its permissions, and that it is what its name says");
+          "check its permissions, and that its format matches its extension");
     }
   }
 

@@ -237,7 +237,7 @@ public final class PublishCommand extends ClusterAction {
     } catch (IOException e) {
       publishing.finish();
       throw CliException.local(
-          "cannot publish \"" + file + "\": it cannot be read on after line " + lines.line(),
+          "cannot publish \"" + file + "\": it cannot be read after line " + lines.line(),
           e.getMessage() == null ? e.toString() : e.getMessage(),
           Text.count(publishing.tally().acknowledged(), "event") + " before that are published");
     }
@@ -274,7 +274,7 @@ public final class PublishCommand extends ClusterAction {
     }
     throw CliException.usage(
         "cannot " + intent() + ": " + first.cause().getMessage(),
-        "the event is not one that a cluster accepts",
+        "the event is invalid",
         "correct it and publish from there on");
   }
 

@@ -91,7 +91,7 @@ public final class GetCommand extends ClusterAction {
     Optional<Position> position = position(event);
     if (position.isPresent() == (key != null)) {
       throw cannot(
-          "either TOPIC-PARTITION@OFFSET, or a topic and --key, say which one",
+          "give either TOPIC-PARTITION@OFFSET, or a topic and --key",
           "flotilla get %s-0@0, or flotilla get %s --key K".formatted(topic(), topic()));
     }
     write(position.isPresent() ? at(client, position.get()) : newest(client), printer);
@@ -151,9 +151,9 @@ public final class GetCommand extends ClusterAction {
       OffsetRange read = search.progress().ranges().get(0);
       throw CliException.notFound(
           "there is no event of key \"%s\" in \"%s\"".formatted(key, topic()),
-          "partition %d, which the key decides, was read from %d to %d"
+          "partition %d, which the key maps to, was read from %d to %d"
               .formatted(read.partition(), read.from(), read.until()),
-          "events that name their partition may be elsewhere: flotilla search %s --where key=%s"
+          "events with an explicit partition may be elsewhere: flotilla search %s --where key=%s"
               .formatted(topic(), key));
     }
     return found.get(0);

@@ -109,7 +109,7 @@ public final class SearchCommand extends ClusterAction {
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) throws IOException {
     if (max < 1) {
-      throw cannot("--max is at least 1, found " + max, "leave it out for no limit");
+      throw cannot("--max must be at least 1, found " + max, "leave it out for no limit");
     }
     EventFilter filter = new EventFilter(key, headers, conditions);
     EventSearch search =

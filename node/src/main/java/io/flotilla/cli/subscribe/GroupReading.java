@@ -108,7 +108,9 @@ final class GroupReading implements GroupListener {
       idleReported = false;
     } else if (!idleReported && now - idleSince > IDLE.toNanos()) {
       idleReported = true;
-      note("no partition is assigned to this reader: others have them all, or the topic is gone");
+      note(
+          "no partition is assigned to this reader: other members have them all, or the topic"
+              + " is gone");
     }
   }
 
@@ -124,7 +126,7 @@ final class GroupReading implements GroupListener {
     } catch (FlotillaClientException e) {
       if (e.reason() == ErrorReason.ERROR_REASON_MEMBER_FENCED) {
         due.clear();
-        terminal.note("note: others may show these events again: " + e.getMessage());
+        terminal.note("note: other members may show these events again: " + e.getMessage());
       } else if (e.kind() == Kind.REFUSED) {
         throw e;
       } else {
@@ -143,8 +145,8 @@ final class GroupReading implements GroupListener {
     note(
         "nothing is committed in "
             + names(partitions)
-            + ", or it was forgotten: begins "
-            + (latest ? "with new events; --from earliest reads all" : "where --from says"));
+            + ", or the offsets have expired: starting "
+            + (latest ? "with new events; --from earliest reads all" : "at the --from position"));
   }
 
   @Override
@@ -168,19 +170,21 @@ final class GroupReading implements GroupListener {
             + names(partitions)
             + (again == 0
                 ? ""
-                : ": others show " + Text.count(again, "event") + " again, not read here yet"));
+                : ": other members will show "
+                    + Text.count(again, "event")
+                    + " again, not read here yet"));
   }
 
   @Override
   public void lost(Set<TopicPartition> partitions) {
     due.keySet().removeAll(partitions);
     uncommitted.forget(partitions);
-    note("lost " + names(partitions) + ": others may show their last events again");
+    note("lost " + names(partitions) + ": other members may show their last events again");
   }
 
   @Override
   public void reset(TopicPartition partition, long from, long to) {
-    note(partition + ": offset " + from + " is no longer kept, going on at " + to);
+    note(partition + ": offset " + from + " is no longer kept, continuing at " + to);
   }
 
   private void note(String text) {

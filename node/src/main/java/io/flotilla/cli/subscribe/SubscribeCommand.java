@@ -164,10 +164,10 @@ public final class SubscribeCommand extends ClusterAction {
 
   private void check() {
     if (max != NO_MAX && max < 1) {
-      throw cannot("--max is at least 1, found " + max, "leave it out for no limit");
+      throw cannot("--max must be at least 1, found " + max, "leave it out for no limit");
     }
     if (member.group.isEmpty() && !member.none()) {
-      throw cannot("--instance-id and --quiet are about a group", "name it: --group NAME");
+      throw cannot("--instance-id and --quiet require a group", "name it: --group NAME");
     }
     if (member.group.isEmpty() && (topics.size() > 1 || topics.get(0).contains("*"))) {
       throw cannot(
@@ -176,7 +176,7 @@ public final class SubscribeCommand extends ClusterAction {
     }
     if (!member.group.isEmpty() && (untilEnd || !partitions.isEmpty())) {
       throw cannot(
-          "--partition and --until-end do not go with --group, which says what is read",
+          "--partition and --until-end cannot be used with --group: the group decides what is read",
           "leave them out, or read without --group");
     }
   }

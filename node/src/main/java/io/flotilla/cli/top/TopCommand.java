@@ -60,7 +60,8 @@ public final class TopCommand extends ClusterAction {
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) throws IOException {
     if (max < 1 || every.compareTo(EVERY_MIN) < 0) {
-      throw cannot("--max is at least 1, and --every at least 100ms", "flotilla top --every 1s");
+      throw cannot(
+          "--max must be at least 1, and --every at least 100ms", "flotilla top --every 1s");
     }
     Printer shown = printer.watching();
     GroupSampler groups = new GroupSampler(GROUPS_AT_ONCE, Integer.MAX_VALUE);

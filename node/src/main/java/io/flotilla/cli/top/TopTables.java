@@ -27,14 +27,14 @@ record TopTables(boolean utc, boolean wide, String hint) {
     lines.addAll(topics().render(sample.topics(), wide));
     lines.add(
         count(sample.topics().size(), sample.topicCount(), "topic", "the busiest")
-            + (sample.truncated() ? "; not all replicas were told: figures are too low" : ""));
+            + (sample.truncated() ? "; not all replicas were reported: figures are too low" : ""));
     if (sample.groupCount() > 0) {
       lines.add("");
       lines.addAll(groups().render(sample.groups(), wide));
       lines.add(
           count(sample.groups().size(), sample.groupCount(), "consumer group", "the latest")
               + (sample.groupsAsked() < sample.groupCount()
-                  ? "; " + sample.groupsAsked() + " are asked each time, in turn"
+                  ? "; " + sample.groupsAsked() + " are queried per sample, in rotation"
                   : ""));
     }
     return lines;

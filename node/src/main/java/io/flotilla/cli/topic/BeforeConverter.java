@@ -18,6 +18,6 @@ final class BeforeConverter implements ITypeConverter<StartPosition> {
   }
 
   private static TypeConversionException bad(String text) {
-    return new TypeConversionException("\"" + text + "\" is not a place to cut; use " + FORMS);
+    return new TypeConversionException("\"" + text + "\" is not a valid position; use " + FORMS);
   }
 }

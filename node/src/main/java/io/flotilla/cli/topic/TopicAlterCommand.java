@@ -102,7 +102,7 @@ final class TopicAlterCommand extends ClusterAction {
   protected ExitCode run(FlotillaClient client, Printer printer) throws IOException {
     if (set.isEmpty() && reset.isEmpty() && partitions == 0 && replicas == 0) {
       throw cannot(
-          "nothing is to be changed", "flotilla topic alter " + name + " --set retention.time=7d");
+          "no change was given", "flotilla topic alter " + name + " --set retention.time=7d");
     }
     TopicChange change =
         TopicChange.of(name, SettingText.settings(set))
@@ -129,7 +129,7 @@ final class TopicAlterCommand extends ClusterAction {
             + name
             + " gets "
             + Text.count(partitions - now, "partition")
-            + ", for good. Most keys then belong to another partition than before, so readers may"
+            + ", permanently. Most keys then belong to a different partition, so readers may"
             + " see a key's newer events before older ones.");
     sure.ask(terminal);
   }
@@ -163,7 +163,7 @@ final class TopicAlterCommand extends ClusterAction {
 
   private static List<String> text(Answer answer) {
     if (answer.changes().isEmpty()) {
-      return List.of("topic " + answer.name() + " is so already. Nothing changed.");
+      return List.of("topic " + answer.name() + " already has these values. Nothing changed.");
     }
     List<String> lines = new ArrayList<>();
     for (Change change : answer.changes()) {

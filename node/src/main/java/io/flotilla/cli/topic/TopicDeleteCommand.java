@@ -142,7 +142,7 @@ final class TopicDeleteCommand extends ClusterAction {
             + (names.size() == 1 ? "topic " + names.get(0) : Text.count(topics.size(), "topic"))
             + " with "
             + Text.count(partitions, "partition")
-            + " and all events, for good.");
+            + " and all events, permanently.");
     confirmation(topics.size()).ask(terminal);
   }
 

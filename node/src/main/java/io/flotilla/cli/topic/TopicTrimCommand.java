@@ -97,7 +97,7 @@ final class TopicTrimCommand extends ClusterAction {
                 + Text.count(events, "event")
                 + " of topic "
                 + name
-                + ", for good.");
+                + ", permanently.");
         sure.ask(terminal);
       }
       plan = plan.stream().map(row -> trim(client.admin(), row)).toList();

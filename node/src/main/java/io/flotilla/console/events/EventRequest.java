@@ -53,7 +53,7 @@ record EventRequest(EventQuery query, Map<Integer, Long> resume) {
           StartPosition.time(
               Instant.ofEpochMilli(
                   params.number("at", 0, 0, StartPosition.LAST_TIME.toEpochMilli())));
-      default -> throw Refusal.badRequest("from is newest, earliest, offset or time");
+      default -> throw Refusal.badRequest("from must be newest, earliest, offset or time");
     };
   }
 
@@ -66,7 +66,7 @@ record EventRequest(EventQuery query, Map<Integer, Long> resume) {
         try {
           resume.put(Integer.parseInt(parts[0]), Long.parseLong(parts[1]));
         } catch (NumberFormatException | ArrayIndexOutOfBoundsException e) {
-          throw Refusal.badRequest("resume is partition:offset,…, found \"" + each + "\"");
+          throw Refusal.badRequest("resume must be partition:offset,…, found \"" + each + "\"");
         }
       }
     }

@@ -63,7 +63,7 @@ public final class Events {
     try (Subscriber subscriber = client.get().subscribe(options)) {
       List<ReceivedEvent> events = subscriber.poll(ONE_WITHIN);
       if (events.isEmpty()) {
-        throw Refusal.notFound("there is no event at " + offset + " or behind it");
+        throw Refusal.notFound("there is no event at " + offset + " or after it");
       }
       return EventDetail.of(events.get(0));
     }

@@ -67,8 +67,8 @@ final class ClusterChanges {
 
   private static String disk(NodeDescription.DiskState state) {
     return switch (state) {
-      case NORMAL -> "enough is free again";
-      case WARN -> "little is free";
+      case NORMAL -> "enough free space again";
+      case WARN -> "little free space";
       case FULL -> "full, publishing is refused";
       case UNKNOWN -> "not known";
     };

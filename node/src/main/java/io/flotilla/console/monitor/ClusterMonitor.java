@@ -152,7 +152,7 @@ public final class ClusterMonitor implements AutoCloseable {
         }
         if (left <= 0 || closed) {
           throw new Refusal(
-              Refusal.BUSY, "the cluster was not seen within " + ANSWER_MAX.toSeconds() + " s");
+              Refusal.BUSY, "the cluster was not sampled within " + ANSWER_MAX.toSeconds() + " s");
         }
         left = seen.awaitNanos(left);
       }

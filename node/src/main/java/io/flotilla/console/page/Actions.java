@@ -163,7 +163,8 @@ public final class Actions {
       return done("published to " + topic + "-" + at.partition() + "@" + at.offset());
     } catch (TimeoutException e) {
       throw new Refusal(
-          Refusal.BUSY, "no answer within " + PUBLISH_MAX.toSeconds() + " s: it may be written");
+          Refusal.BUSY,
+          "no answer within " + PUBLISH_MAX.toSeconds() + " s: the event may have been written");
     } catch (ExecutionException e) {
       if (e.getCause() instanceof FlotillaClientException refused) {
         throw refused;
@@ -191,7 +192,7 @@ public final class Actions {
     JsonNode value = wish.path(field);
     int number = value.asInt(min);
     if (number < min || number > max || !(value.isMissingNode() || value.isInt())) {
-      throw Refusal.badRequest(field + " is a whole number from " + min + " to " + max);
+      throw Refusal.badRequest(field + " must be a whole number from " + min + " to " + max);
     }
     return number;
   }
@@ -207,7 +208,7 @@ public final class Actions {
       case "offset" -> StartPosition.offset(Math.max(0, to.path("offset").asLong()));
       case "time" ->
           StartPosition.time(Instant.ofEpochMilli(Math.max(0, to.path("timeMs").asLong())));
-      default -> throw Refusal.badRequest("to is earliest, latest, offset or time");
+      default -> throw Refusal.badRequest("to must be earliest, latest, offset or time");
     };
   }
 
@@ -242,7 +243,7 @@ public final class Actions {
     try {
       return Cleanup.valueOf(word.toUpperCase(Locale.ROOT));
     } catch (IllegalArgumentException e) {
-      throw Refusal.badRequest("cleanup is delete, compact or both");
+      throw Refusal.badRequest("cleanup must be delete, compact or both");
     }
   }
 }

@@ -54,6 +54,8 @@ record Headline(Level level, String sentence, List<String> more) {
         "Healthy: " + sample.nodesUp() + " of " + DisplayFormat.count(nodes, "node") + " up, ";
     return partitions == 0
         ? first + "no topics yet"
-        : first + DisplayFormat.count(partitions, "partition") + ", all led and replicated";
+        : first
+            + DisplayFormat.count(partitions, "partition")
+            + ", all with a leader and replicated";
   }
 }

@@ -140,7 +140,7 @@ public final class Pages {
       case "rate" -> rows.sort(Comparator.comparingDouble(TopicRow::perSecond).reversed());
       case "events" -> rows.sort(Comparator.comparingLong(TopicRow::events).reversed());
       case "partitions" -> rows.sort(Comparator.comparingInt(TopicRow::partitions).reversed());
-      default -> throw Refusal.badRequest("sort is name, rate, events or partitions");
+      default -> throw Refusal.badRequest("sort must be name, rate, events or partitions");
     }
     return new Topics(Paging.of(rows, params), sample.topics().size());
   }
@@ -196,7 +196,7 @@ public final class Pages {
       case "lag" -> rows.sort(GroupRow.WORST);
       case "name" -> rows.sort(Comparator.comparing(GroupRow::name));
       case "members" -> rows.sort(Comparator.comparingInt(GroupRow::members).reversed());
-      default -> throw Refusal.badRequest("sort is lag, name or members");
+      default -> throw Refusal.badRequest("sort must be lag, name or members");
     }
     return new Groups(Paging.of(rows, params), monitor.groups().listed().size());
   }

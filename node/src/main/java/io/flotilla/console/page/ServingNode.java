@@ -52,7 +52,7 @@ public record ServingNode(int node, String version, boolean actions, List<Other>
       return new Other(node.nodeId(), "", "does not answer");
     }
     if (activity == null) {
-      return new Other(node.nodeId(), "", "did not tell where its console is");
+      return new Other(node.nodeId(), "", "did not report its console address");
     }
     String at = activity.consoleAddress();
     if (at.isEmpty()) {
@@ -60,7 +60,7 @@ public record ServingNode(int node, String version, boolean actions, List<Other>
     }
     // A console on another machine's loopback address is unreachable.
     return loopback(at) && !node.host().equals(here)
-        ? new Other(node.nodeId(), "", "has its console for its own machine alone")
+        ? new Other(node.nodeId(), "", "serves its console only on loopback")
         : new Other(node.nodeId(), at, "");
   }
 

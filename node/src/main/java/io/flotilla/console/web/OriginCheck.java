@@ -40,14 +40,14 @@ public final class OriginCheck {
     if (!known(host)) {
       throw new Refusal(
           Refusal.MISDIRECTED,
-          "this node does not go by the name of \""
+          "this node does not accept the host name \""
               + host
-              + "\": call it by its address, or name it in http.console.hosts");
+              + "\": use its IP address, or add the name to http.console.hosts");
     }
     String site = headers.getFirst("Sec-Fetch-Site");
     boolean api = exchange.getRequestURI().getPath().startsWith("/api/");
     if (api && site != null && !site.equals("same-origin") && !site.equals("none")) {
-      throw new Refusal(Refusal.FORBIDDEN, "another site asks for this");
+      throw new Refusal(Refusal.FORBIDDEN, "cross-site request refused");
     }
   }
 
@@ -65,20 +65,20 @@ public final class OriginCheck {
     if (!actions) {
       throw new Refusal(
           Refusal.FORBIDDEN,
-          "this console only shows: other machines reach it, and there are no identities yet."
-              + " Where that is wanted, set http.console.actions to true");
+          "this console is read-only: other machines can reach it, and it has no login."
+              + " To allow changes, set http.console.actions to true");
     }
     if (!exchange.getRequestMethod().equals("POST")) {
-      throw new Refusal(Refusal.BAD_METHOD, "actions are posted");
+      throw new Refusal(Refusal.BAD_METHOD, "actions must use POST");
     }
     Headers headers = exchange.getRequestHeaders();
     String type = headers.getFirst("Content-Type");
     if (type == null || !type.split(";", 2)[0].strip().equals("application/json")) {
-      throw new Refusal(Refusal.BAD_TYPE, "actions come as application/json");
+      throw new Refusal(Refusal.BAD_TYPE, "actions must be sent as application/json");
     }
     String origin = headers.getFirst("Origin");
     if (origin != null && !sameHost(origin, headers.getFirst("Host"))) {
-      throw new Refusal(Refusal.FORBIDDEN, "another site asks for this: " + origin);
+      throw new Refusal(Refusal.FORBIDDEN, "cross-site request refused: " + origin);
     }
     byte[] body = exchange.getRequestBody().readNBytes(BODY_BYTES_MAX + 1);
     if (body.length > BODY_BYTES_MAX) {
@@ -94,16 +94,16 @@ public final class OriginCheck {
         return json;
       }
     } catch (JsonProcessingException e) {
-      throw Refusal.badRequest("an action is a JSON object: " + e.getOriginalMessage());
+      throw Refusal.badRequest("an action must be a JSON object: " + e.getOriginalMessage());
     }
-    throw Refusal.badRequest("an action is a JSON object");
+    throw Refusal.badRequest("an action must be a JSON object");
   }
 
   private static boolean sameHost(String origin, @Nullable String host) {
     try {
       return host != null && host.equalsIgnoreCase(URI.create(origin).getRawAuthority());
     } catch (IllegalArgumentException e) {
-      throw new Refusal(Refusal.FORBIDDEN, "the origin is no address: " + e.getMessage());
+      throw new Refusal(Refusal.FORBIDDEN, "the origin is not a valid URL: " + e.getMessage());
     }
   }
 }

@@ -27,7 +27,7 @@ public final class Params {
     Map<String, String> values = new HashMap<>();
     if (query != null) {
       if (query.length() > CHARS_MAX) {
-        throw Refusal.badRequest("the address is longer than " + CHARS_MAX + " characters");
+        throw Refusal.badRequest("the URL is longer than " + CHARS_MAX + " characters");
       }
       for (String pair : query.split("&", -1)) {
         int equals = pair.indexOf('=');
@@ -43,7 +43,7 @@ public final class Params {
     try {
       return URLDecoder.decode(text, StandardCharsets.UTF_8);
     } catch (IllegalArgumentException e) {
-      throw Refusal.badRequest("the address is not encoded as an address: " + e.getMessage());
+      throw Refusal.badRequest("the URL is not correctly encoded: " + e.getMessage());
     }
   }
 

@@ -44,7 +44,7 @@ public final class StaticFiles {
       Answers.text(
           exchange,
           Refusal.NOT_FOUND,
-          left ? LEFT_OUT : "not here; there are /, /live, /ready and /metrics\n");
+          left ? LEFT_OUT : "not found; the paths are /, /live, /ready and /metrics\n");
       return;
     }
     Headers headers = exchange.getResponseHeaders();

@@ -51,8 +51,8 @@ public final class Streams implements AutoCloseable {
       throw new Refusal(
           Refusal.BUSY,
           OPEN_MAX
-              + " searches and live views are open on this node already: close one, or ask"
-              + " another");
+              + " searches and live views are open on this node already: close one, or use"
+              + " another node");
     }
     Thread thread =
         TaskThread.daemons("flotilla-console-stream").newThread(() -> run(exchange, writer));

@@ -95,9 +95,9 @@ final class ClusterHealthTest {
 
   @Test
   void whatCannotBeReachedIsNotHealthy() {
-    Health health = health(List.of(), Role.FOLLOWER, "nobody accepts a connection");
+    Health health = health(List.of(), Role.FOLLOWER, "no connection is accepted");
     assertThat(health.healthy()).isFalse();
-    assertThat(health.message()).contains("h:9001: nobody accepts a connection");
+    assertThat(health.message()).contains("h:9001: no connection is accepted");
     assertThat(Health.failed("too late").problems()).hasSize(1);
   }
 

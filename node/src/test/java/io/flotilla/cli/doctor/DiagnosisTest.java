@@ -141,7 +141,7 @@ final class DiagnosisTest {
   @Test
   void anAddressThatOnlyNodesReachIsTold() {
     reached.put("h:9002", "its name cannot be resolved");
-    found(Check.NODE_DOWN, Verdict.WARN, "node 2 runs, but not for this machine");
+    found(Check.NODE_DOWN, Verdict.WARN, "node 2 runs, but is not reachable from this machine");
   }
 
   @Test
@@ -228,7 +228,7 @@ final class DiagnosisTest {
   @Test
   void withoutAServerOnlyTheConnectionIsJudged() {
     Map<String, @Nullable String> servers = new HashMap<>();
-    servers.put("h:1", "name resolved, nobody accepts a connection");
+    servers.put("h:1", "name resolved, but no connection is accepted");
     Diagnosis diagnosis =
         Diagnosis.of(
             new Evidence(servers, Map.of(), null, null, List.of(), 0, null),

@@ -104,7 +104,7 @@ final class GroupDiagnoserTest {
     Reason reason = only(diagnose(null, group));
     assertThat(reason.cause()).isEqualTo("GroupWithoutMembers");
     assertThat(reason.because())
-        .isEqualTo("orders-4: nobody reads: the group has no members; 80 events wait for 7 min");
+        .isEqualTo("orders-4: the group has no members; 80 events wait for 7 min");
     assertThat(reason.hint()).contains("flotilla subscribe orders --group billing");
   }
 
@@ -141,10 +141,10 @@ final class GroupDiagnoserTest {
     GroupDescription second = group(List.of(OWNER), at(progress(0, 710, 700, 62, null), "m1", 1));
     GroupCase found = diagnose(first, second);
     assertThat(only(found).because()).contains("more is published than read, +310 events/s");
-    assertThat(only(found).hint()).contains("each partition has its member already");
+    assertThat(only(found).hint()).contains("each partition already has its own member");
     assertThat(only(found).runbook()).endsWith("#flotillagrouplagging");
     assertThat(found.partitions().get(0).growthPerSecond()).isEqualTo(310.0);
-    assertThat(only(diagnose(first, first)).because()).contains("does not become less");
+    assertThat(only(diagnose(first, first)).because()).contains("is not shrinking");
   }
 
   @Test
@@ -177,7 +177,7 @@ final class GroupDiagnoserTest {
     assertThat(lost.because()).contains("m1 at 10.0.0.7 has lost its connection");
     assertThat(lost.hint()).contains("session timeout of 10 s");
     Reason none = only(diagnose(null, group(List.of(OWNER), at(waiting, "", 180))));
-    assertThat(none.because()).contains("no member asks for this topic");
+    assertThat(none.because()).contains("no member subscribes to this topic");
   }
 
   @Test
@@ -187,6 +187,6 @@ final class GroupDiagnoserTest {
     assertThat(untold.hint()).isEqualTo("flotilla explain partition orders-4");
     GroupDescription trimmed = group(List.of(OWNER), at(progress(50, 90, 40, 20, null), "m1", 20));
     Reason deleted = only(diagnose(trimmed, trimmed));
-    assertThat(deleted.because()).contains("10 was the next offset, 50 is the first that is kept");
+    assertThat(deleted.because()).contains("10 was the next offset, 50 is the first retained one");
   }
 }

@@ -120,8 +120,8 @@ final class PartitionDiagnoserTest {
             reason -> {
               assertThat(reason.because())
                   .isEqualTo(
-                      "1 of its 3 replicas is silent: node 3 at h:9003 for 41 s;"
-                          + " if one more falls silent nothing can be written");
+                      "1 of its 3 replicas does not answer: node 3 at h:9003 for 41 s;"
+                          + " if one more fails, nothing can be written");
               assertThat(reason.hint()).contains("start it on the same folder");
             });
     assertThat(found.replicas().get(2).silentMs()).isEqualTo(41_000);
@@ -143,7 +143,7 @@ final class PartitionDiagnoserTest {
     assertThat(found.reasons()).hasSize(1);
     assertThat(found.reasons().get(0).because())
         .isEqualTo(
-            "2 of its 3 replicas are silent: node 2 at h:9002 for 3 min, node 3 at h:9003;"
+            "2 of its 3 replicas do not answer: node 2 at h:9002 for 3 min, node 3 at h:9003;"
                 + " a leader needs 2 of 3 that answer");
     assertThat(found.reasons().get(0).hint()).startsWith("bring back node 2 or node 3: start it");
 
@@ -192,7 +192,7 @@ final class PartitionDiagnoserTest {
     replicas.clear();
     PartitionCase found = diagnose();
     assertThat(found.result()).isEqualTo("ok");
-    assertThat(found.where()).contains("how far they are is not known");
+    assertThat(found.where()).contains("their offsets are unknown");
     assertThat(found.replicas()).allMatch(row -> row.end() == null && row.lagEvents() == null);
     nodes.set(1, silent(2, null));
     nodes.set(2, silent(3, null));

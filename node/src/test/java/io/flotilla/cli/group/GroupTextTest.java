@@ -89,7 +89,7 @@ final class GroupTextTest {
         new GroupPartitionDescription(
             new TopicPartition("orders", 1), "", null, null, null, "no leader", false);
     assertThat(headline(1, partition(0, DONE), silent))
-        .isEqualTo("billing has caught up; 1 partition cannot be told now");
+        .isEqualTo("billing has caught up; 1 partition with unknown lag");
   }
 
   @Test

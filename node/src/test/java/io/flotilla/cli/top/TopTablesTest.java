@@ -32,8 +32,8 @@ final class TopTablesTest {
     assertThat(lines.get(0)).isEqualTo("cluster c-1  1970-01-01T00:00:00Z  q quits");
     assertThat(String.join("\n", lines))
         .contains("1,234", "5.0 GiB", "unreachable", "1,000,000", "17,000", "61.5 s")
-        .contains("the busiest 1 of 812 topics; not all replicas were told")
-        .contains("the latest 1 of 40 consumer groups; 20 are asked each time, in turn")
+        .contains("the busiest 1 of 812 topics; not all replicas were reported")
+        .contains("the latest 1 of 40 consumer groups; 20 are queried per sample, in rotation")
         .contains("falling behind");
   }
 }

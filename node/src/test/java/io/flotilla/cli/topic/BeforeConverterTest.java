@@ -27,7 +27,7 @@ final class BeforeConverterTest {
       assertThatThrownBy(() -> converter.convert(bad))
           .as(bad)
           .isInstanceOf(TypeConversionException.class)
-          .hasMessageContaining("not a place to cut");
+          .hasMessageContaining("not a valid position");
     }
   }
 }

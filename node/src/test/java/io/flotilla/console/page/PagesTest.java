@@ -110,7 +110,9 @@ class PagesTest {
     try (ClusterMonitor monitor = new ClusterMonitor(new Seen(2, 3, 0)::admin)) {
       Headline health = Headline.of(monitor.now(), List.of());
       assertThat(health.level()).isEqualTo(Headline.Level.OK);
-      assertThat(health.sentence()).startsWith("Healthy: ").endsWith("all led and replicated");
+      assertThat(health.sentence())
+          .startsWith("Healthy: ")
+          .endsWith("all with a leader and replicated");
     }
   }
 
@@ -216,10 +218,10 @@ class PagesTest {
     assertThat(seen.others())
         .containsExactly(
             new ServingNode.Other(2, "127.0.0.1:2", ""),
-            new ServingNode.Other(3, "", "has its console for its own machine alone"),
+            new ServingNode.Other(3, "", "serves its console only on loopback"),
             new ServingNode.Other(4, "node-4:4", ""),
             new ServingNode.Other(5, "", "has no console"),
-            new ServingNode.Other(6, "", "did not tell where its console is"),
+            new ServingNode.Other(6, "", "did not report its console address"),
             new ServingNode.Other(7, "", "does not answer"));
     assertThat(seen.more()).isZero();
   }

@@ -60,7 +60,7 @@ class DrainNodeTest {
         assertThat(cluster.flotilla(3, "node", "drain", id, "--dry-run"))
             .contains("Nothing changed.");
         assertThat(cluster.flotilla(0, "node", "drain", id))
-            .contains("holds nothing, and can be taken away");
+            .contains("holds nothing, and can be removed");
         assertThat(node(node).replicaCount()).isZero();
         assertThat(cluster.flotilla(0, "cluster", "describe")).contains("up, draining");
         assertThat(cluster.flotilla(0, "operation", "list"))
@@ -69,7 +69,7 @@ class DrainNodeTest {
                 node == leader
                     ? cluster.flotilla(0, "node", "drain", id, "--cancel")
                     : cluster.flotilla(0, "operation", "cancel", "drain-" + id))
-            .contains("takes replicas again");
+            .contains("accepts replicas again");
         int back = node;
         await().atMost(SOON).until(() -> node(back).replicaCount() > 0);
       }

@@ -160,7 +160,7 @@ class SecureInTurnTest {
               .untilAsserted(
                   () ->
                       assertThat(nodes.flotilla(1, Map.of(), "certs", "rotate", "--dry-run"))
-                          .contains("node 2 has another cluster file"));
+                          .contains("node 2 has a different cluster file"));
           restart(nodes, load, ENFORCE, 3); // So that there are handshakes between the steps.
           await()
               .atMost(SOON)

@@ -18,7 +18,7 @@ public final class Arguments {
   public static void range(String name, long found, long first, long last) {
     if (found < first || found > last) {
       throw new IllegalArgumentException(
-          name + " is between " + first + " and " + last + ", found " + found);
+          name + " must be between " + first + " and " + last + ", found " + found);
     }
   }
 
@@ -26,7 +26,7 @@ public final class Arguments {
   public static void duration(String name, Duration found, Duration least) {
     notNull(name, found);
     if (found.compareTo(least) < 0) {
-      throw new IllegalArgumentException(name + " is at least " + least + ", found " + found);
+      throw new IllegalArgumentException(name + " must be at least " + least + ", found " + found);
     }
   }
 }

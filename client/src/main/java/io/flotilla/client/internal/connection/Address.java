@@ -30,24 +30,24 @@ public record Address(String host, int port) {
   private static Address parse(String server) {
     int colon = server.lastIndexOf(':');
     if (colon <= 0) {
-      throw new IllegalArgumentException("a server is host:port, found \"" + server + "\"");
+      throw new IllegalArgumentException("a server must be host:port, found \"" + server + "\"");
     }
     String host = server.substring(0, colon);
     boolean bracketed = host.startsWith("[") && host.endsWith("]");
     if (!bracketed && (host.indexOf(':') >= 0 || host.indexOf('/') >= 0)) {
       throw new IllegalArgumentException(
-          "a server is host:port (IPv6 in brackets, no scheme), found \"" + server + "\"");
+          "a server must be host:port (IPv6 in brackets, no scheme), found \"" + server + "\"");
     }
     int port;
     try {
       port = Integer.parseInt(server.substring(colon + 1));
     } catch (NumberFormatException e) {
       throw new IllegalArgumentException(
-          "a server is host:port, found \"" + server + "\" without a numeric port", e);
+          "a server must be host:port, found \"" + server + "\" without a numeric port", e);
     }
     if (port < 1 || port > 65_535 || host.equals("[]")) {
       throw new IllegalArgumentException(
-          "a server is host:port with a port from 1 to 65535, found \"" + server + "\"");
+          "a server must be host:port with a port from 1 to 65535, found \"" + server + "\"");
     }
     return new Address(host, port);
   }

@@ -109,7 +109,7 @@ public final class CallErrors {
             reason,
             Retry.RETRY_NEVER,
             Status.fromCodeValue(ErrorCatalogue.spec(reason).getCode()).getCode(),
-            "this server does not encrypt, and this client insists on it"
+            "this server does not use TLS, and this client requires it"
                 + Credentials.explanation(status),
             Map.of(),
             null,

@@ -162,7 +162,7 @@ final class CommitTracker {
     return CallError.byClient(
         ErrorReason.ERROR_REASON_MEMBER_FENCED,
         Status.Code.FAILED_PRECONDITION,
-        "not committed " + partitions + ": no longer this member's");
+        "not committed " + partitions + ": no longer assigned to this member");
   }
 
   private CompletableFuture<Void> commit(List<OffsetCommitClient.Item> items, Duration within) {

@@ -102,7 +102,7 @@ final class GroupStream implements ClientResponseObserver<ConsumeRequest, Consum
 
   void cancel() {
     if (requests != null) {
-      requests.cancel("the member goes on elsewhere", null);
+      requests.cancel("the member no longer uses this stream", null);
     }
   }
 

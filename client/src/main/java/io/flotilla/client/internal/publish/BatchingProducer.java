@@ -151,10 +151,10 @@ public final class BatchingProducer implements Producer {
   private FlotillaClientException full() {
     String how =
         Callbacks.running()
-            ? " bytes is full, and a callback cannot wait: publish so much from another thread"
+            ? " bytes is full, and a callback cannot wait: publish from another thread"
             : " bytes stayed full for "
                 + Deadlines.text(options.maxBlock())
-                + ": events come faster than the cluster takes them";
+                + ": events are published faster than the cluster accepts them";
     return new FlotillaClientException(
         Kind.RETRY,
         "the producer's buffer of " + options.bufferBytes() + how,
@@ -260,7 +260,7 @@ public final class BatchingProducer implements Producer {
       throw new FlotillaClientException(
           closeFailure.kind(),
           lost
-              + " published events were given up, as their futures say: "
+              + " published events failed; their futures have the errors: "
               + closeFailure.getMessage(),
           Details.of(closeFailure.code()),
           closeFailure);

@@ -38,8 +38,8 @@ public final class Callbacks {
     if (running()) {
       throw new IllegalStateException(
           call
-              + " cannot wait in a callback: its thread is the one that reads the answers. Go on"
-              + " with thenCompose(position -> producer.publish(...)), or wait in a thread of your"
+              + " cannot wait in a callback: its thread reads the responses. Continue with"
+              + " thenCompose(position -> producer.publish(...)), or wait in a thread of your"
               + " own, as with thenAcceptAsync");
     }
   }

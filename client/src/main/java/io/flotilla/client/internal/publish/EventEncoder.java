@@ -39,7 +39,7 @@ final class EventEncoder {
     long bytes = 0;
     for (Header header : event.headers()) {
       if (header.key().isEmpty() || header.key().length() > BatchLimits.HEADER_NAME_CHARS_MAX) {
-        return "a header's key has 1 to "
+        return "a header's key must have 1 to "
             + BatchLimits.HEADER_NAME_CHARS_MAX
             + " characters: "
             + header.key();
@@ -51,7 +51,7 @@ final class EventEncoder {
     }
     Instant time = event.timestamp();
     if (time != null && (time.isBefore(Instant.EPOCH) || time.isAfter(StartPosition.LAST_TIME))) {
-      return "the timestamp is between 1970 and 9999, found " + time;
+      return "the timestamp must be between 1970 and 9999, found " + time;
     }
     return null;
   }
@@ -110,7 +110,8 @@ final class EventEncoder {
       out.writeInt64(EVENT_TIMESTAMP, timestamp);
       out.checkNoSpaceLeft();
     } catch (IOException e) {
-      throw new IllegalStateException("an event did not fit its own size " + bodySize, e);
+      throw new IllegalStateException(
+          "an encoded event does not match its computed size " + bodySize, e);
     }
   }
 

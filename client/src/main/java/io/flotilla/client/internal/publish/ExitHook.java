@@ -34,10 +34,10 @@ public final class ExitHook implements AutoCloseable {
     long lost = all.stream().mapToLong(BatchingProducer.PendingEvents::await).sum();
     if (lost > 0) {
       System.err.println(
-          "flotilla: the process ends, and "
+          "flotilla: the process is exiting, and "
               + lost
-              + " published events were not acknowledged: they may be lost. Close the producer to"
-              + " be told in time");
+              + " published events were not acknowledged: they may be lost. Close the producer"
+              + " before exiting");
     }
   }
 

@@ -160,7 +160,7 @@ final class ProducerContext implements AutoCloseable {
   String timeoutText() {
     return closeBy == null
         ? "within " + Deadlines.text(options.deliveryTimeout())
-        : "within the " + Deadlines.text(options.closeTimeout()) + " that close may take";
+        : "within the close timeout of " + Deadlines.text(options.closeTimeout());
   }
 
   /** Records a timeout that happens during close, so that close() can throw it. */

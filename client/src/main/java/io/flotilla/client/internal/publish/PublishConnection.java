@@ -212,7 +212,7 @@ final class PublishConnection
     }
     if (finished != null) {
       finished.onCompleted();
-      lost(CallErrors.unavailable("the server is leaving"));
+      lost(CallErrors.unavailable("the server asked the client to reconnect"));
     }
   }
 

@@ -79,7 +79,7 @@ public final class Fetcher {
   /** How many events a poll may return if its caller asks for at most {@code eventsMax}. */
   public static int pollLimit(int eventsMax) {
     if (eventsMax < 1) {
-      throw new IllegalArgumentException("eventsMax is at least 1, found " + eventsMax);
+      throw new IllegalArgumentException("eventsMax must be at least 1, found " + eventsMax);
     }
     return Math.min(POLL_EVENTS, eventsMax);
   }

@@ -33,11 +33,11 @@ final class Subscription {
           Status.Code.FAILED_PRECONDITION,
           "topic "
               + options.topic()
-              + " was deleted and made again since these positions were saved (its id was "
+              + " was deleted and recreated since these positions were saved (its id was "
               + options.topicId()
               + " and is "
               + topic.getTopicId()
-              + "): their offsets mean other events now. Begin anew with from(...)");
+              + "): their offsets now refer to other events. Start again with from(...)");
     }
     List<Integer> partitions =
         options.partitions().isEmpty()

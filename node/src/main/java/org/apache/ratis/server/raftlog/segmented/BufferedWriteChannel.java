@@ -152,7 +152,7 @@ final class BufferedWriteChannel implements Closeable {
   /** Unsupported: acknowledged entries must be synced, so the settings that call this are off. */
   @SuppressWarnings("DoNotCallSuggester") // Ratis calls it if so configured.
   CompletableFuture<Void> asyncFlush(ExecutorService executor) {
-    throw new UnsupportedOperationException(name + ": is synced before it is acknowledged");
+    throw new UnsupportedOperationException(name + ": asynchronous flush is not supported");
   }
 
   boolean isOpen() {

@@ -65,7 +65,7 @@ export interface GroupRow {
   lagMs: number | null;
   consumed: number | null;
   fallingBehind: boolean | null;
-  lookedMs: number | null;
+  observedMs: number | null;
 }
 
 export interface Point {
@@ -73,7 +73,7 @@ export interface Point {
   published: number;
   consumed: number;
   lagMs: number;
-  unwell: number;
+  unhealthy: number;
 }
 
 export interface ClusterChange {

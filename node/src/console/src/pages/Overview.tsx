@@ -116,7 +116,7 @@ function Numbers({ page: { history } }: { page: OverviewPage }) {
       {figure('Published', (point) => point.published, rate)}
       {figure('Processed by groups', (point) => point.consumed, rate)}
       {figure("Worst group's lag", (point) => point.lagMs, duration)}
-      {figure('Unhealthy partitions', (point) => point.unwell, number)}
+      {figure('Unhealthy partitions', (point) => point.unhealthy, number)}
     </section>
   );
 }

@@ -29,7 +29,7 @@ public final class ServerAuthority {
         new InetSocketAddress(host, Integer.parseInt(server.substring(colon + 1)));
     try {
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(null, new TrustManager[] {new TrustAllManager()}, null);
+      context.init(null, new TrustManager[] {new TrustAnyServer()}, null);
       try (Socket plain = new Socket()) {
         plain.connect(address, WAIT_MS);
         plain.setSoTimeout(WAIT_MS);
@@ -51,7 +51,7 @@ public final class ServerAuthority {
   }
 
   /** A trust manager that accepts any certificate. No secret is sent over its connection. */
-  private static final class TrustAllManager extends X509ExtendedTrustManager {
+  private static final class TrustAnyServer extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type) {}
 

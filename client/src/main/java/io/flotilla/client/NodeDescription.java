@@ -51,8 +51,8 @@ public record NodeDescription(
    * @param replicasMax replicas that it may hold
    * @param openFiles files and sockets that it has open; 0 when it is not known there
    * @param openFilesMax files and sockets that it may have open; 0 when it is not known there
-   * @param activity its election counters and console address; null for an older node, which reports
-   *     neither
+   * @param activity its election counters and console address; null for an older node, which
+   *     reports neither
    */
   public record Load(
       Duration clockAhead,

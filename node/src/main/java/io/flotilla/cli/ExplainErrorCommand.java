@@ -13,6 +13,7 @@ import io.flotilla.cli.output.Table;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.ErrorSpec;
 import io.flotilla.proto.types.v1.Retry;
+import io.flotilla.retry.ErrorCatalogue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -150,9 +151,9 @@ final class ExplainErrorCommand extends Action {
   }
 
   private static Row row(ErrorReason reason) {
-    ErrorSpec spec = Catalogue.spec(reason);
+    ErrorSpec spec = ErrorCatalogue.spec(reason);
     return new Row(
-        Catalogue.name(reason),
+        ErrorCatalogue.nameOf(reason),
         String.valueOf(Code.forNumber(spec.getCode())),
         Catalogue.exitCode(reason).number(),
         spec.getBecause(),

@@ -69,8 +69,7 @@ public final class NodeChecks {
       if (!node.observer()
           && !cluster.metadataVoters().isEmpty()
           && !cluster.metadataVoters().contains(node.nodeId())) {
-        found.warn(
-            name(node) + " has no vote yet: it is catching up on a new or damaged disk");
+        found.warn(name(node) + " has no vote yet: it is catching up on a new or damaged disk");
       }
     }
     return found.orOk(
@@ -116,11 +115,11 @@ public final class NodeChecks {
       most = max(most, ahead.abs());
       reportClockSkew(found, "node " + cluster.answeredBy(), ahead, "this machine");
     }
-    return found.orOk(
-        "clocks differ by " + DisplayFormat.duration(most) + " at most (estimated)");
+    return found.orOk("clocks differ by " + DisplayFormat.duration(most) + " at most (estimated)");
   }
 
-  private static void reportClockSkew(Finding.Collector found, String who, Duration ahead, String ofWhom) {
+  private static void reportClockSkew(
+      Finding.Collector found, String who, Duration ahead, String ofWhom) {
     Duration off = ahead.abs();
     String what =
         who

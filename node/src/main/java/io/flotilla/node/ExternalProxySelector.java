@@ -12,8 +12,7 @@ import java.util.stream.Stream;
 /**
  * Limits the proxy from Java's options ({@code https.proxyHost}) to external services: the
  * collectors of metrics and traces, and the keys of an identity provider. Nodes connect to each
- * other directly. That includes Ratis, whose connections have no other way to bypass the proxy.
- * Thread-safe.
+ * other directly. Thread-safe.
  */
 final class ExternalProxySelector extends ProxySelector {
 

@@ -59,7 +59,8 @@ public record ClusterSample(
       List<GroupDescription> groups) {
     Map<String, Map<Integer, List<ReplicaDescription>>> reported = new HashMap<>();
     for (ReplicaDescription replica : cluster.replicas()) {
-      reported.computeIfAbsent(replica.topic(), name -> new TreeMap<>())
+      reported
+          .computeIfAbsent(replica.topic(), name -> new TreeMap<>())
           .computeIfAbsent(replica.partition(), number -> new ArrayList<>())
           .add(replica);
     }

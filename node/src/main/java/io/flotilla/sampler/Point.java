@@ -7,6 +7,6 @@ package io.flotilla.sampler;
  * @param published events published per second
  * @param consumed events per second that groups commit
  * @param lagMs the lag of the group that is furthest behind
- * @param unwell the number of partitions that lack a leader or a replica
+ * @param unhealthy the number of partitions that lack a leader or a replica
  */
-public record Point(long atMs, double published, double consumed, long lagMs, long unwell) {}
+public record Point(long atMs, double published, double consumed, long lagMs, long unhealthy) {}

@@ -34,7 +34,8 @@ public final class Similar {
 
   /** Whether the text is probably this name with a typo. */
   public static boolean isTypo(String written, String name) {
-    return Math.abs(written.length() - name.length()) <= TYPO_DISTANCE && distance(written, name) <= TYPO_DISTANCE;
+    return Math.abs(written.length() - name.length()) <= TYPO_DISTANCE
+        && distance(written, name) <= TYPO_DISTANCE;
   }
 
   /** The Levenshtein distance: the number of letters to insert, delete or replace. */

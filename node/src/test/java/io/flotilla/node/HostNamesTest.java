@@ -23,12 +23,15 @@ class HostNamesTest {
         cluster: {nodes: ["1@%s:1:2", "2@%s:3:4", "3@%s:5:6"]}
         """
             .formatted(first, second, second));
-    return new HostNames(ConfigLoader.load(file, Map.of("FLOTILLA_SECURITY_MODE", "none"))).reachabilityWarning();
+    return new HostNames(ConfigLoader.load(file, Map.of("FLOTILLA_SECURITY_MODE", "none")))
+        .reachabilityWarning();
   }
 
   @Test
   void aNameThatIsLoopbackHereIsDoubtedWhenOthersAreElsewhere() throws IOException {
-    assertThat(reachabilityWarning("localhost", "192.0.2.7")).contains("localhost").contains("cannot reach");
+    assertThat(reachabilityWarning("localhost", "192.0.2.7"))
+        .contains("localhost")
+        .contains("cannot reach");
     assertThat(reachabilityWarning("localhost", "127.0.0.1")).isEmpty();
     assertThat(reachabilityWarning("192.0.2.1", "192.0.2.7")).isEmpty();
   }

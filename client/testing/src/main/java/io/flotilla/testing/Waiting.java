@@ -13,7 +13,7 @@ final class Waiting {
   private Waiting() {}
 
   /**
-   * Polls until {@code look} returns a value, and returns that value. Fails after the timeout.
+   * Polls until {@code probe} returns a value, and returns that value. Fails after the timeout.
    *
    * @param probe returns null while the condition is not met
    * @param found describes the actual state, for the {@link AssertionError}

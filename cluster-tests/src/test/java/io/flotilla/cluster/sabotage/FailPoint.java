@@ -43,7 +43,8 @@ public enum FailPoint {
   /** It has answered. */
   AFTER_ACK("io.flotilla.node.partition.Partition", "complete", When.EXIT),
   /** A follower is about to confirm entries to its leader. */
-  BEFORE_CONFIRM("io.flotilla.node.raft.ratis.FlushedReplyInterceptor", "limitToFlushed", When.ENTER),
+  BEFORE_CONFIRM(
+      "io.flotilla.node.raft.ratis.FlushedReplyInterceptor", "limitToFlushed", When.ENTER),
   /** It is about to send that, having looked at its log. */
   AFTER_CONFIRM("io.flotilla.node.raft.ratis.FlushedReplyInterceptor", "limitToFlushed", When.EXIT),
   /** A node is about to open a replica that is to move to it. */

@@ -145,8 +145,7 @@ public final class LoginCommand extends Action {
       throw CliException.usage(
           "cannot log in to " + server,
           ca == null
-              ? "the cluster's CA is not confirmed; the server shows "
-                  + fingerprint
+              ? "the cluster's CA is not confirmed; the server shows " + fingerprint
               : "its CA is " + fingerprint + ", not " + ca,
           ca == null
               ? "confirm this fingerprint with an administrator, and add --ca " + fingerprint

@@ -100,8 +100,7 @@ final class UserAlterCommand extends ClusterAction {
     boolean limits = !quota.equals(Quota.NONE);
     boolean roles = !add.isEmpty() || !remove.isEmpty();
     if (!limits && !roles) {
-      throw cannot(
-          "no change was given", "flotilla user alter '" + who + "' --publish-rate 10MB");
+      throw cannot("no change was given", "flotilla user alter '" + who + "' --publish-rate 10MB");
     }
     if (limits) {
       client.access().changeQuota(who, quota);

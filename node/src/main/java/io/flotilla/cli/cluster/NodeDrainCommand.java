@@ -91,10 +91,7 @@ final class NodeDrainCommand extends ClusterAction {
     }
     if (left.isDone()) {
       return List.of(
-          who
-              + (one ? " holds" : " hold")
-              + " nothing"
-              + (dryRun ? "" : ", and can be removed"));
+          who + (one ? " holds" : " hold") + " nothing" + (dryRun ? "" : ", and can be removed"));
     }
     List<String> lines = new ArrayList<>();
     lines.add(

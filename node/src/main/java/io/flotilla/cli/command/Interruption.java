@@ -6,8 +6,9 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Handles Ctrl-C and SIGTERM for a command that has to clean up. The command's thread polls {@link
- * #isSignalled}, cleans up, and calls {@link #close}. A shutdown hook waits for that with a timeout, since
- * the thread may be blocked on a pipe. The exit code is 130 after Ctrl-C and 143 after SIGTERM.
+ * #isSignalled}, cleans up, and calls {@link #close}. A shutdown hook waits for that with a
+ * timeout, since the thread may be blocked on a pipe. The exit code is 130 after Ctrl-C and 143
+ * after SIGTERM.
  */
 public final class Interruption implements AutoCloseable {
 

@@ -16,7 +16,7 @@ record GroupCase(
     @Doc("Its status, in one sentence.") String message,
     @Doc("The nodes that were queried.") String where,
     @Doc("What is wrong, the worst first; empty when nothing is.") List<Reason> reasons,
-    @Doc("Time between the two samples; 0: one was enough.") long lookedMs,
+    @Doc("Time between the two samples; 0: one was enough.") long observedMs,
     @Doc("The group's last change; null if none is recorded.") @Nullable String lastChange,
     @Doc("When that change happened.") @Nullable Instant lastChangeTime,
     @Doc("Its partitions, the worst first.") List<PartitionRow> partitions) {
@@ -27,7 +27,7 @@ record GroupCase(
       @Doc("The topic.") String topic,
       @Doc("The partition.") int partition,
       @Doc(
-              "untold, no_members, no_owner, owner_lost, not_committing, falling_behind,"
+              "unknown, no_members, no_owner, owner_lost, not_committing, falling_behind,"
                   + " events_deleted, catching_up, never_committed, keeping_up or caught_up.")
           String standing,
       @Doc("The id of the member that owns it; null: none.") @Nullable String member,

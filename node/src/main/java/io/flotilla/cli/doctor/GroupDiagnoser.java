@@ -98,7 +98,7 @@ final class GroupDiagnoser {
       return headline;
     }
     Duration longest = catchUp.stream().max(Comparator.naturalOrder()).orElseThrow();
-    return headline + ", catching up, clear in about " + GroupText.span(longest);
+    return headline + ", catching up, up to date in about " + GroupText.span(longest);
   }
 
   private static boolean neverCommits(PartitionLag lag) {
@@ -134,7 +134,7 @@ final class GroupDiagnoser {
             + " for "
             + GroupText.span(worst.lag());
     return switch (status) {
-      case UNTOLD -> "its leader did not report its offsets: " + worst.now().problem();
+      case UNKNOWN -> "its leader did not report its offsets: " + worst.now().problem();
       case NO_MEMBERS -> "the group has no members; " + waiting;
       case OWNER_LOST ->
           owner(worst) + " has lost its connection; " + waiting + " until its session expires";
@@ -192,7 +192,7 @@ final class GroupDiagnoser {
   private String hint(PartitionLag lag) {
     String topic = lag.now().partition().topic();
     return switch (lag.status()) {
-      case UNTOLD -> "flotilla explain partition " + lag.name();
+      case UNKNOWN -> "flotilla explain partition " + lag.name();
       case NO_MEMBERS ->
           "start a member, such as: flotilla subscribe "
               + topic

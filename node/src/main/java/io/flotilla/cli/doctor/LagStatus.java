@@ -6,7 +6,7 @@ import java.util.Locale;
  * The status of a consumer group's lag in one partition. The values are ordered from worst to best.
  */
 enum LagStatus {
-  UNTOLD("GroupUntold"),
+  UNKNOWN("GroupLagUnknown"),
   NO_MEMBERS("GroupWithoutMembers"),
   OWNER_LOST("OwnerLost"),
   NOT_COMMITTING("OwnerNotCommitting"),

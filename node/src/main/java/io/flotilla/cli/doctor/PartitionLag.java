@@ -48,7 +48,7 @@ record PartitionLag(
             .orElse(null);
     Progress progress = now.progress();
     if (progress == null) {
-      return new PartitionLag(LagStatus.UNTOLD, now, owner, null, null);
+      return new PartitionLag(LagStatus.UNKNOWN, now, owner, null, null);
     }
     Double growth = growth(progress, before == null ? null : before.progress(), apart);
     Duration catchUp = catchUp(progress, growth);

@@ -1,30 +1,11 @@
 package io.flotilla.cli.error;
 
-import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import io.flotilla.proto.types.v1.ErrorReason;
-import io.flotilla.proto.types.v1.ErrorSpec;
-import io.flotilla.proto.types.v1.Options;
 
-/**
- * Looks up an error reason in the protocol's error catalogue, and maps it to an exit code.
- * Stateless.
- */
+/** Maps an error reason to its documentation and its exit code. Stateless. */
 public final class Catalogue {
 
-  private static final String PREFIX = "ERROR_REASON_";
-
   private Catalogue() {}
-
-  /** The reason as users see it, such as {@code TOPIC_NOT_FOUND}. */
-  public static String name(ErrorReason reason) {
-    return reason.name().substring(PREFIX.length());
-  }
-
-  /** The reason's cause and fix. */
-  public static ErrorSpec spec(ErrorReason reason) {
-    EnumValueDescriptor value = reason.getValueDescriptor();
-    return value.getOptions().getExtension(Options.error);
-  }
 
   /** The link to the reason's documentation. */
   public static String docs(ErrorReason reason) {

@@ -6,6 +6,7 @@ import io.flotilla.client.ServerAttempt;
 import io.flotilla.client.ServerAttempt.Reached;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.ErrorSpec;
+import io.flotilla.retry.ErrorCatalogue;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -55,10 +56,10 @@ public final class Failures {
     String where = where(servers, waited, failure);
     String message = asked.what() + ": " + failure.getMessage();
     if (reason != null && reason != ErrorReason.ERROR_REASON_UNSPECIFIED) {
-      ErrorSpec spec = Catalogue.spec(reason);
+      ErrorSpec spec = ErrorCatalogue.spec(reason);
       return new CliException(
           new ErrorReport(
-              Catalogue.name(reason),
+              ErrorCatalogue.nameOf(reason),
               Catalogue.exitCode(reason).number(),
               message,
               where,

@@ -78,7 +78,7 @@ public final class GroupText {
         known.stream().map(GroupText::progress).filter(each -> each.lagEvents() > 0).toList();
     return waiting.stream().anyMatch(each -> each.catchUp() == null)
         ? ""
-        : ", catching up, clear in about " + span(longest(waiting));
+        : ", catching up, up to date in about " + span(longest(waiting));
   }
 
   private static Duration longest(List<Progress> waiting) {

@@ -1,11 +1,11 @@
 package io.flotilla.cli.topic;
 
-import io.flotilla.cli.error.Catalogue;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.TopicResult;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.retry.ErrorCatalogue;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +50,6 @@ record TopicRefusals(List<TopicResult> results) {
       return null;
     }
     ErrorReason reason = refusal.reason();
-    return reason == null ? refusal.code() : Catalogue.name(reason);
+    return reason == null ? refusal.code() : ErrorCatalogue.nameOf(reason);
   }
 }

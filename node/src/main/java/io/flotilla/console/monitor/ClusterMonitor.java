@@ -251,7 +251,7 @@ public final class ClusterMonitor implements AutoCloseable {
     if (before != null) {
       changes.compare(before, now);
     }
-    long unwell =
+    long unhealthy =
         now.topics().values().stream()
             .flatMap(topic -> topic.partitions().stream())
             .filter(each -> each.leader() == null || !each.missing().isEmpty())
@@ -263,7 +263,7 @@ public final class ClusterMonitor implements AutoCloseable {
             now.perSecond(),
             samples.stream().mapToDouble(GroupSample::consumed).sum(),
             samples.stream().mapToLong(GroupSample::lagMs).max().orElse(0),
-            unwell));
+            unhealthy));
   }
 
   /** The last hour, oldest first. */

@@ -17,7 +17,7 @@ record GroupRow(
     @Nullable Long lagMs,
     @Nullable Double consumed,
     @Nullable Boolean fallingBehind,
-    @Nullable Long lookedMs) {
+    @Nullable Long observedMs) {
 
   /** Highest lag first; groups with unknown lag last. */
   static final Comparator<GroupRow> WORST =

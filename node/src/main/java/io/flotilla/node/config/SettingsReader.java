@@ -230,7 +230,10 @@ final class SettingsReader {
                 .formatted(key, Similar.nearest(key, known), file.origin(key)));
       }
     }
-    environment.keySet().stream().map(this::unknownVariableError).flatMap(Optional::stream).forEach(all::add);
+    environment.keySet().stream()
+        .map(this::unknownVariableError)
+        .flatMap(Optional::stream)
+        .forEach(all::add);
     return all;
   }
 

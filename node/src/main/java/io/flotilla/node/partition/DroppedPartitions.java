@@ -97,6 +97,7 @@ final class DroppedPartitions {
         .map(PartitionId::topicId)
         .distinct()
         .forEach(topicId -> LogReader.reclaimTopic(topicId, store));
-    LOG.info("partitions removed with their Raft group partitions={} raftGroup={}", partitions, group);
+    LOG.info(
+        "partitions removed with their Raft group partitions={} raftGroup={}", partitions, group);
   }
 }

@@ -70,7 +70,7 @@ final class Quarantine {
           RetryLoop.until(
                   rebuilds::closed,
                   PAUSE,
-                  fault -> LOG.debug("a replica stays in quarantine group={}", group, fault))
+                  fault -> LOG.debug("a replica stays in quarantine raftGroup={}", group, fault))
               .run(() -> attempt(group))
               .whenComplete((done, fault) -> end(group, replicas.apply(group)));
     }

@@ -77,7 +77,8 @@ public final class LeaderReports implements AutoCloseable {
         continue;
       }
       RaftGroupStatus status = replica.status();
-      boolean reported = known.leaderNode() == router.nodeId() && known.leaderTerm() == status.term();
+      boolean reported =
+          known.leaderNode() == router.nodeId() && known.leaderTerm() == status.term();
       int recoveries = raft.recoveries(group);
       if (status.ready() && !reported && recoveries == known.recoveries()) {
         leaders.addLeaders(

@@ -126,7 +126,7 @@ public final class Readiness implements AutoCloseable {
     } else {
       obstacle =
           ("starting: %d of %d Raft groups are ready here; %d are being rebuilt or waiting to join,"
-               + " %d are catching up")
+                  + " %d are catching up")
               .formatted(all - missing.size(), all, outside, Math.max(0, missing.size() - outside));
     }
   }

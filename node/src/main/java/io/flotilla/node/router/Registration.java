@@ -47,8 +47,8 @@ public final class Registration implements AutoCloseable {
 
   /** Returns when this node appears in the metadata, or is closed. */
   public void await() throws InterruptedException {
-    Runnable forget = router.onImage(this::look);
-    look();
+    Runnable forget = router.onImage(this::check);
+    check();
     if (known.getCount() > 0) {
       register();
     }
@@ -58,7 +58,7 @@ public final class Registration implements AutoCloseable {
     compare();
   }
 
-  private void look() {
+  private void check() {
     if (isKnown()) {
       known.countDown();
     }

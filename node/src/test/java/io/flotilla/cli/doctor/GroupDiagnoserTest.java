@@ -154,12 +154,12 @@ final class GroupDiagnoserTest {
     GroupCase bySlope = diagnose(first, second);
     assertThat(bySlope.result()).isEqualTo("ok");
     assertThat(bySlope.message())
-        .isEqualTo("billing is 61 s behind (800 events), catching up, clear in about 16 s");
+        .isEqualTo("billing is 61 s behind (800 events), catching up, up to date in about 16 s");
     GroupDescription told =
         group(List.of(OWNER), at(progress(0, 910, 800, 61, Duration.ofMinutes(2)), "m1", 1));
     GroupCase byRates = diagnose(second, told);
     assertThat(byRates.result()).as("between two commits nothing moves").isEqualTo("ok");
-    assertThat(byRates.message()).endsWith("catching up, clear in about 2 min");
+    assertThat(byRates.message()).endsWith("catching up, up to date in about 2 min");
     assertThat(byRates.partitions().get(0).catchUpMs()).isEqualTo(120_000);
   }
 
@@ -182,9 +182,9 @@ final class GroupDiagnoserTest {
 
   @Test
   void aSilentLeaderAndDeletedEventsAreTold() {
-    Reason untold = only(diagnose(null, group(List.of(OWNER), at(null, "m1", 1))));
-    assertThat(untold.because()).contains("no leader");
-    assertThat(untold.hint()).isEqualTo("flotilla explain partition orders-4");
+    Reason unknown = only(diagnose(null, group(List.of(OWNER), at(null, "m1", 1))));
+    assertThat(unknown.because()).contains("no leader");
+    assertThat(unknown.hint()).isEqualTo("flotilla explain partition orders-4");
     GroupDescription trimmed = group(List.of(OWNER), at(progress(50, 90, 40, 20, null), "m1", 20));
     Reason deleted = only(diagnose(trimmed, trimmed));
     assertThat(deleted.because()).contains("10 was the next offset, 50 is the first retained one");

@@ -149,7 +149,8 @@ final class PartitionDiagnoserTest {
 
     replicas.set(0, replica(1, Role.LEADER, 0));
     assertThat(diagnose().writable()).as("it does not know yet").isFalse();
-    assertThat(diagnose().message()).contains("cannot be written to", "1 of its 3 replicas answers");
+    assertThat(diagnose().message())
+        .contains("cannot be written to", "1 of its 3 replicas answers");
   }
 
   @Test

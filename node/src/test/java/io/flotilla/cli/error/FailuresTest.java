@@ -12,6 +12,7 @@ import io.flotilla.client.FlotillaClientException.Kind;
 import io.flotilla.client.ServerAttempt;
 import io.flotilla.client.ServerAttempt.Reached;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.retry.ErrorCatalogue;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +40,8 @@ final class FailuresTest {
     ErrorReport report = report(failure(Kind.REFUSED, reason, List.of()));
     List<String> lines = report.lines(Format.TABLE);
     assertThat(lines).hasSize(4);
-    assertThat(lines.get(0)).isEqualTo("error: cannot look: no (" + Catalogue.name(reason) + ")");
+    assertThat(lines.get(0))
+        .isEqualTo("error: cannot look: no (" + ErrorCatalogue.nameOf(reason) + ")");
     assertThat(lines.get(1)).isEqualTo("  asked   a:1 (connected, gRPC ok) for 1.5 s");
     assertThat(lines.get(2)).startsWith("  because ").hasSizeGreaterThan(20);
     assertThat(lines.get(3)).startsWith("  do      ").hasSizeGreaterThan(20);
@@ -48,7 +50,7 @@ final class FailuresTest {
     assertThat(json.fieldNames())
         .toIterable()
         .containsExactly("reason", "code", "message", "where", "because", "hint", "docs");
-    assertThat(json.get("reason").asText()).isEqualTo(Catalogue.name(reason));
+    assertThat(json.get("reason").asText()).isEqualTo(ErrorCatalogue.nameOf(reason));
     assertThat(json.get("code").asInt()).isEqualTo(Catalogue.exitCode(reason).number());
   }
 
@@ -71,7 +73,8 @@ final class FailuresTest {
     ErrorReport report = report(failure(Kind.UNREACHABLE, null, List.of(attempt)));
     assertThat(report.code()).isEqualTo(ExitCode.UNREACHABLE.number());
     assertThat(report.reason()).isEqualTo("UNREACHABLE");
-    assertThat(report.where()).isEqualTo("b:2 (" + Failures.connectionSteps(reached) + ") for 1.5 s");
+    assertThat(report.where())
+        .isEqualTo("b:2 (" + Failures.connectionSteps(reached) + ") for 1.5 s");
     assertThat(report.because()).isEqualTo("it broke");
     assertThat(report.hint()).isNotEmpty();
   }

@@ -69,7 +69,7 @@ final class GroupTextTest {
     assertThat(headline(1, partition(0, DONE))).isEqualTo("billing has caught up");
     Progress better = progress(3_180, 42, 10, Duration.ofSeconds(118), false);
     assertThat(headline(1, partition(0, DONE), partition(4, better)))
-        .isEqualTo("billing is 42 s behind (3,180 events), catching up, clear in about 2 min");
+        .isEqualTo("billing is 42 s behind (3,180 events), catching up, up to date in about 2 min");
     Progress worse = progress(900, 360, 410, null, true);
     assertThat(headline(1, partition(1, better), partition(4, worse)))
         .isEqualTo(

@@ -81,7 +81,7 @@ final class ConsumerGroup {
     }
     Member instance = before == null ? holder(join.getInstanceId()) : null;
     if (before == null && instance == null && members.size() >= GroupLimits.MEMBERS_MAX) {
-      throw limit(members.size() + " members; the limit is " + GroupLimits.MEMBERS_MAX);
+      throw limit((members.size() + 1) + " members; the limit is " + GroupLimits.MEMBERS_MAX);
     }
     addTopics(join);
     Member member = Member.of(row(join, before, timeMs));

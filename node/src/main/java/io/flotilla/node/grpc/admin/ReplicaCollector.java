@@ -53,7 +53,8 @@ final class ReplicaCollector {
             done -> {
               Map<Integer, Response> reported = new HashMap<>();
               asked.forEach(
-                  (node, answer) -> answer.join().ifPresent(response -> reported.put(node, response)));
+                  (node, answer) ->
+                      answer.join().ifPresent(response -> reported.put(node, response)));
               return reported;
             });
   }

@@ -93,7 +93,9 @@ final class Replicas {
           .build();
     }
     long end = leader == null ? reported.getHighWatermark() : leader.getHighWatermark();
-    return reported.toBuilder().setLagEvents(Math.max(0, end - reported.getHighWatermark())).build();
+    return reported.toBuilder()
+        .setLagEvents(Math.max(0, end - reported.getHighWatermark()))
+        .build();
   }
 
   private static ReplicaRole role(ReplicaState state) {

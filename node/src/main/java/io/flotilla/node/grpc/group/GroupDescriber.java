@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 final class GroupDescriber {
 
   /** The longest time that partitions without a leader can delay a description. */
-  private static final Duration GLANCE_MAX = Duration.ofSeconds(3);
+  private static final Duration READ_MAX = Duration.ofSeconds(3);
 
   /** The entries of a group's history that name a topic begin like this. */
   private static final Pattern TOPIC_CHANGE = Pattern.compile("topic (\\S+) ");
@@ -96,7 +96,7 @@ final class GroupDescriber {
                 }
               }
               return committedOffsets
-                  .glance(group, state.getBornGeneration(), all, scope.asking(GLANCE_MAX))
+                  .readApplied(group, state.getBornGeneration(), all, scope.asking(READ_MAX))
                   .thenApply(known -> describe(snapshot, state, known))
                   .thenApply(description -> visible(description, scope.caller()));
             });
@@ -106,7 +106,8 @@ final class GroupDescriber {
   private static ConsumerGroup visible(ConsumerGroup group, Caller caller) {
     Predicate<String> seen =
         topic -> caller.may(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, topic);
-    ConsumerGroup.Builder description = group.toBuilder().clearPartitions().clearMembers().clearChanges();
+    ConsumerGroup.Builder description =
+        group.toBuilder().clearPartitions().clearMembers().clearChanges();
     for (GroupChange change : group.getChangesList()) {
       Matcher topic = TOPIC_CHANGE.matcher(change.getWhat());
       if (!topic.lookingAt() || seen.test(topic.group(1))) {

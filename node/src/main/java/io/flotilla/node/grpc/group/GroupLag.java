@@ -49,7 +49,8 @@ final class GroupLag {
 
   private static void lag(
       GroupPartition.Builder result, OffsetState committed, OffsetSnapshot snapshot) {
-    result.setCommittedOffset(committed.getOffset())
+    result
+        .setCommittedOffset(committed.getOffset())
         .setCommittedUnixMs(committed.getCommittedUnixMs());
     if (result.getUnread()) {
       return;
@@ -63,7 +64,8 @@ final class GroupLag {
     result.setLagEvents(lag);
     long oldest = snapshot.getOldestUnprocessedUnixMs();
     if (lag > 0 && oldest > 0) {
-      result.setOldestUnprocessedUnixMs(oldest)
+      result
+          .setOldestUnprocessedUnixMs(oldest)
           .setLagMs(Math.max(0, snapshot.getNowUnixMs() - oldest));
     }
     if (committed.hasMark()) {

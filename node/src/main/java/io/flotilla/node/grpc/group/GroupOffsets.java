@@ -132,7 +132,7 @@ public final class GroupOffsets {
   }
 
   /** Like {@link #read}, but returns the leaders' applied state without a majority check. */
-  CompletableFuture<Map<PartitionId, OffsetSnapshot>> glance(
+  CompletableFuture<Map<PartitionId, OffsetSnapshot>> readApplied(
       String group, long bornGeneration, Collection<PartitionId> ids, CallScope scope) {
     return read(group, bornGeneration, ids, false, scope);
   }

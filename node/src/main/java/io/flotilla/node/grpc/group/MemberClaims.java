@@ -20,7 +20,8 @@ final class MemberClaims {
   /**
    * The result of a claim.
    *
-   * @param assignment the assignment to send to the member; null if the partition must be claimed again
+   * @param assignment the assignment to send to the member; null if the partition must be claimed
+   *     again
    */
   record Claimed(HeldPartition partition, @Nullable AssignedPartition assignment) {}
 

@@ -15,7 +15,9 @@ import java.util.List;
  * @param unrepairable replicas that are or may be damaged, and for which no correct copy is known
  */
 record Findings(
-    List<Integer> right, List<ReplicaVerification> repairable, List<ReplicaVerification> unrepairable) {
+    List<Integer> right,
+    List<ReplicaVerification> repairable,
+    List<ReplicaVerification> unrepairable) {
 
   /**
    * @param self this node; its replica is the preferred source, since a leader has applied the most

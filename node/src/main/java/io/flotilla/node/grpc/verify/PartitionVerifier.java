@@ -27,10 +27,10 @@ final class PartitionVerifier {
 
   private static final int PIECE_BYTES = 4 << 20;
   private static final int NARROWING = 8;
-  private static final int SETTLING_LOOKS = 100;
+  private static final int SETTLING_ATTEMPTS = 100;
 
   /** The limit on rereads of a range while replicas are at different stages of compaction. */
-  private static final int COMPACTION_LOOKS = 1_000;
+  private static final int COMPACTION_ATTEMPTS = 1_000;
 
   /** Receives progress reports; may throw an exception to cancel the verification. */
   @FunctionalInterface
@@ -47,7 +47,7 @@ final class PartitionVerifier {
   private final List<VerifiedReplica> replicas = new ArrayList<>();
   private long at;
   private int pieceBytes = PIECE_BYTES;
-  private int compactionLooks;
+  private int compactionAttempts;
 
   /**
    * @param settling how long replicas may take to catch up with the most advanced one
@@ -58,7 +58,7 @@ final class PartitionVerifier {
       ReplicaSource source,
       Progress progress,
       Duration settling) {
-    this.pauseNanos = settling.toNanos() / SETTLING_LOOKS;
+    this.pauseNanos = settling.toNanos() / SETTLING_ATTEMPTS;
     this.partition = partition;
     this.source = source;
     this.progress = progress;
@@ -101,7 +101,7 @@ final class PartitionVerifier {
   private long settle() {
     askNumbers();
     long wanted = comparing().stream().mapToLong(VerifiedReplica::highWatermark).max().orElse(0);
-    for (int look = 1; look < SETTLING_LOOKS; look++) {
+    for (int attempt = 1; attempt < SETTLING_ATTEMPTS; attempt++) {
       if (comparing().stream().allMatch(replica -> replica.highWatermark() >= wanted)) {
         break;
       }
@@ -173,7 +173,7 @@ final class PartitionVerifier {
     if (answers.size() < comparing().size()) {
       skipTrimmed();
     } else if (isBeingCompacted(answers.values())) {
-      if (compactionLooks++ < COMPACTION_LOOKS) {
+      if (compactionAttempts++ < COMPACTION_ATTEMPTS) {
         LockSupport.parkNanos(pauseNanos);
       } else {
         leaveBehind(answers);
@@ -184,7 +184,7 @@ final class PartitionVerifier {
     } else if (measure.getBatches() > 1) {
       pieceBytes /= NARROWING;
     } else {
-      judge(answers);
+      findDiffering(answers);
     }
   }
 
@@ -231,7 +231,7 @@ final class PartitionVerifier {
   }
 
   /** Decides which replicas are wrong when a single batch differs. */
-  private void judge(Map<VerifiedReplica, DigestReplicaResponse> answers) {
+  private void findDiffering(Map<VerifiedReplica, DigestReplicaResponse> answers) {
     Map<Content, Map<VerifiedReplica, DigestReplicaResponse>> groups = new LinkedHashMap<>();
     answers.forEach(
         (replica, piece) -> {
@@ -267,7 +267,7 @@ final class PartitionVerifier {
    */
   private void compareHistories(long from) {
     askNumbers();
-    for (int look = 1; look < SETTLING_LOOKS && endsDiffer(); look++) {
+    for (int attempt = 1; attempt < SETTLING_ATTEMPTS && endsDiffer(); attempt++) {
       LockSupport.parkNanos(pauseNanos / 10);
       askNumbers();
     }

@@ -44,7 +44,8 @@ public final class ReplicaDigests {
   }
 
   /** Queries the nodes in parallel, and waits for their responses until the deadline. */
-  Map<Integer, Response> ask(Collection<Integer> nodes, DigestReplicaRequest request, CallScope scope) {
+  Map<Integer, Response> ask(
+      Collection<Integer> nodes, DigestReplicaRequest request, CallScope scope) {
     Map<Integer, CompletableFuture<DigestReplicaResponse>> asked = new HashMap<>();
     // Remote nodes first, since the local replica may be read on this thread.
     nodes.stream()

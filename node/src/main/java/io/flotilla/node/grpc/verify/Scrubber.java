@@ -159,7 +159,11 @@ public final class Scrubber implements AutoCloseable {
       }
       List<ReplicaVerification> replicas =
           new PartitionVerifier(
-                  partition, group.nodeIds(), source, (from, at, end) -> requireRunning(), SETTLING_MAX)
+                  partition,
+                  group.nodeIds(),
+                  source,
+                  (from, at, end) -> requireRunning(),
+                  SETTLING_MAX)
               .run();
       Findings found = Findings.of(replicas, router.nodeId());
       LOG.debug("replicas scrubbed partition={} found={}", partition, found);
@@ -186,7 +190,8 @@ public final class Scrubber implements AutoCloseable {
   }
 
   /** Queries the nodes, and then waits as long as the rate limit requires. */
-  private Map<Integer, Response> askThrottled(Collection<Integer> nodes, DigestReplicaRequest request) {
+  private Map<Integer, Response> askThrottled(
+      Collection<Integer> nodes, DigestReplicaRequest request) {
     Map<Integer, Response> responses = ask(nodes, request);
     long bytes = 0;
     for (Response one : responses.values()) {

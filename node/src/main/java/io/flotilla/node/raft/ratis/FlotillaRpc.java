@@ -87,8 +87,8 @@ public final class FlotillaRpc implements RpcType {
    *
    * <p>When an appender ends, its streams are cancelled; see {@link AppendStreams}.
    *
-   * <p>A follower that has acknowledged all entries gets the commit index {@value #COMMIT_DELAY_MS} ms
-   * later, unless an entry has carried it by then. In the metadata group it gets it immediately.
+   * <p>A follower that has acknowledged all entries gets the commit index {@value #COMMIT_DELAY_MS}
+   * ms later, unless an entry has carried it by then. In the metadata group it gets it immediately.
    * Ratis wakes the appender for this, but then sends only entries and heartbeats that are due. So
    * a reader on a follower of a quiet partition waited for half an election timeout.
    *

@@ -37,7 +37,9 @@ final class FlushedReplyInterceptor implements ServerInterceptor {
           @SuppressWarnings("unchecked") // The same message with other values.
           public void sendMessage(A message) {
             super.sendMessage(
-                message instanceof AppendEntriesReplyProto reply ? (A) limitToFlushed(reply) : message);
+                message instanceof AppendEntriesReplyProto reply
+                    ? (A) limitToFlushed(reply)
+                    : message);
           }
         },
         headers);

@@ -88,7 +88,9 @@ class LogPropertiesTest {
       entries.add(
           switch (random.nextInt(10)) {
             case 0 -> Machine.command(timeMs, randomTrim(random, i), randomTrim(random, i));
-            case 1, 2 -> Machine.command(timeMs, randomOffsetCommand(random, i), randomOffsetCommand(random, i));
+            case 1, 2 ->
+                Machine.command(
+                    timeMs, randomOffsetCommand(random, i), randomOffsetCommand(random, i));
             default -> randomEntry(random, next, timeMs);
           });
     }

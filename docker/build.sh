@@ -41,6 +41,9 @@ main() {
   [[ $# -eq 0 ]] || tag=$1
   docker info >/dev/null 2>&1 ||
     fail "cannot build the image" "no Docker daemon is reachable" "start Docker, or allow this user to use it"
+  # The image gets the classes of javac, which the tests run. The flotilla script would use another compiler.
+  echo "building Flotilla with Maven ..." >&2
+  mvn -q -B -Dmaven.test.skip '-P!strict' -pl proto,client,node package >&2
   ./flotilla version >/dev/null
   echo "removing other platforms' native libraries from the jars ..." >&2
   stage "$STAGE"

@@ -26,9 +26,13 @@ public final class Audit {
   private static final Duration TOGETHER = Duration.ofSeconds(10);
   private static final int LINES_MAX = 1_000;
 
+  /** The most characters of a request in one line. */
+  static final int PART_CHARS_MAX = 1_000;
+
   /** Written in place of further lines once too many distinct lines are tracked. */
   private static final Map<String, Object> OTHERS = Map.of("event", "others");
 
+  private final AtomicLong longRequests = new AtomicLong();
   private final JsonMapper json = new JsonMapper();
   private final Map<Map<String, Object>, AtomicLong> recent = new ConcurrentHashMap<>();
 
@@ -45,19 +49,29 @@ public final class Audit {
   }
 
   /**
-   * Records a change, or an attempted change.
+   * Records a change, or an attempted change. A long request is split into numbered lines, which
+   * share an id.
    *
    * @param what the request, without secrets
    * @param result {@code OK}, or the reason for the failure
    */
   void changed(String user, String address, String method, String what, String result) {
-    Map<String, Object> line = line("change", user, address, method);
-    line.put("request", what);
-    line.put("result", result);
-    if (recent.size() < LINES_MAX) {
-      write(line);
-    } else {
-      log(line); // Never suppressed, so a flood of rejections cannot hide a change.
+    int parts = Math.max(1, (what.length() + PART_CHARS_MAX - 1) / PART_CHARS_MAX);
+    long id = parts > 1 ? longRequests.incrementAndGet() : 0;
+    for (int part = 1; part <= parts; part++) {
+      Map<String, Object> line = line("change", user, address, method);
+      int end = Math.min(what.length(), part * PART_CHARS_MAX);
+      line.put("request", what.substring((part - 1) * PART_CHARS_MAX, end));
+      line.put("result", result);
+      if (parts > 1) {
+        line.put("part", part + "/" + parts);
+        line.put("id", id);
+      }
+      if (parts == 1 && recent.size() < LINES_MAX) {
+        write(line);
+      } else {
+        log(line); // Never suppressed, so a flood of rejections cannot hide a change.
+      }
     }
   }
 
@@ -68,7 +82,7 @@ public final class Audit {
 
   /** Records an action that a browser asks for. Its changes follow, with the node's address. */
   void consoleAction(String user, String address, String action) {
-    log(line("console-action", user, address, action));
+    write(recent.size() < LINES_MAX ? line("console-action", user, address, action) : OTHERS);
   }
 
   private static Map<String, Object> line(

@@ -1,6 +1,5 @@
 package io.flotilla.node.grpc.access;
 
-import com.google.common.base.Splitter;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
@@ -30,7 +29,6 @@ import org.jspecify.annotations.Nullable;
 final class AuditedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
   private static final String OK = "OK";
-  private static final int LINE_CHARS_MAX = 1_000;
 
   /** Enough for the largest valid request, which has 10,000 rules. */
   private static final int REQUEST_CHARS_MAX = 3_000_000;
@@ -83,23 +81,22 @@ final class AuditedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     if (cause instanceof FlotillaException refusal
         && refusal.reason() == ErrorReason.ERROR_REASON_INVALID_ARGUMENT
         && !texts.isEmpty()) {
-      log(texts.get(0), 1, String.valueOf(cause.getMessage()));
+      String first = texts.get(0);
+      log(
+          first.substring(0, Math.min(first.length(), Audit.PART_CHARS_MAX)),
+          String.valueOf(cause.getMessage()));
     } else {
       String failure = String.valueOf(cause == null ? status : cause.getMessage());
       for (int i = 0; i < texts.size(); i++) {
-        log(texts.get(i), Integer.MAX_VALUE, status.isOk() ? result(i) : failure);
+        log(texts.get(i), status.isOk() ? result(i) : failure);
       }
     }
     super.close(status, trailers);
   }
 
-  private void log(String request, int linesMax, String result) {
+  private void log(String request, String result) {
     String method = Objects.requireNonNull(getMethodDescriptor().getBareMethodName());
-    String address = CallGate.host(delegate());
-    Splitter.fixedLength(LINE_CHARS_MAX)
-        .splitToStream(request)
-        .limit(linesMax)
-        .forEach(line -> audit.changed(user, address, method, line, result));
+    audit.changed(user, CallGate.host(delegate()), method, request, result);
   }
 
   /** The result of one part of a call that succeeded. */

@@ -24,7 +24,7 @@ final class ConsumeAnswers {
   /** The error for a member whose responses pile up. */
   static FlotillaException notRead() {
     return new FlotillaException(
-        ErrorReason.ERROR_REASON_STREAM_LIMIT,
+        ErrorReason.ERROR_REASON_STREAM_ENDED,
         "too many responses are waiting for this member; read the stream, and join again");
   }
 

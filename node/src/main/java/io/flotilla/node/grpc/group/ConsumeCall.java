@@ -72,10 +72,16 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
     serial.execute(
         () -> {
           keepAlive(ConsumeResponse::getDefaultInstance);
-          setTimeout(() -> fail(FlotillaException.invalid("no request arrived; begin with join")));
+          setTimeout(this::demandJoin);
           requestNext();
         });
     return this;
+  }
+
+  private void demandJoin() {
+    if (join == null) {
+      throw FlotillaException.invalid("the first request must be join; none arrived in time");
+    }
   }
 
   private void setTimeout(Runnable task) {
@@ -139,7 +145,6 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
     if (join != null) {
       throw FlotillaException.invalid("join may come only once");
     }
-    timeout.cancel();
     JoinChecks.join(wanted);
     Caller caller = scope.caller();
     caller.demand(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, wanted.getGroup());

@@ -50,6 +50,15 @@ class AuditTest {
   }
 
   @Test
+  void longRequestsKeepThePartsThatTheyHaveInCommon() {
+    String rules = "x".repeat(1_500);
+    audit.changed("file:eve", "10.0.0.9", "AlterUser", "anna " + rules, "OK");
+    audit.changed("file:eve", "10.0.0.9", "AlterUser", "bert " + rules, "OK");
+
+    assertThat(lines.list).hasSize(4).last().asString().contains("\"part\":\"2/2\",\"id\":2");
+  }
+
+  @Test
   void aChangeIsNotHiddenBehindRefusals() {
     for (int i = 0; i < 5_000; i++) {
       refuse("no " + i);

@@ -24,7 +24,7 @@ class TidyTest {
 
   private static final int FILE_LINES_MAX = 400;
   private static final int LINE_CHARS_MAX = 100;
-  private static final int RAFT_CLASSES_MAX = 18;
+  private static final int RAFT_CLASSES_MAX = 19;
 
   /** What must not stand in a source file, and what to write instead. */
   private static final Map<Pattern, String> BANNED =

@@ -17,6 +17,7 @@ import io.flotilla.node.raft.group.RaftGroupUuids;
 import io.flotilla.node.raft.group.RaftListener;
 import io.flotilla.node.raft.group.RebuildSource;
 import io.flotilla.node.raft.ratis.ClosedRaftGroupInterceptor;
+import io.flotilla.node.raft.ratis.RaftThreads;
 import io.flotilla.node.raft.ratis.RaftTls;
 import io.flotilla.node.raft.ratis.RatisSettings;
 import io.flotilla.node.raft.ratis.ReplacedRatisClasses;

@@ -2,6 +2,7 @@ package io.flotilla.node.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.node.raft.ratis.RaftThreads;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Queue;

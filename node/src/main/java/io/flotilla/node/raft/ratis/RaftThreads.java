@@ -1,4 +1,4 @@
-package io.flotilla.node.raft;
+package io.flotilla.node.raft.ratis;
 
 import org.apache.ratis.util.OpenCloseState;
 import org.slf4j.Logger;
@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
  * acknowledgements may fail with an exception when its log is closed. That is harmless, and is only
  * logged at DEBUG. Java prints any other uncaught exception on standard error. Thread-safe.
  */
-final class RaftThreads extends ThreadGroup {
+public final class RaftThreads extends ThreadGroup {
 
   private static final Logger LOG = LoggerFactory.getLogger(RaftThreads.class);
 

@@ -31,7 +31,8 @@ import java.util.List;
  * @param publishBytesMax Maximum bytes of the batches in flight on all PublishStreams of this node,
  *     forwarded ones included. If there are too many streams for full windows, each window is
  *     halved as often as needed, down to 64 KiB. Default: 0, which means: a quarter of the heap, at
- *     most 256 MiB, at least 8 MiB. Raise it for many producers on a node with a large heap.
+ *     most 256 MiB, at least 8 MiB. The requests of open unary calls may take as much again. Raise
+ *     it for many producers on a node with a large heap.
  * @param streamSilenceMax Idle time after which the node sends an empty keepalive message on a
  *     stream, so that proxies do not close it. Default 8 s. Raise it to send fewer; it must stay
  *     below the idle timeout of every proxy (nginx: 60 s).

@@ -28,6 +28,7 @@ import io.flotilla.node.grpc.call.Deflate;
 import io.flotilla.node.grpc.call.FaultBarrier;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.Parsing;
+import io.flotilla.node.grpc.call.RequestMemory;
 import io.flotilla.node.grpc.group.CoordinatorService;
 import io.flotilla.node.grpc.group.GroupAdminService;
 import io.flotilla.node.grpc.group.GroupCalls;
@@ -156,6 +157,7 @@ public final class GrpcServer {
       var unused = router.onImage(() -> threads.execute(streams::checkCallers));
     }
     Quotas quotas = new Quotas(() -> router.image().access(), requests, Time.SYSTEM);
+    RequestMemory requestMemory = new RequestMemory(config.publishBytesMax());
     CallMeter meter = new CallMeter(requests);
     GroupCalls groupCalls = new GroupCalls(router, groups.routes(), threads);
     LocalOffsets local = new LocalOffsets(router, threads, Time.SYSTEM);
@@ -214,13 +216,8 @@ public final class GrpcServer {
       var guarded =
           Parsing.guarded(
               ServerInterceptors.interceptForward(
-                  service,
-                  meter,
-                  gate,
-                  socket.logins(),
-                  new FaultBarrier(),
-                  quotas,
-                  authorization));
+                  service, meter, gate, socket.logins(), new FaultBarrier(), quotas, authorization),
+              requestMemory);
       health.add(guarded.getServiceDescriptor().getName());
       builder.addService(guarded);
     }

@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
+import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.UnknownFieldSet.Field;
 import io.flotilla.client.AccessRule;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
@@ -16,9 +19,11 @@ import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.AlterTopicRequest;
 import io.flotilla.proto.v1.AlterUserRequest;
 import io.flotilla.proto.v1.ConsumeRequest;
+import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.proto.v1.DeleteGroupRequest;
 import io.flotilla.proto.v1.DescribeGroupRequest;
+import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.GroupAdminServiceGrpc;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
 import io.flotilla.proto.v1.OpenPublish;
@@ -38,11 +43,14 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -161,6 +169,36 @@ class HostileUserTest {
         .map(PublishStreamResponse::parseFrom)
         .filteredOn(PublishStreamResponse::hasWindow)
         .hasSizeBetween(1, 2);
+  }
+
+  @Test
+  void millionsOfEmptyEventsAreRejectedBeforeTheyAreParsed() {
+    RawCall call = new RawCall(ProducerServiceGrpc.getPublishMethod());
+    call.grpc.sendMessage(
+        new ByteArrayInputStream(HexFormat.of().parseHex("1a00".repeat(8_000_000))));
+    call.grpc.halfClose();
+    assertThat(call.end).succeedsWithin(SOON).asString().contains("too many events, headers");
+  }
+
+  @Test
+  void largeRequestsOfOpenCallsHaveACommonLimit() {
+    root.admin().createTopic(NewTopic.of("empty", 1));
+    var padding = Field.newBuilder().addLengthDelimited(ByteString.copyFrom(new byte[1_000_000]));
+    FetchRequest.Builder large = FetchRequest.newBuilder().setTopic("empty");
+    large.setUnknownFields(UnknownFieldSet.newBuilder().addField(99, padding.build()).build());
+    var reader = SecuredNodes.with(powerful, ConsumerServiceGrpc.newFutureStub(nodes.channel(1)));
+    List<Future<?>> waiting = new ArrayList<>();
+    for (int i = 0; i < 10; i++) { // The limit of 8 MiB admits nine.
+      waiting.add(reader.fetch(large.clone().setMaxWaitMs(30_000).build()));
+    }
+
+    await().atMost(SOON).until(() -> waiting.stream().anyMatch(Future::isDone));
+    assertThatThrownBy(waiting.stream().filter(Future::isDone).findFirst().orElseThrow()::get)
+        .hasMessageContaining("too many large requests");
+    assertThat(root.admin().listTopics("empty")).as("small requests are served").hasSize(1);
+
+    waiting.forEach(call -> call.cancel(true));
+    await().atMost(SOON).ignoreExceptions().until(() -> reader.fetch(large.build()).get() != null);
   }
 
   @Test

@@ -15,6 +15,9 @@ import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -50,22 +53,40 @@ final class AuditedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
   /** Keeps the request for the log. Rejects one that is too long to be logged in full. */
   void received(Message request) {
     List<String> texts = new ArrayList<>();
-    long chars = 0;
-    for (Message part : parts(withoutUnknownFields(request))) {
-      String text = TextFormat.printer().emittingSingleLine(true).printToString(part).strip();
-      chars += text.length();
-      // Tokens are hidden before lines are split, because a split token would not be recognised.
-      texts.add(UserTokens.hidden(text));
-    }
-    if (chars > REQUEST_CHARS_MAX) {
-      throw FlotillaException.invalid(
-          "the request is too long for the audit log: "
-              + chars
-              + " characters as text, at most "
-              + REQUEST_CHARS_MAX
-              + "; split it into several calls");
+    BoundedText text = new BoundedText();
+    try {
+      for (Message part : parts(withoutUnknownFields(request))) {
+        TextFormat.printer().emittingSingleLine(true).print(part, text);
+        // Tokens are hidden before lines are split, because a split token would not be recognised.
+        texts.add(UserTokens.hidden(text.take()));
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException("a request cannot be printed", e);
     }
     requests = texts;
+  }
+
+  /** Collects texts, and rejects the request as soon as they are too long together. */
+  private static final class BoundedText extends StringWriter {
+    private long chars;
+
+    @Override
+    public StringWriter append(CharSequence more) {
+      chars += more.length();
+      if (chars > REQUEST_CHARS_MAX) {
+        throw FlotillaException.invalid(
+            "the request is too long for the audit log, which takes "
+                + REQUEST_CHARS_MAX
+                + " characters; split it into several calls");
+      }
+      return super.append(more);
+    }
+
+    String take() {
+      String text = toString().strip();
+      getBuffer().setLength(0);
+      return text;
+    }
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.flotilla.node.grpc.call;
 
-import io.flotilla.node.model.FlotillaException;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -72,11 +71,11 @@ public final class FaultBarrier implements ServerInterceptor {
     @Override
     public void onMessage(@Nullable ReqT message) {
       if (message == null) {
-        Status refusal = Parsing.refusal();
-        if (refusal.getCode() == Status.Code.INVALID_ARGUMENT) {
-          call.fail(FlotillaException.invalid("the request is not a message of the protocol"));
+        RuntimeException refusal = Parsing.refusal();
+        if (refusal instanceof StatusRuntimeException grpc) {
+          call.close(grpc.getStatus(), new Metadata());
         } else {
-          call.close(refusal, new Metadata());
+          call.fail(refusal);
         }
       } else {
         guard(() -> super.onMessage(message));

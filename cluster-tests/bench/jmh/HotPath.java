@@ -12,8 +12,8 @@ import io.flotilla.node.store.WriteBatch;
 import io.flotilla.node.store.rocks.RocksSettings;
 import io.flotilla.node.store.rocks.RocksStore;
 import io.flotilla.proto.state.v1.AppendBatch;
-import io.flotilla.proto.state.v1.GroupCommand;
 import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.proto.state.v1.RaftGroupCommand;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.EventBatch;
@@ -76,8 +76,8 @@ public class HotPath {
       events.add(Event.newBuilder().setValue(value).build());
     }
     batch = BatchCodec.encode(events, compression);
-    GroupCommand.Builder command =
-        GroupCommand.newBuilder().setTimeUnixMs(System.currentTimeMillis());
+    RaftGroupCommand.Builder command =
+        RaftGroupCommand.newBuilder().setTimeUnixMs(System.currentTimeMillis());
     for (int i = 0; i < BATCHES_AN_ENTRY; i++) {
       command.addCommands(
           PartitionCommand.newBuilder()

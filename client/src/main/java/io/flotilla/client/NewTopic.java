@@ -13,7 +13,7 @@ import io.flotilla.client.internal.common.Arguments;
  * @param requestId repeating a request with the same id returns the first result; empty: the client
  *     chooses one, which covers its own retries
  * @param settings the topic's own settings; the others have the cluster's defaults
- * @param ownGroups no other topic shares its Raft groups, so busy topics do not slow it down
+ * @param ownRaftGroups no other topic shares its Raft groups, so busy topics do not slow it down
  */
 public record NewTopic(
     String name,
@@ -22,7 +22,7 @@ public record NewTopic(
     boolean validateOnly,
     String requestId,
     TopicSettings settings,
-    boolean ownGroups) {
+    boolean ownRaftGroups) {
 
   public NewTopic {
     Arguments.notNull("name", name);
@@ -36,23 +36,26 @@ public record NewTopic(
   }
 
   public NewTopic withReplicationFactor(int replicas) {
-    return new NewTopic(name, partitions, replicas, validateOnly, requestId, settings, ownGroups);
+    return new NewTopic(
+        name, partitions, replicas, validateOnly, requestId, settings, ownRaftGroups);
   }
 
   public NewTopic withValidateOnly(boolean only) {
-    return new NewTopic(name, partitions, replicationFactor, only, requestId, settings, ownGroups);
+    return new NewTopic(
+        name, partitions, replicationFactor, only, requestId, settings, ownRaftGroups);
   }
 
   public NewTopic withRequestId(String id) {
-    return new NewTopic(name, partitions, replicationFactor, validateOnly, id, settings, ownGroups);
+    return new NewTopic(
+        name, partitions, replicationFactor, validateOnly, id, settings, ownRaftGroups);
   }
 
   public NewTopic withSettings(TopicSettings own) {
     return new NewTopic(
-        name, partitions, replicationFactor, validateOnly, requestId, own, ownGroups);
+        name, partitions, replicationFactor, validateOnly, requestId, own, ownRaftGroups);
   }
 
-  public NewTopic withOwnGroups(boolean own) {
+  public NewTopic withOwnRaftGroups(boolean own) {
     return new NewTopic(
         name, partitions, replicationFactor, validateOnly, requestId, settings, own);
   }

@@ -46,8 +46,8 @@ public record NodeDescription(
    * A node's clock offset and resource usage.
    *
    * @param clockAhead by how much its clock is ahead of that of the node that answered
-   * @param groups Raft groups that it holds
-   * @param groupsMax Raft groups that it may hold
+   * @param raftGroups Raft groups that it holds
+   * @param raftGroupsMax Raft groups that it may hold
    * @param replicasMax replicas that it may hold
    * @param openFiles files and sockets that it has open; 0 when it is not known there
    * @param openFilesMax files and sockets that it may have open; 0 when it is not known there
@@ -56,8 +56,8 @@ public record NodeDescription(
    */
   public record Load(
       Duration clockAhead,
-      int groups,
-      int groupsMax,
+      int raftGroups,
+      int raftGroupsMax,
       int replicasMax,
       long openFiles,
       long openFilesMax,

@@ -74,7 +74,7 @@ class ManyTopicsTest {
       List<TopicDescription> made = create(client, stay);
       create(client, go);
       assertThat(made).allMatch(TopicDescription::ready);
-      assertThat(made.stream().map(topic -> topic.partitions().get(0).group()).distinct())
+      assertThat(made.stream().map(topic -> topic.partitions().get(0).raftGroup()).distinct())
           .as("they share what each node has")
           .hasSize(GROUPS);
       publishToEach(client, stay);

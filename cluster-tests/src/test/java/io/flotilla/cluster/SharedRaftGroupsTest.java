@@ -65,6 +65,8 @@ class SharedRaftGroupsTest {
   private static Set<Long> groups(String name) {
     DescribeTopicRequest request = DescribeTopicRequest.newBuilder().setTopic(name).build();
     Topic topic = cluster.anyWire().admin().describeTopic(request).getTopic();
-    return topic.getPartitionsList().stream().map(p -> p.getGroup()).collect(Collectors.toSet());
+    return topic.getPartitionsList().stream()
+        .map(p -> p.getRaftGroup())
+        .collect(Collectors.toSet());
   }
 }

@@ -103,7 +103,7 @@ class SingleNodeTest {
                   CreateTopicRequest.newBuilder()
                       .setTopic("short")
                       .setPartitions(2)
-                      .setOwnGroups(true)
+                      .setOwnRaftGroups(true)
                       .build());
       assertThat(created.getReady()).isTrue();
       assertThat(count(groups)).isGreaterThan(before);

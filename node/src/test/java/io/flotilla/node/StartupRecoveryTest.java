@@ -22,8 +22,8 @@ import io.flotilla.proto.internal.v1.HelloResponse;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.state.v1.CreateTopic;
 import io.flotilla.proto.state.v1.CreateTopics;
-import io.flotilla.proto.state.v1.GroupChoice;
 import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.state.v1.RaftGroupChoice;
 import io.flotilla.proto.state.v1.ReplicaSet;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
@@ -244,13 +244,13 @@ class StartupRecoveryTest {
         MetadataCommand.newBuilder()
             .setCreateTopics(
                 CreateTopics.newBuilder()
-                    .addGroups(ReplicaSet.newBuilder().addPeers("1.aa"))
+                    .addRaftGroups(ReplicaSet.newBuilder().addPeers("1.aa"))
                     .addTopics(
                         CreateTopic.newBuilder()
                             .setName("alone")
                             .setReplicationFactor(1)
                             .setPartitions(1)
-                            .addGroups(GroupChoice.getDefaultInstance())))
+                            .addRaftGroups(RaftGroupChoice.getDefaultInstance())))
             .build();
     try (WriteBatch batch = store.newBatch()) {
       machine.apply(new Applied(1, 1), create.toByteString(), batch);

@@ -109,7 +109,7 @@ final class DiskFigures {
     List<String> there = new ArrayList<>();
     for (int i = 0; there.size() < DRAINED_TOPICS; i++) {
       String topic = "drain-" + i;
-      admin.createTopic(NewTopic.of(topic, 1).withReplicationFactor(1).withOwnGroups(true));
+      admin.createTopic(NewTopic.of(topic, 1).withReplicationFactor(1).withOwnRaftGroups(true));
       if (admin.describeTopic(topic).partitions().get(0).replicas().contains(node)) {
         there.add(topic);
       }

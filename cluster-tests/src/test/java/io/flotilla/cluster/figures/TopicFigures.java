@@ -214,7 +214,7 @@ final class TopicFigures {
   }
 
   private static long group(FlotillaClient client, String topic) {
-    return client.admin().describeTopic(topic).partitions().get(0).group();
+    return client.admin().describeTopic(topic).partitions().get(0).raftGroup();
   }
 
   private static void lone(FlotillaClient client, String topic, String what) {

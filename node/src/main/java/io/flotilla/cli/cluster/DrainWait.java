@@ -35,7 +35,7 @@ final class DrainWait {
   static String held(NodeDrain left) {
     return Text.count(left.replicas(), "replica")
         + " in "
-        + Text.count(left.groups(), "Raft group");
+        + Text.count(left.raftGroups(), "Raft group");
   }
 
   /** {@code node 4}, {@code nodes 4, 5}. */

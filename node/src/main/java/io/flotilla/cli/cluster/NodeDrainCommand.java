@@ -75,7 +75,7 @@ final class NodeDrainCommand extends ClusterAction {
     }
     NodeDrain held = left;
     printer.one(
-        new Answer(nodes, left.groups(), left.replicas(), left.obstacles(), left.draining()),
+        new Answer(nodes, left.raftGroups(), left.replicas(), left.obstacles(), left.draining()),
         answer -> text(held));
     return dryRun && !left.isDone() ? ExitCode.WOULD_CHANGE : ExitCode.DONE;
   }

@@ -47,7 +47,7 @@ final class OperationListCommand extends ClusterAction {
       return new Row(
           operation.id(),
           operation.goal(),
-          operation.groups(),
+          operation.raftGroups(),
           operation.replicaBytes(),
           operation.isDone() ? "done" : operation.waiting() ? "waiting" : "running",
           operation.obstacle());

@@ -64,7 +64,7 @@ final class OperationWatchCommand extends ClusterAction {
             "%s: %s left, %s%s"
                 .formatted(
                     first.id(),
-                    Text.count(first.groups(), "Raft group"),
+                    Text.count(first.raftGroups(), "Raft group"),
                     Text.bytes(first.replicaBytes()),
                     left.size() > 1 ? " (and " + (left.size() - 1) + " more)" : ""),
             first.obstacle());

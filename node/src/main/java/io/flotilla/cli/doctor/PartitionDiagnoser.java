@@ -61,7 +61,10 @@ final class PartitionDiagnoser {
             .toList();
     this.hasReports = !known.isEmpty();
     this.cluster =
-        alone(cluster, partition.group(), hasReports ? known : guessed(which, partition, cluster));
+        alone(
+            cluster,
+            partition.raftGroup(),
+            hasReports ? known : guessed(which, partition, cluster));
     this.replicas = this.cluster.replicas();
     this.leader =
         replicas.stream()

@@ -97,7 +97,7 @@ final class TopicCreateCommand extends ClusterAction {
                     NewTopic.of(name, partitions)
                         .withReplicationFactor(replicas)
                         .withSettings(settings)
-                        .withOwnGroups(ownGroups)
+                        .withOwnRaftGroups(ownGroups)
                         .withValidateOnly(validateOnly))
             .toList();
     List<TopicResult> results = client.admin().createTopics(wanted);

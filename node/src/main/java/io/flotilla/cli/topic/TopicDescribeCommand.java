@@ -80,7 +80,7 @@ final class TopicDescribeCommand extends WatchableAction {
       PartitionDescription partition, Map<Integer, Long> starts, Map<Integer, Long> ends) {
     return new PartitionRow(
         partition.partition(),
-        partition.group(),
+        partition.raftGroup(),
         partition.replicas(),
         partition.leader() == null ? null : partition.leader().nodeId(),
         partition.leader() == null ? null : partition.leader().term(),

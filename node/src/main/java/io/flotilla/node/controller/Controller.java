@@ -146,7 +146,7 @@ public final class Controller {
         each.remove();
       }
     }
-    command.addAllGroups(placement.opened());
+    command.addAllRaftGroups(placement.opened());
     return MetadataCommand.newBuilder().setCreateTopics(command).build();
   }
 
@@ -162,7 +162,7 @@ public final class Controller {
       }
       command.addTopics(topic);
     }
-    command.addAllGroups(Placement.surplus(now, gone, config.groupsPerNode()));
+    command.addAllRaftGroups(Placement.surplus(now, gone, config.groupsPerNode()));
     return MetadataCommand.newBuilder().setDeleteTopics(command).build();
   }
 
@@ -171,7 +171,7 @@ public final class Controller {
     return MetadataCommand.newBuilder()
         .setCreateCoordinators(
             CreateCoordinators.newBuilder()
-                .addCoordinators(CoordinatorPlacement.newBuilder().setGroup(group)))
+                .addCoordinators(CoordinatorPlacement.newBuilder().setRaftGroup(group)))
         .build();
   }
 
@@ -319,7 +319,7 @@ public final class Controller {
     boolean own = requireNonNull(now.group(topic, 0)).exclusive();
     Placement placement = placement(now);
     return change.toBuilder()
-        .addAllGroups(placement.grow(topic, change.getPartitions(), own))
+        .addAllRaftGroups(placement.grow(topic, change.getPartitions(), own))
         .addAllOpened(placement.opened())
         .build();
   }

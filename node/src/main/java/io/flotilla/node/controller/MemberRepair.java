@@ -206,7 +206,7 @@ public final class MemberRepair implements AutoCloseable {
   private void report(long group, List<String> members, long index) {
     ReportMembers report =
         ReportMembers.newBuilder()
-            .setGroup(group)
+            .setRaftGroup(group)
             .setIndex(index)
             .addAllPeers(members)
             .setRecoveries(raft.recoveries(group))

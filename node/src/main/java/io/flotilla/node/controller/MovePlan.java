@@ -8,7 +8,7 @@ import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.Coordinators;
-import io.flotilla.proto.state.v1.GroupMove;
+import io.flotilla.proto.state.v1.RaftGroupMove;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -67,7 +67,7 @@ final class MovePlan {
   private final Destinations destinations;
   private final Map<Integer, Integer> moving = new HashMap<>(); // by node
   private final Map<Long, String> obstacles = new TreeMap<>();
-  private final Map<Long, GroupMove> moves = new TreeMap<>();
+  private final Map<Long, RaftGroupMove> moves = new TreeMap<>();
   private final List<Long> surplus = new ArrayList<>();
 
   /**
@@ -97,7 +97,7 @@ final class MovePlan {
   }
 
   /** The moves to propose. */
-  Collection<GroupMove> moves() {
+  Collection<RaftGroupMove> moves() {
     return moves.values();
   }
 
@@ -364,8 +364,8 @@ final class MovePlan {
     NodeLoad.hold(group, next, 1, loads, shares.of(group));
     moves.put(
         group.group(),
-        GroupMove.newBuilder()
-            .setGroup(group.group())
+        RaftGroupMove.newBuilder()
+            .setRaftGroup(group.group())
             .addAllTarget(
                 next.stream()
                     .map(image::node)

@@ -7,7 +7,7 @@ import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.state.v1.DrainNodes;
 import io.flotilla.proto.state.v1.MetadataCommand;
-import io.flotilla.proto.state.v1.MoveGroups;
+import io.flotilla.proto.state.v1.MoveRaftGroups;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -133,11 +133,11 @@ public final class Operations {
     if (!balanced.isEmpty()) {
       add(BALANCE, "balance load, disks and racks", balanced, BUSY);
     }
-    MoveGroups.Builder stay = MoveGroups.newBuilder();
+    MoveRaftGroups.Builder stay = MoveRaftGroups.newBuilder();
     balanced.stream()
         .filter(RaftGroupInfo::moves)
-        .forEach(g -> stay.addGroupsBuilder().setGroup(g.group()).addAllTarget(g.peers()));
-    cancels.put(BALANCE, () -> MetadataCommand.newBuilder().setMoveGroups(stay).build());
+        .forEach(g -> stay.addRaftGroupsBuilder().setRaftGroup(g.group()).addAllTarget(g.peers()));
+    cancels.put(BALANCE, () -> MetadataCommand.newBuilder().setMoveRaftGroups(stay).build());
   }
 
   /** Whether the group moves, or should move, only for balancing. False if that was cancelled. */

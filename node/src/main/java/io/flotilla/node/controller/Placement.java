@@ -8,7 +8,7 @@ import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.state.v1.CreateTopic;
-import io.flotilla.proto.state.v1.GroupChoice;
+import io.flotilla.proto.state.v1.RaftGroupChoice;
 import io.flotilla.proto.state.v1.ReplicaSet;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
@@ -46,12 +46,12 @@ final class Placement {
 
   /** A Raft group that exists, or that is to be created. */
   private static final class Carrier {
-    final GroupChoice choice;
+    final RaftGroupChoice choice;
     final List<NodeLoad> nodes; // the preferred leader first
     int partitions;
     int before; // count before this topic
 
-    Carrier(GroupChoice choice, List<NodeLoad> nodes, int partitions) {
+    Carrier(RaftGroupChoice choice, List<NodeLoad> nodes, int partitions) {
       this.choice = choice;
       this.nodes = nodes;
       this.partitions = partitions;
@@ -105,7 +105,7 @@ final class Placement {
     List<NodeLoad> nodes =
         group.wantedNodes().stream().map(loads::get).filter(Objects::nonNull).toList();
     if (!Coordinators.isCoordinator(group.group()) && nodes.size() == group.wanted().size()) {
-      GroupChoice choice = GroupChoice.newBuilder().setGroup(group.group()).build();
+      RaftGroupChoice choice = RaftGroupChoice.newBuilder().setRaftGroup(group.group()).build();
       Carrier carrier = new Carrier(choice, nodes, group.partitions().size());
       carriers.put(group.group(), carrier);
       if (!group.exclusive()) {
@@ -157,15 +157,15 @@ final class Placement {
     } catch (FlotillaException refusal) {
       chosen.forEach(carrier -> carrier.carry(carrier.before - carrier.partitions));
       chosen.stream()
-          .filter(one -> one.choice.getGroup() == 0 && one.choice.getOpened() >= openedBefore)
+          .filter(one -> one.choice.getRaftGroup() == 0 && one.choice.getOpened() >= openedBefore)
           .forEach(this::takeBack);
       opened.subList(openedBefore, opened.size()).clear();
       throw refusal;
     }
-    return topic.toBuilder().clearGroups().addAllGroups(choices(chosen)).build();
+    return topic.toBuilder().clearRaftGroups().addAllRaftGroups(choices(chosen)).build();
   }
 
-  private static List<GroupChoice> choices(List<Carrier> chosen) {
+  private static List<RaftGroupChoice> choices(List<Carrier> chosen) {
     return chosen.stream().map(carrier -> carrier.choice).toList();
   }
 
@@ -187,7 +187,7 @@ final class Placement {
    * @param partitions the new total
    * @param own whether the topic has dedicated groups
    */
-  List<GroupChoice> grow(TopicInfo topic, int partitions, boolean own) {
+  List<RaftGroupChoice> grow(TopicInfo topic, int partitions, boolean own) {
     List<Carrier> chosen =
         new ArrayList<>(
             topic.groups().stream()
@@ -200,13 +200,13 @@ final class Placement {
     CreateTopic like =
         CreateTopic.newBuilder()
             .setReplicationFactor(topic.replicationFactor())
-            .setOwnGroups(own)
+            .setOwnRaftGroups(own)
             .build();
     choose(like, Math.min(groupsFor(partitions), had + added), chosen);
     int others = chosen.size() - had;
     chosen.sort(
         Comparator.comparingInt(
-            one -> Collections.frequency(topic.groups(), one.choice.getGroup())));
+            one -> Collections.frequency(topic.groups(), one.choice.getRaftGroup())));
     for (int i = others; i < added; i++) {
       chosen.get(i % chosen.size()).carry(1);
     }
@@ -231,7 +231,7 @@ final class Placement {
   /** One more group for a topic; null if no more is available. */
   private @Nullable Carrier next(CreateTopic topic, List<Carrier> chosen) {
     int replicas = topic.getReplicationFactor();
-    if (topic.getOwnGroups()) {
+    if (topic.getOwnRaftGroups()) {
       return open(replicas, true);
     }
     List<Carrier> fit = shared.stream().filter(one -> fits(one, replicas)).toList();
@@ -276,7 +276,7 @@ final class Placement {
     List<NodeLoad> nodes = nodes(replicas);
     int most = nodes.stream().mapToInt(node -> node.groups).max().orElse(0);
     mayHold("Raft groups", most + 1, limits.groupsMax());
-    GroupChoice choice = GroupChoice.newBuilder().setOpened(opened.size()).build();
+    RaftGroupChoice choice = RaftGroupChoice.newBuilder().setOpened(opened.size()).build();
     Carrier carrier = new Carrier(choice, nodes, 0);
     opened.add(replicaSet(nodes));
     nodes.forEach(

@@ -13,10 +13,10 @@ import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.proto.state.v1.DeleteTopics;
 import io.flotilla.proto.state.v1.DrainNodes;
-import io.flotilla.proto.state.v1.GroupMove;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
-import io.flotilla.proto.state.v1.MoveGroups;
+import io.flotilla.proto.state.v1.MoveRaftGroups;
+import io.flotilla.proto.state.v1.RaftGroupMove;
 import io.flotilla.proto.state.v1.RemoveNode;
 import io.flotilla.work.TaskThread;
 import java.time.Duration;
@@ -125,15 +125,16 @@ public final class ReplicaBalancer implements AutoCloseable {
     stuck = obstacles(now, now.groups().values(), plan);
     stuckGroups = plan.obstacles().size();
     if (!plan.moves().isEmpty()) {
-      for (GroupMove move : plan.moves()) {
-        LOG.info("replica move planned raftGroup={} to={}", move.getGroup(), move.getTargetList());
+      for (RaftGroupMove move : plan.moves()) {
+        LOG.info(
+            "replica move planned raftGroup={} to={}", move.getRaftGroup(), move.getTargetList());
       }
       await(command(plan));
     }
     if (!plan.surplus().isEmpty()) {
       await(
           MetadataCommand.newBuilder()
-              .setDeleteTopics(DeleteTopics.newBuilder().addAllGroups(plan.surplus())));
+              .setDeleteTopics(DeleteTopics.newBuilder().addAllRaftGroups(plan.surplus())));
     }
   }
 
@@ -196,7 +197,7 @@ public final class ReplicaBalancer implements AutoCloseable {
 
   private static MetadataCommand.Builder command(MovePlan plan) {
     return MetadataCommand.newBuilder()
-        .setMoveGroups(MoveGroups.newBuilder().addAllGroups(plan.moves()));
+        .setMoveRaftGroups(MoveRaftGroups.newBuilder().addAllRaftGroups(plan.moves()));
   }
 
   /** Waits, so the next plan does not repeat it. */
@@ -239,8 +240,8 @@ public final class ReplicaBalancer implements AutoCloseable {
     }
     PartitionConfig atOnce = limits.balancingAfter(MovePlan.NEW_AFTER);
     MovePlan plan = new MovePlan(now, states(now), atOnce, traffic.uses());
-    Map<Long, GroupMove> next = new TreeMap<>();
-    plan.moves().forEach(move -> next.put(move.getGroup(), move));
+    Map<Long, RaftGroupMove> next = new TreeMap<>();
+    plan.moves().forEach(move -> next.put(move.getRaftGroup(), move));
     List<PlannedMove> moves =
         now.groups().values().stream()
             .filter(
@@ -260,7 +261,7 @@ public final class ReplicaBalancer implements AutoCloseable {
   }
 
   private PlannedMove move(
-      MetadataImage now, RaftGroupInfo group, @Nullable GroupMove next, MovePlan plan) {
+      MetadataImage now, RaftGroupInfo group, @Nullable RaftGroupMove next, MovePlan plan) {
     return new PlannedMove(
         now.nameOfGroup(group),
         group.nodeIds(),

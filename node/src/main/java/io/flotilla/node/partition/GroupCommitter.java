@@ -11,10 +11,10 @@ import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.Compact;
 import io.flotilla.proto.state.v1.Drop;
-import io.flotilla.proto.state.v1.GroupCommand;
-import io.flotilla.proto.state.v1.GroupOutcome;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.proto.state.v1.RaftGroupCommand;
+import io.flotilla.proto.state.v1.RaftGroupOutcome;
 import io.flotilla.proto.state.v1.Trim;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -273,7 +273,7 @@ final class GroupCommitter {
   }
 
   private void propose(Entry entry) {
-    GroupCommand.Builder command = GroupCommand.newBuilder().setTimeUnixMs(time.unixMs());
+    RaftGroupCommand.Builder command = RaftGroupCommand.newBuilder().setTimeUnixMs(time.unixMs());
     if (!entry.batches.isEmpty()) {
       traffic.proposed(entry.batches.size());
     }
@@ -303,7 +303,7 @@ final class GroupCommitter {
       return;
     }
     try {
-      GroupOutcome outcome = GroupOutcome.parseFrom(bytes);
+      RaftGroupOutcome outcome = RaftGroupOutcome.parseFrom(bytes);
       for (int i = 0; i < entry.batches.size(); i++) {
         entry.batches.get(i).future.complete(outcome.getOutcomes(i));
       }

@@ -134,7 +134,10 @@ public final class LogCleaner implements AutoCloseable {
             .whenComplete(
                 (start, fault) -> {
                   if (fault != null) {
-                    LOG.debug("append times stay ahead partition={}", partition.id(), fault);
+                    LOG.debug(
+                        "could not correct future append times partition={}",
+                        partition.id(),
+                        fault);
                   }
                 });
   }

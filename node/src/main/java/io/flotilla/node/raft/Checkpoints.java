@@ -66,7 +66,7 @@ final class Checkpoints implements AutoCloseable {
     lastNanos = System.nanoTime();
     removals.durable(removed);
     host.durable(stored, PURGE_GAP);
-    LOG.debug("checkpoint groups={} ms={}", stored.size(), (lastNanos - started) / 1_000_000);
+    LOG.debug("checkpoint raftGroups={} ms={}", stored.size(), (lastNanos - started) / 1_000_000);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.flotilla.node.raft;
 
 import io.flotilla.node.raft.group.CopyState;
 import io.flotilla.node.raft.group.OpenRaftGroups;
+import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftMemberState;
 import java.io.IOException;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -71,7 +72,7 @@ final class DivisionState {
     try {
       return server.getDivision(id).getInfo().getLifeCycleState().isRunning();
     } catch (IOException e) {
-      LOG.debug("group {} was closed meanwhile", id, e);
+      LOG.debug("replica was closed meanwhile raftGroup={}", RaftGroupIds.fromRatis(id), e);
       return false;
     }
   }
@@ -81,7 +82,7 @@ final class DivisionState {
     try {
       return server.getDivision(group).getRaftLog().getFlushIndex();
     } catch (IOException e) {
-      LOG.debug("group {} was closed meanwhile", group, e);
+      LOG.debug("replica was closed meanwhile raftGroup={}", RaftGroupIds.fromRatis(group), e);
       return RaftLog.INVALID_LOG_INDEX;
     }
   }

@@ -81,7 +81,7 @@ final class RaftGroupLifecycle implements RebuildSwitch.Divisions {
     try {
       LogCacheEviction.stop(division(group));
     } catch (IOException | IllegalStateException e) { // A group that is not open has no log.
-      LOG.debug("group {} is not open", group, e);
+      LOG.debug("replica is not open raftGroup={}", group, e);
     }
   }
 

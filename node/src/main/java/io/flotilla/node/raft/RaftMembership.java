@@ -42,7 +42,7 @@ public final class RaftMembership {
           .map(peer -> peer.getId().toString())
           .toList();
     } catch (IOException e) {
-      LOG.debug("group {} is not open here", group, e);
+      LOG.debug("replica is not open here raftGroup={}", group, e);
       return List.of();
     }
   }
@@ -60,7 +60,7 @@ public final class RaftMembership {
           ? members.getLogEntryIndex()
           : -1;
     } catch (IOException e) {
-      LOG.debug("group {} is not open here", group, e);
+      LOG.debug("replica is not open here raftGroup={}", group, e);
       return -1;
     }
   }

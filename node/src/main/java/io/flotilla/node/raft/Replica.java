@@ -227,7 +227,7 @@ public final class Replica {
     try {
       return DivisionState.copy(server.getDivision(id));
     } catch (IOException | IllegalStateException e) { // Ratis itself may have closed the log.
-      LOG.trace("group {} is not open here", group, e);
+      LOG.trace("replica is not open here raftGroup={}", group, e);
       return null;
     }
   }
@@ -357,7 +357,7 @@ public final class Replica {
             .whenComplete(
                 (reply, fault) -> {
                   if (fault != null) {
-                    LOG.debug("purge of group {} was postponed", group, fault);
+                    LOG.debug("purge was postponed raftGroup={}", group, fault);
                   }
                 });
   }
@@ -372,7 +372,7 @@ public final class Replica {
     try {
       return server.getDivision(id);
     } catch (IOException e) {
-      LOG.trace("group {} is not open here", group, e);
+      LOG.trace("replica is not open here raftGroup={}", group, e);
       return null;
     }
   }

@@ -225,7 +225,7 @@ final class StateMachineAdapter extends BaseStateMachine {
           .filter(peer -> !peers.contains(peer) && !peer.equals(String.valueOf(getId())))
           .forEach(peers::add);
     } catch (java.io.IOException e) {
-      LOG.debug("group {} is being closed", group, e);
+      LOG.debug("replica is being closed raftGroup={}", group, e);
     }
     return rebuilds
         .begin(
@@ -258,7 +258,7 @@ final class StateMachineAdapter extends BaseStateMachine {
     try {
       return server.getDivision(getGroupId()).getInfo().getCurrentTerm();
     } catch (java.io.IOException e) {
-      LOG.debug("group {} was closed meanwhile", group, e);
+      LOG.debug("replica was closed meanwhile raftGroup={}", group, e);
       return otherwise;
     }
   }

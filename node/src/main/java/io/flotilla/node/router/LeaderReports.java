@@ -5,8 +5,8 @@ import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftGroupStatus;
-import io.flotilla.proto.state.v1.GroupLeader;
 import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.state.v1.RaftGroupLeader;
 import io.flotilla.proto.state.v1.ReportLeaders;
 import io.flotilla.work.TaskThread;
 import java.time.Duration;
@@ -82,8 +82,8 @@ public final class LeaderReports implements AutoCloseable {
       int recoveries = raft.recoveries(group);
       if (status.ready() && !reported && recoveries == known.recoveries()) {
         leaders.addLeaders(
-            GroupLeader.newBuilder()
-                .setGroup(group)
+            RaftGroupLeader.newBuilder()
+                .setRaftGroup(group)
                 .setTerm(status.term())
                 .setNodeId(router.nodeId())
                 .setRecoveries(recoveries));

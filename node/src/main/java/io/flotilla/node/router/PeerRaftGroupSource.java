@@ -6,12 +6,12 @@ import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.model.RaftGroupChunk;
 import io.flotilla.node.model.RaftGroupTotals;
 import io.flotilla.node.raft.group.RebuildSource;
-import io.flotilla.proto.internal.v1.GroupEnd;
-import io.flotilla.proto.internal.v1.GroupRows;
-import io.flotilla.proto.internal.v1.GroupStart;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
-import io.flotilla.proto.internal.v1.StreamGroupRequest;
-import io.flotilla.proto.internal.v1.StreamGroupResponse;
+import io.flotilla.proto.internal.v1.RaftGroupEnd;
+import io.flotilla.proto.internal.v1.RaftGroupRows;
+import io.flotilla.proto.internal.v1.RaftGroupStart;
+import io.flotilla.proto.internal.v1.StreamRaftGroupRequest;
+import io.flotilla.proto.internal.v1.StreamRaftGroupResponse;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import java.util.concurrent.BlockingQueue;
@@ -36,9 +36,9 @@ public final class PeerRaftGroupSource implements RebuildSource {
 
   @Override
   public void pull(String peerId, Pull pull, Sink sink) {
-    StreamGroupRequest request =
-        StreamGroupRequest.newBuilder()
-            .setGroup(pull.group())
+    StreamRaftGroupRequest request =
+        StreamRaftGroupRequest.newBuilder()
+            .setRaftGroup(pull.group())
             .setMinIndex(pull.minIndex())
             .setToken(pull.token())
             .setAfterChunk(pull.afterChunk())
@@ -46,7 +46,7 @@ public final class PeerRaftGroupSource implements RebuildSource {
     Inbox inbox = new Inbox();
     try {
       var channel = router.channel(NodeIdentity.nodeIdOf(peerId));
-      PeerServiceGrpc.newStub(channel).streamGroup(request, inbox);
+      PeerServiceGrpc.newStub(channel).streamRaftGroup(request, inbox);
     } catch (FlotillaException e) {
       throw new RebuildSourceException("peer " + peerId + " cannot be asked", e);
     }
@@ -61,14 +61,14 @@ public final class PeerRaftGroupSource implements RebuildSource {
   }
 
   /** Passes one message to the sink. Returns false after the last one. */
-  private static boolean passToSink(StreamGroupResponse part, Sink sink) {
+  private static boolean passToSink(StreamRaftGroupResponse part, Sink sink) {
     switch (part.getPartCase()) {
       case START -> {
-        GroupStart start = part.getStart();
+        RaftGroupStart start = part.getStart();
         sink.started(start.getToken(), new Applied(start.getTerm(), start.getIndex()));
       }
       case ROWS -> {
-        GroupRows rows = part.getRows();
+        RaftGroupRows rows = part.getRows();
         sink.chunk(
             new RaftGroupChunk(
                 rows.getNumber(),
@@ -78,7 +78,7 @@ public final class PeerRaftGroupSource implements RebuildSource {
                 rows.getCrc()));
       }
       case END -> {
-        GroupEnd end = part.getEnd();
+        RaftGroupEnd end = part.getEnd();
         sink.ended(new RaftGroupTotals(end.getChunks(), end.getBytes(), end.getSum()));
         return false;
       }
@@ -90,24 +90,24 @@ public final class PeerRaftGroupSource implements RebuildSource {
 
   /** Buffers the messages that were received and not yet read, at most as many as requested. */
   private static final class Inbox
-      implements ClientResponseObserver<StreamGroupRequest, StreamGroupResponse> {
+      implements ClientResponseObserver<StreamRaftGroupRequest, StreamRaftGroupResponse> {
 
     /** Chunks in flight, so that the network and the disk work at the same time. */
     private static final int AHEAD = 4;
 
-    private record Item(@Nullable StreamGroupResponse part, @Nullable Throwable fault) {}
+    private record Item(@Nullable StreamRaftGroupResponse part, @Nullable Throwable fault) {}
 
     // Holds at most AHEAD messages and the end marker.
     private final BlockingQueue<Item> items = new LinkedBlockingQueue<>();
-    private volatile @Nullable ClientCallStreamObserver<StreamGroupRequest> call;
+    private volatile @Nullable ClientCallStreamObserver<StreamRaftGroupRequest> call;
 
     @Override
-    public void beforeStart(ClientCallStreamObserver<StreamGroupRequest> observer) {
+    public void beforeStart(ClientCallStreamObserver<StreamRaftGroupRequest> observer) {
       call = observer;
       observer.disableAutoRequestWithInitial(AHEAD);
     }
 
-    StreamGroupResponse take() {
+    StreamRaftGroupResponse take() {
       Item item;
       try {
         item = items.poll(SILENCE_SECONDS_MAX, TimeUnit.SECONDS);
@@ -118,13 +118,13 @@ public final class PeerRaftGroupSource implements RebuildSource {
       if (item == null) {
         throw new RebuildSourceException("no data for " + SILENCE_SECONDS_MAX + " s");
       }
-      StreamGroupResponse part = item.part();
+      StreamRaftGroupResponse part = item.part();
       if (part == null) {
         throw item.fault() == null
             ? new RebuildSourceException("the stream ended too early")
             : new RebuildSourceException("the stream broke: " + item.fault(), item.fault());
       }
-      ClientCallStreamObserver<StreamGroupRequest> open = call;
+      ClientCallStreamObserver<StreamRaftGroupRequest> open = call;
       if (open != null) {
         open.request(1);
       }
@@ -132,14 +132,14 @@ public final class PeerRaftGroupSource implements RebuildSource {
     }
 
     void cancel() {
-      ClientCallStreamObserver<StreamGroupRequest> open = call;
+      ClientCallStreamObserver<StreamRaftGroupRequest> open = call;
       if (open != null) {
         open.cancel("no more data is needed", null);
       }
     }
 
     @Override
-    public void onNext(StreamGroupResponse part) {
+    public void onNext(StreamRaftGroupResponse part) {
       items.add(new Item(part, null));
     }
 

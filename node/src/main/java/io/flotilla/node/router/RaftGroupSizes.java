@@ -2,10 +2,10 @@ package io.flotilla.node.router;
 
 import io.flotilla.node.controller.RaftGroupBytes;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
-import io.flotilla.proto.internal.v1.DescribeGroupsRequest;
-import io.flotilla.proto.internal.v1.DescribeGroupsResponse;
-import io.flotilla.proto.internal.v1.GroupCopy;
+import io.flotilla.proto.internal.v1.DescribeRaftGroupsRequest;
+import io.flotilla.proto.internal.v1.DescribeRaftGroupsResponse;
 import io.flotilla.proto.internal.v1.PartitionCopy;
+import io.flotilla.proto.internal.v1.RaftGroupCopy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,24 +24,25 @@ public record RaftGroupSizes(Router router, Recovery recovery)
 
   @Override
   public Map<Long, RaftGroupBytes> get() {
-    DescribeGroupsRequest request = DescribeGroupsRequest.getDefaultInstance();
-    List<DescribeGroupsResponse> answers = new ArrayList<>(List.of(recovery.copies()));
-    answers.addAll(PeerPoll.askOthers(router, ANSWER_MAX, peer -> peer.describeGroups(request)));
+    DescribeRaftGroupsRequest request = DescribeRaftGroupsRequest.getDefaultInstance();
+    List<DescribeRaftGroupsResponse> answers = new ArrayList<>(List.of(recovery.copies()));
+    answers.addAll(
+        PeerPoll.askOthers(router, ANSWER_MAX, peer -> peer.describeRaftGroups(request)));
     Map<Long, RaftGroupBytes> sizes = new HashMap<>();
     answers.stream()
         .flatMap(answer -> answer.getCopiesList().stream())
         .filter(this::isWhole)
-        .forEach(copy -> sizes.merge(copy.getGroup(), bytes(copy), RaftGroupBytes::larger));
+        .forEach(copy -> sizes.merge(copy.getRaftGroup(), bytes(copy), RaftGroupBytes::larger));
     return sizes;
   }
 
   /** Whether the replica has opened all of its partitions. */
-  private boolean isWhole(GroupCopy copy) {
-    RaftGroupInfo group = router.image().group(copy.getGroup());
+  private boolean isWhole(RaftGroupCopy copy) {
+    RaftGroupInfo group = router.image().group(copy.getRaftGroup());
     return group != null && copy.getPartitionsCount() >= group.partitions().size();
   }
 
-  private static RaftGroupBytes bytes(GroupCopy copy) {
+  private static RaftGroupBytes bytes(RaftGroupCopy copy) {
     List<PartitionCopy> partitions = copy.getPartitionsList();
     return new RaftGroupBytes(
         partitions.stream().mapToLong(PartitionCopy::getStoredBytes).sum(),

@@ -121,7 +121,7 @@ public final class Readiness implements AutoCloseable {
     if (missing.isEmpty()) {
       whenReady.run();
       obstacle = "";
-      LOG.info("node is ready: its replicas have caught up groups={}", all);
+      LOG.info("node is ready: its replicas have caught up raftGroups={}", all);
       thread.finish();
     } else {
       obstacle =

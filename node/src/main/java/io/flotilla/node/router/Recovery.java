@@ -9,9 +9,9 @@ import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.CopyState;
 import io.flotilla.node.raft.group.RaftGroupIds;
-import io.flotilla.proto.internal.v1.DescribeGroupsResponse;
-import io.flotilla.proto.internal.v1.GroupCopy;
+import io.flotilla.proto.internal.v1.DescribeRaftGroupsResponse;
 import io.flotilla.proto.internal.v1.PartitionCopy;
+import io.flotilla.proto.internal.v1.RaftGroupCopy;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.work.TaskThread;
 import java.util.Comparator;
@@ -49,10 +49,10 @@ public final class Recovery implements AutoCloseable {
   }
 
   /** The log position and known members of each local replica. */
-  public DescribeGroupsResponse copies() {
+  public DescribeRaftGroupsResponse copies() {
     MetadataImage image = metadata.images().get();
-    DescribeGroupsResponse.Builder copies =
-        DescribeGroupsResponse.newBuilder()
+    DescribeRaftGroupsResponse.Builder copies =
+        DescribeRaftGroupsResponse.newBuilder()
             .setPeer(raft.peerId())
             .setNextTopicId(image.nextTopicId());
     image.topics().values().stream()
@@ -64,8 +64,8 @@ public final class Recovery implements AutoCloseable {
       CopyState state = replica == null ? null : replica.copy();
       if (state != null) {
         copies.addCopies(
-            GroupCopy.newBuilder()
-                .setGroup(group)
+            RaftGroupCopy.newBuilder()
+                .setRaftGroup(group)
                 .setRecoveries(raft.recoveries(group))
                 .setLed(state.led())
                 .addAllMembers(state.members())

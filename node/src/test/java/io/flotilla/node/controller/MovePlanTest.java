@@ -14,7 +14,7 @@ import io.flotilla.node.disk.FullDisks;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.model.PartitionId;
-import io.flotilla.proto.state.v1.GroupMove;
+import io.flotilla.proto.state.v1.RaftGroupMove;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -86,14 +86,14 @@ class MovePlanTest {
   }
 
   /** Begins the moves; those of before arrive, some of them. */
-  private void go(Collection<GroupMove> moves, Random random) {
+  private void go(Collection<RaftGroupMove> moves, Random random) {
     for (RaftGroupInfo group : List.copyOf(groups.values())) {
       if (group.moves() && random.nextBoolean()) {
         put(group.group(), group.partitions().size(), group.target(), List.of());
       }
     }
-    for (GroupMove move : moves) {
-      RaftGroupInfo group = now(move.getGroup());
+    for (RaftGroupMove move : moves) {
+      RaftGroupInfo group = now(move.getRaftGroup());
       put(group.group(), group.partitions().size(), group.peers(), move.getTargetList());
     }
   }
@@ -102,7 +102,7 @@ class MovePlanTest {
   private int settle(Random random) {
     int moved = 0;
     for (int step = 0; step < 10_000; step++) {
-      Collection<GroupMove> moves = plan().moves();
+      Collection<RaftGroupMove> moves = plan().moves();
       moved += moves.size();
       if (moves.isEmpty() && groups.values().stream().noneMatch(RaftGroupInfo::moves)) {
         return moved;
@@ -113,10 +113,10 @@ class MovePlanTest {
     throw new AssertionError("it never comes to rest");
   }
 
-  private void demandSound(Collection<GroupMove> moves) {
+  private void demandSound(Collection<RaftGroupMove> moves) {
     Map<Integer, Integer> busy = new HashMap<>();
-    for (GroupMove move : moves) {
-      RaftGroupInfo group = now(move.getGroup());
+    for (RaftGroupMove move : moves) {
+      RaftGroupInfo group = now(move.getRaftGroup());
       Set<String> target = Set.copyOf(move.getTargetList()); // Fails when one is there twice.
       assertThat(target).hasSameSizeAs(group.wanted());
       Set<String> come = new HashSet<>(target);

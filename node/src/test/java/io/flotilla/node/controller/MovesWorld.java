@@ -15,9 +15,9 @@ import io.flotilla.proto.state.v1.AlterTopic;
 import io.flotilla.proto.state.v1.CreateTopic;
 import io.flotilla.proto.state.v1.CreateTopics;
 import io.flotilla.proto.state.v1.DrainNodes;
-import io.flotilla.proto.state.v1.GroupMove;
 import io.flotilla.proto.state.v1.MetadataCommand;
-import io.flotilla.proto.state.v1.MoveGroups;
+import io.flotilla.proto.state.v1.MoveRaftGroups;
+import io.flotilla.proto.state.v1.RaftGroupMove;
 import io.flotilla.proto.state.v1.RegisterNode;
 import io.flotilla.proto.state.v1.ReportMembers;
 import java.time.Duration;
@@ -160,9 +160,9 @@ final class MovesWorld {
       moves += plan.moves().size();
       metadata.done(
           MetadataCommand.newBuilder()
-              .setMoveGroups(MoveGroups.newBuilder().addAllGroups(plan.moves())));
-      for (GroupMove move : plan.moves()) {
-        RaftGroupInfo group = requireNonNull(before.group(move.getGroup()));
+              .setMoveRaftGroups(MoveRaftGroups.newBuilder().addAllRaftGroups(plan.moves())));
+      for (RaftGroupMove move : plan.moves()) {
+        RaftGroupInfo group = requireNonNull(before.group(move.getRaftGroup()));
         move.getTargetList().stream()
             .filter(peer -> !group.isPlacedOn(peer))
             .forEach(peer -> demandLimits(NodeIdentity.nodeIdOf(peer)));
@@ -207,7 +207,7 @@ final class MovesWorld {
         MetadataCommand.newBuilder()
             .setReportMembers(
                 ReportMembers.newBuilder()
-                    .setGroup(group.group())
+                    .setRaftGroup(group.group())
                     .setIndex(++index)
                     .addAllPeers(next)));
   }
@@ -231,7 +231,9 @@ final class MovesWorld {
       metadata.done(
           MetadataCommand.newBuilder()
               .setCreateTopics(
-                  CreateTopics.newBuilder().addAllGroups(placement.opened()).addTopics(placed)));
+                  CreateTopics.newBuilder()
+                      .addAllRaftGroups(placement.opened())
+                      .addTopics(placed)));
     } catch (FlotillaException tooFewAnswer) {
       topics--;
     }

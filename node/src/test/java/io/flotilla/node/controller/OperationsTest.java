@@ -11,7 +11,7 @@ import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.DrainNodes;
-import io.flotilla.proto.state.v1.GroupMove;
+import io.flotilla.proto.state.v1.RaftGroupMove;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import java.time.Duration;
 import java.util.HashMap;
@@ -92,7 +92,7 @@ class OperationsTest {
     group(1000, List.of(1, 2, 3), STAYS);
     assertThat(ids()).isEmpty();
     assertThatThrownBy(() -> operations().cancel("drain-1")).hasMessageEndingWith("there are none");
-    assertThat(operations().cancel("balance").getMoveGroups().getGroupsList()).isEmpty();
+    assertThat(operations().cancel("balance").getMoveRaftGroups().getRaftGroupsList()).isEmpty();
   }
 
   @Test
@@ -179,9 +179,12 @@ class OperationsTest {
     group(1002, List.of(3, 4, 6), List.of(3, 4, 1));
     group(1003, List.of(3, 4), List.of(3, 4, 2));
     assertThat(ids()).containsExactly("drain-5", "replace-6", "balance", "replicas-orders");
-    assertThat(operations().cancel("balance").getMoveGroups().getGroupsList())
+    assertThat(operations().cancel("balance").getMoveRaftGroups().getRaftGroupsList())
         .containsExactly(
-            GroupMove.newBuilder().setGroup(1000).addAllTarget(peers(List.of(1, 2, 3))).build());
+            RaftGroupMove.newBuilder()
+                .setRaftGroup(1000)
+                .addAllTarget(peers(List.of(1, 2, 3)))
+                .build());
 
     group(1000, List.of(1, 2, 3), List.of(1, 2, 3));
     assertThat(ids()).doesNotContain("balance");

@@ -11,7 +11,7 @@ import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.CreateTopic;
-import io.flotilla.proto.state.v1.GroupChoice;
+import io.flotilla.proto.state.v1.RaftGroupChoice;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -62,8 +62,8 @@ class PlacementTest {
 
   /** Where its groups are, by numbers of those that were opened. */
   private static List<Integer> place(Placement placement, CreateTopic.Builder topic) {
-    return placement.place(topic.build()).getGroupsList().stream()
-        .map(GroupChoice::getOpened)
+    return placement.place(topic.build()).getRaftGroupsList().stream()
+        .map(RaftGroupChoice::getOpened)
         .toList();
   }
 
@@ -94,8 +94,8 @@ class PlacementTest {
   }
 
   private static List<Long> joined(Placement placement, CreateTopic.Builder topic) {
-    return placement.place(topic.build()).getGroupsList().stream()
-        .map(GroupChoice::getGroup)
+    return placement.place(topic.build()).getRaftGroupsList().stream()
+        .map(RaftGroupChoice::getRaftGroup)
         .toList();
   }
 
@@ -188,7 +188,7 @@ class PlacementTest {
   void whoAsksForOwnGroupsGetsThemUntilTheNodesCanHoldNoMore() {
     Placement placement =
         new Placement(carrying(1, 1, 1), nodes("", "", ""), List.of(), limits(1, 2, 5));
-    CreateTopic.Builder own = topic(1, 3).setOwnGroups(true);
+    CreateTopic.Builder own = topic(1, 3).setOwnRaftGroups(true);
     assertThat(joined(placement, own)).containsExactly(0L);
     assertThat(joined(placement, topic(1, 3))).as("nobody joins it").doesNotContain(0L);
     assertThat(joined(placement, own)).containsExactly(0L);
@@ -220,7 +220,7 @@ class PlacementTest {
     assertThat(placement.opened()).hasSize(3);
   }
 
-  private static List<GroupChoice> grow(Placement placement, int from, int to) {
+  private static List<RaftGroupChoice> grow(Placement placement, int from, int to) {
     TopicInfo topic =
         new TopicInfo(
             1,
@@ -237,7 +237,10 @@ class PlacementTest {
   void aTopicThatGrowsGetsGroupsUntilEachNodeLeadsOneAndUsesThoseThatItHas() {
     Placement placement =
         new Placement(carrying(1), nodes("", "", ""), List.of(), limits(1, PER_NODE, 50));
-    assertThat(grow(placement, 1, 6)).hasSize(3).last().matches(last -> last.getGroup() == 1000);
+    assertThat(grow(placement, 1, 6))
+        .hasSize(3)
+        .last()
+        .matches(last -> last.getRaftGroup() == 1000);
     assertThat(placement.opened())
         .extracting(group -> group.getPeers(0))
         .containsExactlyInAnyOrder("2.aa", "3.aa");
@@ -252,7 +255,7 @@ class PlacementTest {
               1, "orders", 3, 0, groups, StoredTopicSettings.getDefaultInstance(), List.of());
       Placement placement =
           new Placement(carrying(1, 1, 1), nodes("", "", ""), List.of(), limits(1, PER_NODE, 50));
-      groups.add(placement.grow(topic, groups.size() + 1, false).get(0).getGroup());
+      groups.add(placement.grow(topic, groups.size() + 1, false).get(0).getRaftGroup());
     }
     for (long group : List.of(1000L, 1001L, 1002L)) {
       assertThat(Collections.frequency(groups, group)).isEqualTo(3);

@@ -13,8 +13,8 @@ import io.flotilla.node.store.WriteBatch;
 import io.flotilla.node.store.rocks.RocksSettings;
 import io.flotilla.node.store.rocks.RocksStore;
 import io.flotilla.proto.state.v1.AppendBatch;
-import io.flotilla.proto.state.v1.GroupCommand;
 import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.proto.state.v1.RaftGroupCommand;
 import io.flotilla.proto.state.v1.Trim;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.Event;
@@ -75,8 +75,8 @@ public final class LogFigures {
 
   private void apply(PartitionCommand.Builder command) {
     try (WriteBatch batch = store.newBatch()) {
-      GroupCommand entry =
-          GroupCommand.newBuilder().setTimeUnixMs(index).addCommands(command).build();
+      RaftGroupCommand entry =
+          RaftGroupCommand.newBuilder().setTimeUnixMs(index).addCommands(command).build();
       machine.apply(new Applied(1, ++index), entry.toByteString(), batch);
       store.commit(batch);
       machine.makeVisible();

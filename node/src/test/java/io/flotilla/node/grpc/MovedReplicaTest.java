@@ -73,7 +73,7 @@ class MovedReplicaTest {
   }
 
   private void move(List<Integer> nodes) {
-    long group = moves.partition(1).getGroup();
+    long group = moves.partition(1).getRaftGroup();
     await()
         .atMost(SOON)
         .until(

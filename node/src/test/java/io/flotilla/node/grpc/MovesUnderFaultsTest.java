@@ -46,7 +46,7 @@ class MovesUnderFaultsTest {
         FlotillaClient client = FlotillaClient.connect(String.join(",", cluster.servers()))) {
       client.admin().createTopic(NewTopic.of(TOPIC, 1));
       RaftGroupMoves moves = new RaftGroupMoves(cluster, TOPIC);
-      long group = moves.partition(1).getGroup();
+      long group = moves.partition(1).getRaftGroup();
       SteadyPublisher publisher = new SteadyPublisher(cluster, TOPIC);
       try (publisher) {
         for (int round = 0; round < ROUNDS; round++) {

@@ -5,9 +5,9 @@ import io.flotilla.proto.internal.v1.HelloResponse;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.internal.v1.ProposeMetadataRequest;
 import io.flotilla.proto.state.v1.AlterTopic;
-import io.flotilla.proto.state.v1.GroupMove;
 import io.flotilla.proto.state.v1.MetadataCommand;
-import io.flotilla.proto.state.v1.MoveGroups;
+import io.flotilla.proto.state.v1.MoveRaftGroups;
+import io.flotilla.proto.state.v1.RaftGroupMove;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.DescribeTopicRequest;
 import io.flotilla.proto.v1.Partition;
@@ -59,14 +59,15 @@ final class RaftGroupMoves {
   boolean propose(long group, List<Integer> nodes) {
     AlterTopic factor =
         AlterTopic.newBuilder().setName(topic).setReplicationFactor(nodes.size()).build();
-    GroupMove move =
-        GroupMove.newBuilder()
-            .setGroup(group)
+    RaftGroupMove move =
+        RaftGroupMove.newBuilder()
+            .setRaftGroup(group)
             .addAllTarget(nodes.stream().map(names::get).toList())
             .build();
     return propose(MetadataCommand.newBuilder().setAlterTopic(factor))
         && propose(
-            MetadataCommand.newBuilder().setMoveGroups(MoveGroups.newBuilder().addGroups(move)));
+            MetadataCommand.newBuilder()
+                .setMoveRaftGroups(MoveRaftGroups.newBuilder().addRaftGroups(move)));
   }
 
   private boolean propose(MetadataCommand.Builder command) {

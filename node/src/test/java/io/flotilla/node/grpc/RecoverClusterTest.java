@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
-import io.flotilla.proto.internal.v1.DescribeGroupsRequest;
-import io.flotilla.proto.internal.v1.DescribeGroupsResponse;
-import io.flotilla.proto.internal.v1.GroupCopy;
+import io.flotilla.proto.internal.v1.DescribeRaftGroupsRequest;
+import io.flotilla.proto.internal.v1.DescribeRaftGroupsResponse;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
+import io.flotilla.proto.internal.v1.RaftGroupCopy;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
 import io.flotilla.proto.v1.RecoverClusterRequest;
 import io.flotilla.proto.v1.RecoverClusterResponse;
@@ -47,7 +47,7 @@ class RecoverClusterTest extends ClusterFixture {
 
     await()
         .atMost(SOON)
-        .until(() -> copies(1).getCopiesList().stream().noneMatch(GroupCopy::getLed));
+        .until(() -> copies(1).getCopiesList().stream().noneMatch(RaftGroupCopy::getLed));
     String copies = copies(1).toString();
     RecoverClusterResponse plan = recover(1, true);
 
@@ -135,8 +135,8 @@ class RecoverClusterTest extends ClusterFixture {
     }
   }
 
-  private static DescribeGroupsResponse copies(int node) {
+  private static DescribeRaftGroupsResponse copies(int node) {
     return PeerServiceGrpc.newBlockingStub(cluster.channel(node))
-        .describeGroups(DescribeGroupsRequest.getDefaultInstance());
+        .describeRaftGroups(DescribeRaftGroupsRequest.getDefaultInstance());
   }
 }

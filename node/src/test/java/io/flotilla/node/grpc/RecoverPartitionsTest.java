@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.config.PartitionConfig;
-import io.flotilla.proto.internal.v1.DescribeGroupsRequest;
+import io.flotilla.proto.internal.v1.DescribeRaftGroupsRequest;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
@@ -109,7 +109,7 @@ class RecoverPartitionsTest {
                   assertThat(
                           orders
                               .peer(1)
-                              .describeGroups(DescribeGroupsRequest.getDefaultInstance())
+                              .describeRaftGroups(DescribeRaftGroupsRequest.getDefaultInstance())
                               .getCopiesList())
                       .hasSizeGreaterThan(1)
                       .allSatisfy(copy -> assertThat(copy.getMembersList()).hasSize(2)));

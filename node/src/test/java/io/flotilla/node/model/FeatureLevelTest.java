@@ -9,9 +9,9 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
 import io.flotilla.proto.state.v1.AlterTopic;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
-import io.flotilla.proto.state.v1.GroupCommand;
 import io.flotilla.proto.state.v1.LevelProto;
 import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.state.v1.RaftGroupCommand;
 import java.util.HashSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -49,7 +49,7 @@ class FeatureLevelTest {
   void fieldsOfLaterLevelsAreWhereTheyAreChecked() {
     assertThat(highest(MetadataCommand.getDescriptor(), new HashSet<>()))
         .isEqualTo(FeatureLevel.newest());
-    assertThat(highest(GroupCommand.getDescriptor(), new HashSet<>())).isZero();
+    assertThat(highest(RaftGroupCommand.getDescriptor(), new HashSet<>())).isZero();
     assertThat(highest(ConsumerGroupCommand.getDescriptor(), new HashSet<>())).isZero();
   }
 

@@ -13,9 +13,9 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.Compact;
-import io.flotilla.proto.state.v1.GroupCommand;
-import io.flotilla.proto.state.v1.GroupOutcome;
 import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.proto.state.v1.RaftGroupCommand;
+import io.flotilla.proto.state.v1.RaftGroupOutcome;
 import io.flotilla.proto.state.v1.Trim;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.EventBatch;
@@ -34,7 +34,7 @@ class GroupCommitterTest {
   private static final int IN_FLIGHT_MAX = 2;
 
   /** An entry that was proposed, and what the log answers in the end. */
-  private record Entry(GroupCommand command, CompletableFuture<ByteString> answer) {
+  private record Entry(RaftGroupCommand command, CompletableFuture<ByteString> answer) {
 
     int batches() {
       return command.getCommandsCount();
@@ -42,7 +42,7 @@ class GroupCommitterTest {
 
     /** The offsets are the producer's sequences, so that each batch can be told from the others. */
     void applied() {
-      GroupOutcome.Builder outcome = GroupOutcome.newBuilder();
+      RaftGroupOutcome.Builder outcome = RaftGroupOutcome.newBuilder();
       command
           .getCommandsList()
           .forEach(
@@ -80,7 +80,7 @@ class GroupCommitterTest {
       throw new IllegalStateException("the log is closed");
     }
     try {
-      log.add(new Entry(GroupCommand.parseFrom(entry), new CompletableFuture<>()));
+      log.add(new Entry(RaftGroupCommand.parseFrom(entry), new CompletableFuture<>()));
       return log.get(log.size() - 1).answer();
     } catch (InvalidProtocolBufferException e) {
       throw new AssertionError(e);

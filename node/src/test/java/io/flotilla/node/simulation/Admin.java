@@ -74,7 +74,7 @@ final class Admin {
                 Metadata.joining(name, count, groups.get(number % groups.size()))
                     .setRequestId(request));
     CreateTopic.Builder topic = command.getCreateTopicsBuilder().getTopicsBuilder(0);
-    StoredTopicSettings.Builder settings = topic.setOwnGroups(own).getSettingsBuilder();
+    StoredTopicSettings.Builder settings = topic.setOwnRaftGroups(own).getSettingsBuilder();
     settings.setRetentionMs(1_000L * (1 + count));
     if (number % TOPICS % 2 == 1) {
       settings.setCleanup(Cleanup.CLEANUP_BOTH).setTombstoneRetentionMs(5_000);
@@ -100,7 +100,7 @@ final class Admin {
   void drop(int number, int groups) {
     MetadataCommand.Builder command = Metadata.delete(topic(number), 0);
     if (groups % 4 == 0) {
-      command.getDeleteTopicsBuilder().addAllGroups(groups());
+      command.getDeleteTopicsBuilder().addAllRaftGroups(groups());
     }
     metadata(command, Proposal.NOBODY);
   }

@@ -8,11 +8,11 @@ import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.CoordinatorCommand;
 import io.flotilla.proto.state.v1.CoordinatorOutcome;
-import io.flotilla.proto.state.v1.GroupCommand;
-import io.flotilla.proto.state.v1.GroupOutcome;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.proto.state.v1.RaftGroupCommand;
+import io.flotilla.proto.state.v1.RaftGroupOutcome;
 import java.util.List;
 
 /** Packs commands into the entries of each kind of group, and unpacks outcomes. Stateless. */
@@ -35,7 +35,7 @@ final class Entries {
       proposals.forEach(one -> entry.addCommands((ConsumerGroupCommand) one.command()));
       return entry.build().toByteString();
     }
-    GroupCommand.Builder entry = GroupCommand.newBuilder().setTimeUnixMs(timeMs);
+    RaftGroupCommand.Builder entry = RaftGroupCommand.newBuilder().setTimeUnixMs(timeMs);
     proposals.forEach(one -> entry.addCommands((PartitionCommand) one.command()));
     return entry.build().toByteString();
   }
@@ -47,7 +47,7 @@ final class Entries {
       }
       return Coordinators.isCoordinator(group)
           ? CoordinatorOutcome.parseFrom(bytes).getOutcomesList()
-          : GroupOutcome.parseFrom(bytes).getOutcomesList();
+          : RaftGroupOutcome.parseFrom(bytes).getOutcomesList();
     } catch (InvalidProtocolBufferException e) {
       throw new Violation(Invariant.ALIVE, e);
     }

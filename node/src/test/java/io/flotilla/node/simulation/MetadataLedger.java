@@ -8,10 +8,10 @@ import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.AlterTopic;
 import io.flotilla.proto.state.v1.CreateTopic;
-import io.flotilla.proto.state.v1.GroupChoice;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.PreferLeader;
+import io.flotilla.proto.state.v1.RaftGroupChoice;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
@@ -74,7 +74,7 @@ final class MetadataLedger {
         agree(error, gone == null ? ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND : null);
         Invariant.M2.holds(
             gone == null || gone.id == outcome.getTopicId(), "%s deletes %s", outcome, gone);
-        close(gone, command.getDeleteTopics().getGroupsList());
+        close(gone, command.getDeleteTopics().getRaftGroupsList());
       }
       case ALTER_TOPIC -> alter(command.getAlterTopic(), error);
       case PREFER_LEADER -> prefer(command.getPreferLeader(), error);
@@ -84,8 +84,8 @@ final class MetadataLedger {
       case REGISTER_NODE,
           REPORT_LEADERS,
           CREATE_COORDINATORS,
-          RECOVER_GROUPS,
-          MOVE_GROUPS,
+          RECOVER_RAFT_GROUPS,
+          MOVE_RAFT_GROUPS,
           REPORT_MEMBERS,
           DRAIN_NODES,
           CHANGE_VOTERS,
@@ -107,7 +107,7 @@ final class MetadataLedger {
     }
     List<Group> carrying = new ArrayList<>(topic.groups);
     if (command.getPartitions() != 0 && command.getPartitions() != carrying.size()) {
-      long number = command.getGroups(0).getGroup();
+      long number = command.getRaftGroups(0).getRaftGroup();
       Group group = added(command, topic);
       if (group == null) {
         boolean closed = number != 0 && !groups.containsKey(number);
@@ -129,7 +129,7 @@ final class MetadataLedger {
   /** The group that carries added partitions; null when that must not be. */
   private @Nullable Group added(AlterTopic command, Topic topic) {
     boolean own = topic.groups.get(0).own;
-    long number = command.getGroups(0).getGroup();
+    long number = command.getRaftGroups(0).getRaftGroup();
     Group there = groups.get(number);
     boolean fits =
         number == 0 || topic.groups.contains(there) || (there != null && !there.own && !own);
@@ -179,10 +179,10 @@ final class MetadataLedger {
   /** Its groups, which are opened if it names none; null when one is no more. */
   private @Nullable List<Group> groups(CreateTopic command) {
     List<Group> chosen = new ArrayList<>();
-    for (GroupChoice choice : command.getGroupsList()) {
-      Group group = groups.get(choice.getGroup());
-      if (choice.getGroup() == 0) {
-        group = new Group(++lastGroup, command.getOwnGroups());
+    for (RaftGroupChoice choice : command.getRaftGroupsList()) {
+      Group group = groups.get(choice.getRaftGroup());
+      if (choice.getRaftGroup() == 0) {
+        group = new Group(++lastGroup, command.getOwnRaftGroups());
         groups.put(group.number, group);
       }
       if (group == null) {

@@ -16,11 +16,11 @@ import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppendBatch;
-import io.flotilla.proto.state.v1.GroupCommand;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.ProducerState;
+import io.flotilla.proto.state.v1.RaftGroupCommand;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -61,8 +61,8 @@ final class Mutants {
     @Override
     public ByteString apply(Applied at, ByteString command, WriteBatch batch) {
       try {
-        GroupCommand entry = GroupCommand.parseFrom(command);
-        GroupCommand.Builder changed = entry.toBuilder().clearCommands();
+        RaftGroupCommand entry = RaftGroupCommand.parseFrom(command);
+        RaftGroupCommand.Builder changed = entry.toBuilder().clearCommands();
         for (PartitionCommand one : entry.getCommandsList()) {
           changed.addCommands(change.of(one, entry.getTimeUnixMs(), batch));
         }
@@ -166,7 +166,7 @@ final class Mutants {
           @Override
           public ByteString apply(Applied at, ByteString command, WriteBatch batch) {
             try {
-              GroupCommand entry = GroupCommand.parseFrom(command);
+              RaftGroupCommand entry = RaftGroupCommand.parseFrom(command);
               long later = entry.getTimeUnixMs() + 1;
               ByteString changed = entry.toBuilder().setTimeUnixMs(later).build().toByteString();
               return real.apply(at, changed, batch);
@@ -199,7 +199,7 @@ final class Mutants {
     public ByteString apply(Applied at, ByteString command, WriteBatch batch) {
       final ByteString outcome = real.apply(at, command, batch);
       try {
-        for (PartitionCommand one : GroupCommand.parseFrom(command).getCommandsList()) {
+        for (PartitionCommand one : RaftGroupCommand.parseFrom(command).getCommandsList()) {
           if (one.hasCompact()) {
             LogPlace place = LogPlace.of(batch, PartitionId.of(one.getPartitionId()));
             try (View.Cursor rows = batch.scanBackward(Table.EVENTS, place.from(), place.to())) {

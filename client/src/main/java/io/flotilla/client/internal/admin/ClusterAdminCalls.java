@@ -85,7 +85,7 @@ record ClusterAdminCalls(UnaryCalls unary, Duration timeout) {
                 new ClusterOperation(
                     operation.getId(),
                     operation.getGoal(),
-                    operation.getGroupCount(),
+                    operation.getRaftGroupCount(),
                     operation.getReplicaBytes(),
                     operation.getWaiting(),
                     operation.getObstacle()))
@@ -117,7 +117,7 @@ record ClusterAdminCalls(UnaryCalls unary, Duration timeout) {
     DrainNodesResponse left = cluster(stub -> stub.drainNodes(request));
     return new NodeDrain(
         left.getNodeIdsList(),
-        left.getGroupCount(),
+        left.getRaftGroupCount(),
         left.getReplicaCount(),
         left.getObstaclesList(),
         left.getDraining());

@@ -32,7 +32,7 @@ final class TopicWire {
         .setValidateOnly(topic.validateOnly())
         .setRequestId(id)
         .setSettings(SettingsWire.write(topic.settings()))
-        .setOwnGroups(topic.ownGroups())
+        .setOwnRaftGroups(topic.ownRaftGroups())
         .build();
   }
 

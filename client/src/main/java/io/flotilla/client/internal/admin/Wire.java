@@ -64,7 +64,7 @@ public final class Wire {
                 p ->
                     new PartitionDescription(
                         p.getPartition(),
-                        p.getGroup(),
+                        p.getRaftGroup(),
                         p.getReplicasList(),
                         CallErrors.leader(p.getLeader())))
             .toList(),
@@ -192,8 +192,8 @@ public final class Wire {
         ? null
         : new NodeDescription.Load(
             Duration.ofMillis(node.getClockAheadMs()),
-            node.getGroupCount(),
-            node.getGroupMax(),
+            node.getRaftGroupCount(),
+            node.getRaftGroupMax(),
             node.getReplicaMax(),
             node.getOpenFiles(),
             node.getOpenFilesMax(),

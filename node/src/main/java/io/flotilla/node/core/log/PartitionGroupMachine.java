@@ -11,10 +11,10 @@ import io.flotilla.node.store.Store;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
-import io.flotilla.proto.state.v1.GroupCommand;
-import io.flotilla.proto.state.v1.GroupOutcome;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.state.v1.RaftGroupCommand;
+import io.flotilla.proto.state.v1.RaftGroupOutcome;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -52,8 +52,8 @@ public final class PartitionGroupMachine implements StateMachine {
 
   @Override
   public ByteString apply(Applied at, ByteString command, WriteBatch batch) {
-    GroupCommand entry = decode(at, command);
-    GroupOutcome.Builder outcome = GroupOutcome.newBuilder();
+    RaftGroupCommand entry = decode(at, command);
+    RaftGroupOutcome.Builder outcome = RaftGroupOutcome.newBuilder();
     for (PartitionCommand partitionCommand : entry.getCommandsList()) {
       outcome.addOutcomes(apply(at, entry.getTimeUnixMs(), partitionCommand, batch));
     }
@@ -98,11 +98,11 @@ public final class PartitionGroupMachine implements StateMachine {
     compacted.remove(partition);
   }
 
-  private GroupCommand decode(Applied at, ByteString command) {
+  private RaftGroupCommand decode(Applied at, ByteString command) {
     CodedInputStream in = command.newCodedInput();
     in.enableAliasing(true);
     try {
-      return GroupCommand.parseFrom(in);
+      return RaftGroupCommand.parseFrom(in);
     } catch (IOException e) {
       throw new IllegalStateException("group " + group + " cannot read its command at " + at, e);
     }

@@ -5,7 +5,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.CoordinatorPlacement;
 import io.flotilla.proto.state.v1.CreateCoordinators;
-import io.flotilla.proto.state.v1.GroupState;
+import io.flotilla.proto.state.v1.RaftGroupState;
 import java.util.List;
 
 /**
@@ -18,10 +18,10 @@ record CoordinatorCommands(MetadataState state) {
     command.getCoordinatorsList().forEach(CoordinatorCommands::check);
     boolean changed = false;
     for (CoordinatorPlacement placement : command.getCoordinatorsList()) {
-      if (!state.groups().containsKey(placement.getGroup())) {
-        GroupState row =
-            GroupState.newBuilder()
-                .setGroup(placement.getGroup())
+      if (!state.groups().containsKey(placement.getRaftGroup())) {
+        RaftGroupState row =
+            RaftGroupState.newBuilder()
+                .setRaftGroup(placement.getRaftGroup())
                 .addAllPeers(placement.getReplicas().getPeersList())
                 .build();
         state.putGroup(row, List.of(), batch);
@@ -34,11 +34,12 @@ record CoordinatorCommands(MetadataState state) {
   }
 
   private static void check(CoordinatorPlacement placement) {
-    if (!Coordinators.isCoordinator(placement.getGroup())) {
-      throw FlotillaException.invalid("group " + placement.getGroup() + " is not a coordinator");
+    if (!Coordinators.isCoordinator(placement.getRaftGroup())) {
+      throw FlotillaException.invalid(
+          "group " + placement.getRaftGroup() + " is not a coordinator");
     }
     if (placement.getReplicas().getPeersCount() == 0) {
-      throw FlotillaException.invalid("group " + placement.getGroup() + " has no replicas");
+      throw FlotillaException.invalid("group " + placement.getRaftGroup() + " has no replicas");
     }
     NewRaftGroups.nodeIds(placement.getReplicas());
   }

@@ -80,12 +80,12 @@ public final class MetadataMachine implements StateMachine {
           producers.allocate(command.getAllocateProducerIds(), batch, outcome);
       case OPEN_NAMED_PRODUCER -> producers.open(command.getOpenNamedProducer(), batch, outcome);
       case CREATE_COORDINATORS -> coordinators.create(command.getCreateCoordinators(), batch);
-      case RECOVER_GROUPS -> recoveries.recover(command.getRecoverGroups(), batch);
+      case RECOVER_RAFT_GROUPS -> recoveries.recover(command.getRecoverRaftGroups(), batch);
       case REMOVE_NODE -> nodes.remove(command.getRemoveNode(), batch);
       case DRAIN_NODES -> nodes.drain(command.getDrainNodes(), batch);
       case CHANGE_VOTERS -> nodes.changeVoters(command.getChangeVoters(), batch);
       case RAISE_FEATURE_LEVEL -> nodes.raiseLevel(command.getRaiseFeatureLevel(), batch);
-      case MOVE_GROUPS -> moves.move(command.getMoveGroups(), batch);
+      case MOVE_RAFT_GROUPS -> moves.move(command.getMoveRaftGroups(), batch);
       case REPORT_MEMBERS -> moves.report(command.getReportMembers(), batch);
       case ALTER_ACCESS -> access.alter(command.getAlterAccess(), command.getTimeUnixMs(), batch);
       case ADD_JOIN_TOKEN ->

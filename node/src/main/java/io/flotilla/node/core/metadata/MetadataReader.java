@@ -7,10 +7,10 @@ import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.proto.state.v1.AccessState;
-import io.flotilla.proto.state.v1.GroupState;
 import io.flotilla.proto.state.v1.MetadataCopy;
 import io.flotilla.proto.state.v1.MetadataCounters;
 import io.flotilla.proto.state.v1.PartitionPlacement;
+import io.flotilla.proto.state.v1.RaftGroupState;
 import io.flotilla.proto.state.v1.RegisterNode;
 import io.flotilla.proto.state.v1.TopicState;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ public final class MetadataReader {
   private static final MetadataCounters FIRST_COUNTERS =
       MetadataCounters.newBuilder()
           .setNextTopicId(1)
-          .setNextGroup(MetadataLimits.FIRST_GROUP)
+          .setNextRaftGroup(MetadataLimits.FIRST_GROUP)
           .setNextProducerId(1)
           .build();
 
@@ -50,7 +50,7 @@ public final class MetadataReader {
     MetadataCopy.Builder copy = MetadataCopy.newBuilder().setCounters(counters(view));
     rows(view, MetadataKeys.NODES, RegisterNode.parser(), copy::addNodes);
     rows(view, MetadataKeys.TOPICS, TopicState.parser(), copy::addTopics);
-    rows(view, MetadataKeys.GROUPS, GroupState.parser(), copy::addGroups);
+    rows(view, MetadataKeys.GROUPS, RaftGroupState.parser(), copy::addRaftGroups);
     rows(view, MetadataKeys.ACCESS, AccessState.parser(), copy::addAccess);
     return copy.build();
   }
@@ -73,8 +73,9 @@ public final class MetadataReader {
       }
     }
     SortedMap<Long, RaftGroupInfo> groups = new TreeMap<>();
-    for (GroupState row : copy.getGroupsList()) {
-      groups.put(row.getGroup(), group(row, carried.getOrDefault(row.getGroup(), List.of())));
+    for (RaftGroupState row : copy.getRaftGroupsList()) {
+      groups.put(
+          row.getRaftGroup(), group(row, carried.getOrDefault(row.getRaftGroup(), List.of())));
     }
     SortedMap<String, AccessState> access = new TreeMap<>();
     copy.getAccessList().forEach(row -> access.put(row.getWho(), row));
@@ -86,7 +87,7 @@ public final class MetadataReader {
         Collections.unmodifiableMap(topicsById),
         Collections.unmodifiableSortedMap(groups),
         counters.getNextTopicId(),
-        counters.getNextGroup(),
+        counters.getNextRaftGroup(),
         Set.copyOf(counters.getRemovedPeersList()),
         Math.max(1, counters.getFeatureLevel()),
         counters.getJoinTokensList(),
@@ -128,16 +129,16 @@ public final class MetadataReader {
         row.getName(),
         row.getReplicationFactor(),
         row.getCreatedUnixMs(),
-        row.getPartitionsList().stream().map(PartitionPlacement::getGroup).toList(),
+        row.getPartitionsList().stream().map(PartitionPlacement::getRaftGroup).toList(),
         row.getSettings(),
         row.getGrowthsList().stream()
             .map(one -> new TopicInfo.Growth(one.getPartitionsBefore(), one.getNextProducerId()))
             .toList());
   }
 
-  static RaftGroupInfo group(GroupState row, List<PartitionId> partitions) {
+  static RaftGroupInfo group(RaftGroupState row, List<PartitionId> partitions) {
     return new RaftGroupInfo(
-        row.getGroup(),
+        row.getRaftGroup(),
         row.getPeersList(),
         row.getFoundersCount() == 0 && row.getMembersIndex() == 0
             ? row.getPeersList()

@@ -5,9 +5,9 @@ import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AccessState;
-import io.flotilla.proto.state.v1.GroupLeader;
-import io.flotilla.proto.state.v1.GroupState;
 import io.flotilla.proto.state.v1.MetadataCounters;
+import io.flotilla.proto.state.v1.RaftGroupLeader;
+import io.flotilla.proto.state.v1.RaftGroupState;
 import io.flotilla.proto.state.v1.RegisterNode;
 import io.flotilla.proto.state.v1.TopicState;
 import java.util.ArrayList;
@@ -62,7 +62,7 @@ final class MetadataState {
               topicsOwned ? Collections.unmodifiableMap(topicsById) : image.topicsById(),
               groupsOwned ? Collections.unmodifiableSortedMap(groups) : image.groups(),
               counters.getNextTopicId(),
-              counters.getNextGroup(),
+              counters.getNextRaftGroup(),
               Set.copyOf(counters.getRemovedPeersList()),
               Math.max(1, counters.getFeatureLevel()),
               counters.getJoinTokensList(),
@@ -157,15 +157,15 @@ final class MetadataState {
     batch.delete(Table.METADATA, MetadataKeys.topic(topic.topicId()));
   }
 
-  void putGroup(GroupState row, List<PartitionId> partitions, WriteBatch batch) {
+  void putGroup(RaftGroupState row, List<PartitionId> partitions, WriteBatch batch) {
     ownGroups();
-    groups.put(row.getGroup(), MetadataReader.group(row, partitions));
-    batch.put(Table.METADATA, MetadataKeys.group(row.getGroup()), row.toByteArray());
+    groups.put(row.getRaftGroup(), MetadataReader.group(row, partitions));
+    batch.put(Table.METADATA, MetadataKeys.group(row.getRaftGroup()), row.toByteArray());
   }
 
-  void putLeader(RaftGroupInfo group, GroupLeader leader, WriteBatch batch) {
+  void putLeader(RaftGroupInfo group, RaftGroupLeader leader, WriteBatch batch) {
     boolean wanted = group.leaderWanted() && leader.getNodeId() != group.preferredNode();
-    GroupState row = row(group).setLeader(leader).setLeaderWanted(wanted).build();
+    RaftGroupState row = row(group).setLeader(leader).setLeaderWanted(wanted).build();
     putGroup(row, group.partitions(), batch);
   }
 
@@ -188,7 +188,7 @@ final class MetadataState {
   /** Stores the group's members and target members after one step of a move. */
   void putMoved(
       RaftGroupInfo group, List<String> peers, List<String> target, long index, WriteBatch batch) {
-    GroupState row =
+    RaftGroupState row =
         row(group)
             .clearPeers()
             .addAllPeers(peers)
@@ -200,7 +200,7 @@ final class MetadataState {
     putGroup(row, group.partitions(), batch);
   }
 
-  private static GroupState.Builder row(RaftGroupInfo group, List<String> peers) {
+  private static RaftGroupState.Builder row(RaftGroupInfo group, List<String> peers) {
     return row(group)
         .clearPeers()
         .addAllPeers(peers)
@@ -208,10 +208,10 @@ final class MetadataState {
         .addAllFounders(group.founders());
   }
 
-  private static GroupState.Builder row(RaftGroupInfo group) {
-    GroupState.Builder row =
-        GroupState.newBuilder()
-            .setGroup(group.group())
+  private static RaftGroupState.Builder row(RaftGroupInfo group) {
+    RaftGroupState.Builder row =
+        RaftGroupState.newBuilder()
+            .setRaftGroup(group.group())
             .addAllPeers(group.peers())
             .setLeaderWanted(group.leaderWanted())
             .setRecoveries(group.recoveries())
@@ -223,8 +223,8 @@ final class MetadataState {
     }
     if (group.leaderNode() != 0) {
       row.setLeader(
-          GroupLeader.newBuilder()
-              .setGroup(group.group())
+          RaftGroupLeader.newBuilder()
+              .setRaftGroup(group.group())
               .setNodeId(group.leaderNode())
               .setTerm(group.leaderTerm()));
     }

@@ -2,8 +2,8 @@ package io.flotilla.node.core.metadata;
 
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.store.WriteBatch;
-import io.flotilla.proto.state.v1.GroupMove;
-import io.flotilla.proto.state.v1.MoveGroups;
+import io.flotilla.proto.state.v1.MoveRaftGroups;
+import io.flotilla.proto.state.v1.RaftGroupMove;
 import io.flotilla.proto.state.v1.ReportMembers;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -19,11 +19,11 @@ import java.util.TreeSet;
  */
 record MoveCommands(MetadataState state) {
 
-  void move(MoveGroups command, WriteBatch batch) {
-    command.getGroupsList().forEach(this::check);
+  void move(MoveRaftGroups command, WriteBatch batch) {
+    command.getRaftGroupsList().forEach(this::check);
     boolean changed = false;
-    for (GroupMove move : command.getGroupsList()) {
-      RaftGroupInfo group = state.group(move.getGroup());
+    for (RaftGroupMove move : command.getRaftGroupsList()) {
+      RaftGroupInfo group = state.group(move.getRaftGroup());
       // A move in flight may have changed a member already. The leader reports when that is undone.
       boolean stays = !group.moves() && same(move.getTargetList(), group.peers());
       if (!stays && !move.getTargetList().equals(group.target())) {
@@ -40,15 +40,15 @@ record MoveCommands(MetadataState state) {
     return Set.copyOf(some).equals(Set.copyOf(others));
   }
 
-  private void check(GroupMove move) {
-    if (!state.groups().containsKey(move.getGroup())) {
-      throw FlotillaException.invalid("there is no group " + move.getGroup());
+  private void check(RaftGroupMove move) {
+    if (!state.groups().containsKey(move.getRaftGroup())) {
+      throw FlotillaException.invalid("there is no group " + move.getRaftGroup());
     }
     List<String> target = move.getTargetList();
     if (target.isEmpty() || !areNodes(target) || new TreeSet<>(target).size() != target.size()) {
       throw FlotillaException.invalid(
           "group "
-              + move.getGroup()
+              + move.getRaftGroup()
               + " cannot move to "
               + target
               + ": the target must list distinct, registered nodes");
@@ -66,7 +66,7 @@ record MoveCommands(MetadataState state) {
   }
 
   void report(ReportMembers command, WriteBatch batch) {
-    RaftGroupInfo group = state.groups().get(command.getGroup());
+    RaftGroupInfo group = state.groups().get(command.getRaftGroup());
     if (group == null
         || !group.moves()
         || command.getRecoveries() != group.recoveries()

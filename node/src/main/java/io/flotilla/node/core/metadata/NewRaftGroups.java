@@ -3,9 +3,9 @@ package io.flotilla.node.core.metadata;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.store.WriteBatch;
-import io.flotilla.proto.state.v1.GroupChoice;
-import io.flotilla.proto.state.v1.GroupState;
 import io.flotilla.proto.state.v1.MetadataCounters;
+import io.flotilla.proto.state.v1.RaftGroupChoice;
+import io.flotilla.proto.state.v1.RaftGroupState;
 import io.flotilla.proto.state.v1.ReplicaSet;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.List;
@@ -36,8 +36,8 @@ final class NewRaftGroups {
    *
    * @param own the topic needs a group of its own
    */
-  void check(GroupChoice choice, boolean own) {
-    long number = choice.getGroup();
+  void check(RaftGroupChoice choice, boolean own) {
+    long number = choice.getRaftGroup();
     if (number == 0) {
       if (choice.getOpened() < 0 || choice.getOpened() >= numbers.length) {
         throw FlotillaException.invalid("the command opens no group " + choice.getOpened());
@@ -76,22 +76,22 @@ final class NewRaftGroups {
   }
 
   /** Returns the number of a validated group, and creates the group if needed. */
-  long number(GroupChoice choice, boolean own) {
-    if (choice.getGroup() != 0) {
-      return choice.getGroup();
+  long number(RaftGroupChoice choice, boolean own) {
+    if (choice.getRaftGroup() != 0) {
+      return choice.getRaftGroup();
     }
     int place = choice.getOpened();
     if (numbers[place] == 0) {
       MetadataCounters counters = state.counters();
-      numbers[place] = counters.getNextGroup();
-      GroupState row =
-          GroupState.newBuilder()
-              .setGroup(numbers[place])
+      numbers[place] = counters.getNextRaftGroup();
+      RaftGroupState row =
+          RaftGroupState.newBuilder()
+              .setRaftGroup(numbers[place])
               .addAllPeers(replicas.get(place).getPeersList())
               .setExclusive(own)
               .build();
       state.putGroup(row, List.of(), batch);
-      state.setCounters(counters.toBuilder().setNextGroup(numbers[place] + 1).build(), batch);
+      state.setCounters(counters.toBuilder().setNextRaftGroup(numbers[place] + 1).build(), batch);
     }
     return numbers[place];
   }

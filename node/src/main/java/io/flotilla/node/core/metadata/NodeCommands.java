@@ -5,9 +5,9 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.ChangeVoters;
 import io.flotilla.proto.state.v1.DrainNodes;
-import io.flotilla.proto.state.v1.GroupLeader;
 import io.flotilla.proto.state.v1.MetadataCounters;
 import io.flotilla.proto.state.v1.MetadataOutcome;
+import io.flotilla.proto.state.v1.RaftGroupLeader;
 import io.flotilla.proto.state.v1.RaiseFeatureLevel;
 import io.flotilla.proto.state.v1.RegisterNode;
 import io.flotilla.proto.state.v1.RemoveNode;
@@ -259,8 +259,8 @@ record NodeCommands(MetadataState state) {
 
   void reportLeaders(ReportLeaders command, WriteBatch batch) {
     boolean changed = false;
-    for (GroupLeader leader : command.getLeadersList()) {
-      RaftGroupInfo group = state.groups().get(leader.getGroup());
+    for (RaftGroupLeader leader : command.getLeadersList()) {
+      RaftGroupInfo group = state.groups().get(leader.getRaftGroup());
       if (group != null && isNewer(group, leader)) {
         state.putLeader(group, leader, batch);
         changed = true;
@@ -271,7 +271,7 @@ record NodeCommands(MetadataState state) {
     }
   }
 
-  private static boolean isNewer(RaftGroupInfo group, GroupLeader leader) {
+  private static boolean isNewer(RaftGroupInfo group, RaftGroupLeader leader) {
     return leader.getRecoveries() == group.recoveries()
         && (leader.getTerm() > group.leaderTerm()
             || (leader.getTerm() == group.leaderTerm()

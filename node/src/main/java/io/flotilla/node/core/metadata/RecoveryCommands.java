@@ -2,10 +2,10 @@ package io.flotilla.node.core.metadata;
 
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.store.WriteBatch;
-import io.flotilla.proto.state.v1.GroupRecovery;
-import io.flotilla.proto.state.v1.GroupState;
 import io.flotilla.proto.state.v1.MetadataCounters;
-import io.flotilla.proto.state.v1.RecoverGroups;
+import io.flotilla.proto.state.v1.RaftGroupRecovery;
+import io.flotilla.proto.state.v1.RaftGroupState;
+import io.flotilla.proto.state.v1.RecoverRaftGroups;
 import java.util.List;
 
 /**
@@ -23,11 +23,11 @@ record RecoveryCommands(MetadataState state) {
   /** The same margin for node ids. */
   private static final int NODE_IDS_MAX = 9;
 
-  void recover(RecoverGroups command, WriteBatch batch) {
-    command.getGroupsList().forEach(this::check);
+  void recover(RecoverRaftGroups command, WriteBatch batch) {
+    command.getRaftGroupsList().forEach(this::check);
     boolean changed = false;
-    for (GroupRecovery recovery : command.getGroupsList()) {
-      RaftGroupInfo group = state.groups().get(recovery.getGroup());
+    for (RaftGroupRecovery recovery : command.getRaftGroupsList()) {
+      RaftGroupInfo group = state.groups().get(recovery.getRaftGroup());
       if (group != null && group.recoveries() < recovery.getRecoveries()) {
         state.putGroup(row(group, recovery), group.partitions(), batch);
         changed = true;
@@ -38,8 +38,8 @@ record RecoveryCommands(MetadataState state) {
     }
   }
 
-  private void check(GroupRecovery recovery) {
-    RaftGroupInfo group = state.groups().get(recovery.getGroup());
+  private void check(RaftGroupRecovery recovery) {
+    RaftGroupInfo group = state.groups().get(recovery.getRaftGroup());
     String peer = recovery.getPeer();
     boolean registered = state.nodes().values().stream().anyMatch(n -> n.peerId().equals(peer));
     if (group != null && !group.isPlacedOn(peer) && !registered) {
@@ -59,7 +59,7 @@ record RecoveryCommands(MetadataState state) {
    * Recovered metadata may be older than the move that gave a node its replica. That node then
    * replaces the last member.
    */
-  private static GroupState row(RaftGroupInfo group, GroupRecovery recovery) {
+  private static RaftGroupState row(RaftGroupInfo group, RaftGroupRecovery recovery) {
     String peer = recovery.getPeer();
     boolean arriving = group.target().contains(peer) && !group.peers().contains(peer);
     List<String> members = arriving ? group.target() : group.peers();
@@ -68,8 +68,8 @@ record RecoveryCommands(MetadataState state) {
             .filter(each -> RaftGroupInfo.nodeId(each) != RaftGroupInfo.nodeId(peer))
             .limit(members.size() - 1)
             .toList();
-    return GroupState.newBuilder()
-        .setGroup(group.group())
+    return RaftGroupState.newBuilder()
+        .setRaftGroup(group.group())
         .addPeers(peer)
         .addAllPeers(others)
         .addFounders(peer)
@@ -92,7 +92,7 @@ record RecoveryCommands(MetadataState state) {
     state.setCounters(
         now.toBuilder()
             .setNextTopicId(now.getNextTopicId() + TOPICS_AND_GROUPS_MAX)
-            .setNextGroup(now.getNextGroup() + TOPICS_AND_GROUPS_MAX)
+            .setNextRaftGroup(now.getNextRaftGroup() + TOPICS_AND_GROUPS_MAX)
             .setNextProducerId(now.getNextProducerId() + REVISIONS_AND_PRODUCERS_MAX)
             .setRevision(now.getRevision() + REVISIONS_AND_PRODUCERS_MAX)
             .setLastNodeId(now.getLastNodeId() + NODE_IDS_MAX)

@@ -11,11 +11,11 @@ import io.flotilla.proto.state.v1.CreateTopic;
 import io.flotilla.proto.state.v1.CreateTopics;
 import io.flotilla.proto.state.v1.DeleteTopic;
 import io.flotilla.proto.state.v1.DeleteTopics;
-import io.flotilla.proto.state.v1.GroupChoice;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.PartitionGrowth;
 import io.flotilla.proto.state.v1.PartitionPlacement;
 import io.flotilla.proto.state.v1.PreferLeader;
+import io.flotilla.proto.state.v1.RaftGroupChoice;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.state.v1.TopicOutcome;
 import io.flotilla.proto.state.v1.TopicState;
@@ -44,7 +44,7 @@ record TopicCommands(MetadataState state) {
   void create(
       CreateTopics command, long timeMs, WriteBatch batch, MetadataOutcome.Builder outcome) {
     long next = state.counters().getNextTopicId();
-    NewRaftGroups groups = new NewRaftGroups(state, command.getGroupsList(), batch);
+    NewRaftGroups groups = new NewRaftGroups(state, command.getRaftGroupsList(), batch);
     for (CreateTopic topic : command.getTopicsList()) {
       outcome.addTopics(each(() -> create(topic, groups, timeMs, batch)));
     }
@@ -62,7 +62,7 @@ record TopicCommands(MetadataState state) {
     }
     checkPartitions(command);
     ReplicaCountCheck.demandFor(command.getReplicationFactor(), state.nodes().values());
-    command.getGroupsList().forEach(group -> groups.check(group, command.getOwnGroups()));
+    command.getRaftGroupsList().forEach(group -> groups.check(group, command.getOwnRaftGroups()));
     SettingRules.check(command.getSettings());
     return write(command, groups, timeMs, batch);
   }
@@ -94,7 +94,7 @@ record TopicCommands(MetadataState state) {
               + " partitions were requested; allowed are 1 to "
               + MetadataLimits.PARTITIONS_PER_TOPIC_MAX);
     }
-    int groups = command.getGroupsCount();
+    int groups = command.getRaftGroupsCount();
     if (groups < 1 || groups > partitions) {
       throw FlotillaException.invalid(
           groups + " Raft groups cannot hold " + partitions + " partitions");
@@ -112,8 +112,8 @@ record TopicCommands(MetadataState state) {
             .setCreatedUnixMs(timeMs)
             .setRequestId(command.getRequestId())
             .setSettings(command.getSettings());
-    List<GroupChoice> choices = command.getGroupsList();
-    addPartitions(topic, command.getPartitions(), choices, groups, command.getOwnGroups());
+    List<RaftGroupChoice> choices = command.getRaftGroupsList();
+    addPartitions(topic, command.getPartitions(), choices, groups, command.getOwnRaftGroups());
     state.putTopic(topic.build(), batch);
     return topicId;
   }
@@ -122,7 +122,7 @@ record TopicCommands(MetadataState state) {
   private void addPartitions(
       TopicState.Builder topic,
       int added,
-      List<GroupChoice> choices,
+      List<RaftGroupChoice> choices,
       NewRaftGroups groups,
       boolean own) {
     int first = topic.getPartitionsCount();
@@ -131,7 +131,8 @@ record TopicCommands(MetadataState state) {
       long group = groups.number(choices.get(i % choices.size()), own);
       PartitionId id = new PartitionId(Math.toIntExact(topic.getTopicId()), first + i);
       carried.computeIfAbsent(group, any -> new ArrayList<>()).add(id);
-      topic.addPartitions(PartitionPlacement.newBuilder().setPartition(first + i).setGroup(group));
+      topic.addPartitions(
+          PartitionPlacement.newBuilder().setPartition(first + i).setRaftGroup(group));
     }
     carried.forEach(state::carry);
   }
@@ -166,18 +167,18 @@ record TopicCommands(MetadataState state) {
   private void grow(TopicInfo topic, AlterTopic command, TopicState.Builder row, WriteBatch batch) {
     boolean own = state.group(topic.groups().get(0)).exclusive();
     NewRaftGroups groups = new NewRaftGroups(state, command.getOpenedList(), batch);
-    if (command.getGroupsCount() == 0) {
+    if (command.getRaftGroupsCount() == 0) {
       throw FlotillaException.invalid("the command names no Raft group for the new partitions");
     }
-    command.getGroupsList().stream()
-        .filter(choice -> !topic.groups().contains(choice.getGroup()))
+    command.getRaftGroupsList().stream()
+        .filter(choice -> !topic.groups().contains(choice.getRaftGroup()))
         .forEach(choice -> groups.check(choice, own));
     row.addGrowths(
         PartitionGrowth.newBuilder()
             .setPartitionsBefore(topic.partitionCount())
             .setNextProducerId(state.counters().getNextProducerId()));
     int added = command.getPartitions() - topic.partitionCount();
-    addPartitions(row, added, command.getGroupsList(), groups, own);
+    addPartitions(row, added, command.getRaftGroupsList(), groups, own);
   }
 
   /** Sets the preferred leader. Also succeeds if that node is already preferred. */
@@ -220,7 +221,7 @@ record TopicCommands(MetadataState state) {
       outcome.addTopics(each(() -> delete(topic, batch)));
     }
     boolean changed = state.topics().size() < topics;
-    for (long number : command.getGroupsList()) {
+    for (long number : command.getRaftGroupsList()) {
       RaftGroupInfo group = state.groups().get(number);
       if (group != null && group.partitions().isEmpty() && !Coordinators.isCoordinator(number)) {
         state.removeGroup(number, batch);

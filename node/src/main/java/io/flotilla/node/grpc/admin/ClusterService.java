@@ -245,7 +245,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
           .addOperationsBuilder()
           .setId(operation.id())
           .setGoal(operation.goal())
-          .setGroupCount(operation.groups())
+          .setRaftGroupCount(operation.groups())
           .setReplicaBytes(operation.bytes())
           .setWaiting(operation.waiting())
           .setObstacle(operation.obstacle());
@@ -256,7 +256,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
   private static DrainNodesResponse left(ReplicaBalancer.Drain drain) {
     return DrainNodesResponse.newBuilder()
         .addAllNodeIds(drain.nodes())
-        .setGroupCount(drain.groups())
+        .setRaftGroupCount(drain.groups())
         .setReplicaCount(drain.replicas())
         .addAllObstacles(drain.obstacles())
         .setDraining(drain.draining())

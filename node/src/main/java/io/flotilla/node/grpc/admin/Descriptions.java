@@ -51,7 +51,7 @@ final class Descriptions {
     Topic.Builder description = brief(topic, defaults).toBuilder();
     for (int i = 0; i < topic.partitionCount(); i++) {
       Partition.Builder partition =
-          Partition.newBuilder().setPartition(i).setGroup(topic.groups().get(i));
+          Partition.newBuilder().setPartition(i).setRaftGroup(topic.groups().get(i));
       RaftGroupInfo group = image.group(topic, i);
       if (group != null) {
         partition.addAllReplicas(group.nodeIds()).setLeader(leader(image, group));
@@ -101,7 +101,7 @@ final class Descriptions {
         .map(
             node ->
                 node(node, leads, holds)
-                    .setGroupCount(groups.getOrDefault(node.nodeId(), 0))
+                    .setRaftGroupCount(groups.getOrDefault(node.nodeId(), 0))
                     .build())
         .toList();
   }
@@ -138,7 +138,7 @@ final class Descriptions {
     NodeDisk disk = answer.getDisk();
     Node.Builder description =
         node.toBuilder()
-            .setGroupMax(answer.getGroupMax())
+            .setRaftGroupMax(answer.getRaftGroupMax())
             .setReplicaMax(answer.getReplicaMax())
             .setOpenFiles(answer.getOpenFiles())
             .setOpenFilesMax(answer.getOpenFilesMax());

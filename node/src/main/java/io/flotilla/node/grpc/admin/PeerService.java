@@ -13,10 +13,10 @@ import io.flotilla.node.router.AddressExchange;
 import io.flotilla.node.router.Recovery;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.security.AuthenticatedUser;
-import io.flotilla.proto.internal.v1.DescribeGroupsRequest;
-import io.flotilla.proto.internal.v1.DescribeGroupsResponse;
 import io.flotilla.proto.internal.v1.DescribeProtectionRequest;
 import io.flotilla.proto.internal.v1.DescribeProtectionResponse;
+import io.flotilla.proto.internal.v1.DescribeRaftGroupsRequest;
+import io.flotilla.proto.internal.v1.DescribeRaftGroupsResponse;
 import io.flotilla.proto.internal.v1.DescribeReplicasRequest;
 import io.flotilla.proto.internal.v1.DescribeReplicasResponse;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
@@ -36,8 +36,8 @@ import io.flotilla.proto.internal.v1.RebuildReplicaRequest;
 import io.flotilla.proto.internal.v1.RebuildReplicaResponse;
 import io.flotilla.proto.internal.v1.RecoverMetadataRequest;
 import io.flotilla.proto.internal.v1.RecoverMetadataResponse;
-import io.flotilla.proto.internal.v1.StreamGroupRequest;
-import io.flotilla.proto.internal.v1.StreamGroupResponse;
+import io.flotilla.proto.internal.v1.StreamRaftGroupRequest;
+import io.flotilla.proto.internal.v1.StreamRaftGroupResponse;
 import io.flotilla.proto.internal.v1.UpdateOffsetsRequest;
 import io.flotilla.proto.internal.v1.UpdateOffsetsResponse;
 import io.flotilla.proto.state.v1.MetadataCommand;
@@ -268,19 +268,19 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
   }
 
   @Override
-  public void streamGroup(
-      StreamGroupRequest request, StreamObserver<StreamGroupResponse> observer) {
+  public void streamRaftGroup(
+      StreamRaftGroupRequest request, StreamObserver<StreamRaftGroupResponse> observer) {
     new RaftGroupStreamCall(
             request,
             router.exports(),
             threads,
-            (ServerCallStreamObserver<StreamGroupResponse>) observer)
+            (ServerCallStreamObserver<StreamRaftGroupResponse>) observer)
         .begin();
   }
 
   @Override
-  public void describeGroups(
-      DescribeGroupsRequest request, StreamObserver<DescribeGroupsResponse> observer) {
+  public void describeRaftGroups(
+      DescribeRaftGroupsRequest request, StreamObserver<DescribeRaftGroupsResponse> observer) {
     observer.onNext(recovery.copies());
     observer.onCompleted();
   }

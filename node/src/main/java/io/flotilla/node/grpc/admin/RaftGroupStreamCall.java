@@ -8,11 +8,11 @@ import io.flotilla.node.model.RaftGroupChunk;
 import io.flotilla.node.model.RaftGroupTotals;
 import io.flotilla.node.partition.RaftGroupExport;
 import io.flotilla.node.partition.RaftGroupExports;
-import io.flotilla.proto.internal.v1.GroupEnd;
-import io.flotilla.proto.internal.v1.GroupRows;
-import io.flotilla.proto.internal.v1.GroupStart;
-import io.flotilla.proto.internal.v1.StreamGroupRequest;
-import io.flotilla.proto.internal.v1.StreamGroupResponse;
+import io.flotilla.proto.internal.v1.RaftGroupEnd;
+import io.flotilla.proto.internal.v1.RaftGroupRows;
+import io.flotilla.proto.internal.v1.RaftGroupStart;
+import io.flotilla.proto.internal.v1.StreamRaftGroupRequest;
+import io.flotilla.proto.internal.v1.StreamRaftGroupResponse;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.time.Duration;
@@ -33,22 +33,25 @@ final class RaftGroupStreamCall {
   private final RaftGroupExports exports;
   private final RaftGroupExport export;
   private final long reader;
-  private final ServerCallStreamObserver<StreamGroupResponse> observer;
-  private final StreamWriter<StreamGroupResponse> writer;
+  private final ServerCallStreamObserver<StreamRaftGroupResponse> observer;
+  private final StreamWriter<StreamRaftGroupResponse> writer;
   private final Executor serial;
   private final StallWatch stall;
   private boolean complete;
 
   /** Throws the same errors as {@link RaftGroupExports#open}. */
   RaftGroupStreamCall(
-      StreamGroupRequest request,
+      StreamRaftGroupRequest request,
       RaftGroupExports exports,
       CallThreads threads,
-      ServerCallStreamObserver<StreamGroupResponse> observer) {
+      ServerCallStreamObserver<StreamRaftGroupResponse> observer) {
     this.exports = exports;
     this.export =
         exports.open(
-            request.getGroup(), request.getMinIndex(), request.getToken(), request.getAfterChunk());
+            request.getRaftGroup(),
+            request.getMinIndex(),
+            request.getToken(),
+            request.getAfterChunk());
     this.reader = export.reader();
     this.observer = observer;
     this.writer = new StreamWriter<>(observer);
@@ -63,9 +66,9 @@ final class RaftGroupStreamCall {
     serial.execute(
         () -> {
           writer.send(
-              StreamGroupResponse.newBuilder()
+              StreamRaftGroupResponse.newBuilder()
                   .setStart(
-                      GroupStart.newBuilder()
+                      RaftGroupStart.newBuilder()
                           .setToken(export.token())
                           .setTerm(export.at().term())
                           .setIndex(export.at().index()))
@@ -86,7 +89,7 @@ final class RaftGroupStreamCall {
         end();
         return;
       }
-      writer.send(StreamGroupResponse.newBuilder().setRows(rows(chunk)).build());
+      writer.send(StreamRaftGroupResponse.newBuilder().setRows(rows(chunk)).build());
     }
     if (writer.ready()) {
       serial.execute(this::pump);
@@ -95,8 +98,8 @@ final class RaftGroupStreamCall {
     }
   }
 
-  private static GroupRows rows(RaftGroupChunk chunk) {
-    return GroupRows.newBuilder()
+  private static RaftGroupRows rows(RaftGroupChunk chunk) {
+    return RaftGroupRows.newBuilder()
         .setNumber(chunk.number())
         .setTable(chunk.table())
         .setPartitionId(chunk.partition())
@@ -108,9 +111,9 @@ final class RaftGroupStreamCall {
   private void end() {
     RaftGroupTotals totals = export.totals();
     writer.send(
-        StreamGroupResponse.newBuilder()
+        StreamRaftGroupResponse.newBuilder()
             .setEnd(
-                GroupEnd.newBuilder()
+                RaftGroupEnd.newBuilder()
                     .setChunks(totals.chunks())
                     .setBytes(totals.bytes())
                     .setSum(totals.sum()))

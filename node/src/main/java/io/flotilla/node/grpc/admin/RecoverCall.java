@@ -13,13 +13,13 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.router.Recovery;
 import io.flotilla.node.router.Router;
-import io.flotilla.proto.internal.v1.DescribeGroupsRequest;
-import io.flotilla.proto.internal.v1.DescribeGroupsResponse;
+import io.flotilla.proto.internal.v1.DescribeRaftGroupsRequest;
+import io.flotilla.proto.internal.v1.DescribeRaftGroupsResponse;
 import io.flotilla.proto.internal.v1.PartitionCopy;
 import io.flotilla.proto.internal.v1.RecoverMetadataRequest;
-import io.flotilla.proto.state.v1.GroupRecovery;
 import io.flotilla.proto.state.v1.MetadataCommand;
-import io.flotilla.proto.state.v1.RecoverGroups;
+import io.flotilla.proto.state.v1.RaftGroupRecovery;
+import io.flotilla.proto.state.v1.RecoverRaftGroups;
 import io.flotilla.proto.v1.RecoverClusterRequest;
 import io.flotilla.proto.v1.RecoverClusterResponse;
 import io.flotilla.proto.v1.RecoveredPartition;
@@ -75,20 +75,20 @@ record RecoverCall(
   }
 
   /** The reports of the nodes that respond in time. */
-  private CompletableFuture<List<DescribeGroupsResponse>> collectReports(MetadataImage image) {
+  private CompletableFuture<List<DescribeRaftGroupsResponse>> collectReports(MetadataImage image) {
     CallScope asking = scope.asking(ASKING_MAX);
-    List<CompletableFuture<Optional<DescribeGroupsResponse>>> asked = new ArrayList<>();
+    List<CompletableFuture<Optional<DescribeRaftGroupsResponse>>> asked = new ArrayList<>();
     for (int node : image.nodes().keySet()) {
       asked.add(node == router.nodeId() ? done(Optional.of(recovery.copies())) : ask(node, asking));
     }
     return PeerCalls.all(asked).thenApply(all -> all.stream().flatMap(Optional::stream).toList());
   }
 
-  private CompletableFuture<Optional<DescribeGroupsResponse>> ask(int node, CallScope asking) {
+  private CompletableFuture<Optional<DescribeRaftGroupsResponse>> ask(int node, CallScope asking) {
     return PeerCalls.future(
             asking
                 .toPeer(router.peer(node))
-                .describeGroups(DescribeGroupsRequest.getDefaultInstance()))
+                .describeRaftGroups(DescribeRaftGroupsRequest.getDefaultInstance()))
         .handle(
             (reported, thrown) -> {
               if (thrown != null) {
@@ -137,18 +137,18 @@ record RecoverCall(
   }
 
   private static MetadataCommand command(RecoveryPlan plan) {
-    RecoverGroups.Builder groups = RecoverGroups.newBuilder();
+    RecoverRaftGroups.Builder groups = RecoverRaftGroups.newBuilder();
     for (Loss loss : plan.recoverable()) {
       Copy best = loss.best();
       if (best != null && loss.group() != RaftGroupIds.METADATA) {
-        groups.addGroups(
-            GroupRecovery.newBuilder()
-                .setGroup(loss.group())
+        groups.addRaftGroups(
+            RaftGroupRecovery.newBuilder()
+                .setRaftGroup(loss.group())
                 .setPeer(best.peer())
                 .setRecoveries(loss.recoveries()));
       }
     }
-    return MetadataCommand.newBuilder().setRecoverGroups(groups).build();
+    return MetadataCommand.newBuilder().setRecoverRaftGroups(groups).build();
   }
 
   private static RecoverClusterResponse.Builder answer(MetadataImage image, RecoveryPlan plan) {

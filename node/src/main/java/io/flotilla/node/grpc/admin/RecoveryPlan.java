@@ -4,8 +4,8 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.raft.group.RaftGroupIds;
-import io.flotilla.proto.internal.v1.DescribeGroupsResponse;
-import io.flotilla.proto.internal.v1.GroupCopy;
+import io.flotilla.proto.internal.v1.DescribeRaftGroupsResponse;
+import io.flotilla.proto.internal.v1.RaftGroupCopy;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -33,7 +33,7 @@ record RecoveryPlan(List<Loss> losses) {
   record Loss(long group, @Nullable Copy best, int recoveries, SortedSet<Integer> lostNodes) {}
 
   /** A replica's copy, and its peer name in the Raft group. */
-  record Copy(String peer, GroupCopy state) {
+  record Copy(String peer, RaftGroupCopy state) {
 
     int node() {
       return NodeIdentity.nodeIdOf(peer);
@@ -50,7 +50,7 @@ record RecoveryPlan(List<Loss> losses) {
   /**
    * @param reported the reports of the nodes that responded
    */
-  static RecoveryPlan of(MetadataImage image, Collection<DescribeGroupsResponse> reported) {
+  static RecoveryPlan of(MetadataImage image, Collection<DescribeRaftGroupsResponse> reported) {
     List<Loss> losses = new ArrayList<>();
     add(RaftGroupIds.METADATA, 0, List.of(), reported, losses);
     for (RaftGroupInfo group : image.groups().values()) {
@@ -63,12 +63,12 @@ record RecoveryPlan(List<Loss> losses) {
       long group,
       int recoveries,
       List<String> placed,
-      Collection<DescribeGroupsResponse> reported,
+      Collection<DescribeRaftGroupsResponse> reported,
       List<Loss> losses) {
     List<Copy> copies = new ArrayList<>();
-    for (DescribeGroupsResponse node : reported) {
+    for (DescribeRaftGroupsResponse node : reported) {
       node.getCopiesList().stream()
-          .filter(copy -> copy.getGroup() == group)
+          .filter(copy -> copy.getRaftGroup() == group)
           .forEach(copy -> copies.add(new Copy(node.getPeer(), copy)));
     }
     int newest = copies.stream().mapToInt(c -> c.state().getRecoveries()).max().orElse(0);
@@ -117,13 +117,13 @@ record RecoveryPlan(List<Loss> losses) {
    * Topics that other nodes know, but that are missing from the metadata copy chosen for recovery.
    * An observer can be ahead of all surviving voters.
    */
-  SortedSet<String> forgottenTopics(Collection<DescribeGroupsResponse> reported) {
+  SortedSet<String> forgottenTopics(Collection<DescribeRaftGroupsResponse> reported) {
     Loss metadata = metadata();
     Copy best = metadata == null ? null : metadata.best();
     long firstUnknown =
         reported.stream()
             .filter(node -> best != null && node.getPeer().equals(best.peer()))
-            .mapToLong(DescribeGroupsResponse::getNextTopicId)
+            .mapToLong(DescribeRaftGroupsResponse::getNextTopicId)
             .findFirst()
             .orElse(Long.MAX_VALUE);
     return reported.stream()

@@ -51,7 +51,7 @@ public final class SelfDescription {
             .addAllReplicas(Replicas.here(router.image(), router.nodeId(), router.replicas()))
             .addAllSecurityWarnings(security.security().warnings())
             .setDisk(disk())
-            .setGroupMax(limits.groupsMax())
+            .setRaftGroupMax(limits.groupsMax())
             .setReplicaMax(limits.maxPerNode())
             .setElections(facts.elections().getAsLong())
             .setLeaderships(facts.leaderships().getAsLong())

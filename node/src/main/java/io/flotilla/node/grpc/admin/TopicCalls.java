@@ -157,7 +157,7 @@ final class TopicCalls {
             .setReplicationFactor(request.getReplicationFactor())
             .setSettings(SettingDescriptions.kept(request.getSettings()))
             .setRequestId(request.getRequestId())
-            .setOwnGroups(request.getOwnGroups())
+            .setOwnRaftGroups(request.getOwnRaftGroups())
             .build();
     if (request.getValidateOnly()) {
       controller.validate(topic);

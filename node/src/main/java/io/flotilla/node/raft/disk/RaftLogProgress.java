@@ -48,7 +48,7 @@ final class RaftLogProgress {
                 division.getRaftLog().getFlushIndex(),
                 before == null ? 0 : Math.min(before, term)));
       } catch (IOException | IllegalStateException e) {
-        LOG.debug("group {} is being closed or opened", group, e);
+        LOG.debug("replica is being closed or opened raftGroup={}", group, e);
       }
     }
     return progress;

@@ -121,7 +121,7 @@ public final class LeaderWatch implements AutoCloseable {
                   },
                   thread);
     } catch (IOException e) {
-      LOG.debug("group {} was closed meanwhile", group, e);
+      LOG.debug("replica was closed meanwhile raftGroup={}", RaftGroupIds.fromRatis(group), e);
     }
   }
 
@@ -147,7 +147,10 @@ public final class LeaderWatch implements AutoCloseable {
         here.startLeaderElection(handOver(division, division.getId(), end));
       }
     } catch (IOException | RuntimeException e) {
-      LOG.debug("group {} elects a leader after its timeout", group, e);
+      LOG.debug(
+          "could not start an early election; waiting for the timeout raftGroup={}",
+          RaftGroupIds.fromRatis(group),
+          e);
     }
   }
 
@@ -217,7 +220,7 @@ public final class LeaderWatch implements AutoCloseable {
           startElection(group, leader.getId());
         }
       } catch (IOException e) {
-        LOG.debug("group {} was closed meanwhile", group, e);
+        LOG.debug("replica was closed meanwhile raftGroup={}", RaftGroupIds.fromRatis(group), e);
       }
     }
   }

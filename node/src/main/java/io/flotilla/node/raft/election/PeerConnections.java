@@ -1,5 +1,6 @@
 package io.flotilla.node.raft.election;
 
+import io.flotilla.node.raft.group.RaftGroupIds;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.HashSet;
@@ -68,7 +69,7 @@ public final class PeerConnections {
       try {
         peers.addAll(server.getDivision(group).getGroup().getPeers());
       } catch (IOException e) {
-        LOG.debug("group {} was closed meanwhile", group, e);
+        LOG.debug("replica was closed meanwhile raftGroup={}", RaftGroupIds.fromRatis(group), e);
       }
     }
     peers.removeIf(peer -> peer.getId().equals(server.getId()));

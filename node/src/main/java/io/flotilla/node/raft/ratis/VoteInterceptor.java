@@ -89,7 +89,7 @@ public final class VoteInterceptor implements ServerInterceptor {
         startAsFollower(group, division);
       }
     } catch (IOException | IllegalStateException e) { // Ratis replies to the candidate.
-      LOG.debug("group {} is not open here", group, e);
+      LOG.debug("replica is not open here raftGroup={}", group, e);
     }
     return null;
   }

@@ -8,8 +8,8 @@ import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.proto.state.v1.Compact;
-import io.flotilla.proto.state.v1.GroupCommand;
 import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.proto.state.v1.RaftGroupCommand;
 import io.flotilla.proto.state.v1.Trim;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.Event;
@@ -90,7 +90,7 @@ class CompactedLog {
   }
 
   boolean apply(Compact compact) {
-    GroupCommand entry = Machine.command(nowMs, compaction(compact));
+    RaftGroupCommand entry = Machine.command(nowMs, compaction(compact));
     return machine.apply(entry).getOutcomes(0).getMore();
   }
 

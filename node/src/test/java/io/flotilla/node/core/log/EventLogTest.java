@@ -18,8 +18,8 @@ import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppendBatch;
-import io.flotilla.proto.state.v1.GroupCommand;
 import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.proto.state.v1.RaftGroupCommand;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.List;
@@ -170,7 +170,7 @@ class EventLogTest {
     assertThat(machine.append(P1, sent(9, 0, 0, 1)).getFirstOffset()).isZero();
     assertThat(CarriedPartitions.by(1000, machine.store)).containsExactly(P1);
 
-    GroupCommand both =
+    RaftGroupCommand both =
         Machine.command(machine.timeMs, Machine.dropOf(P1), Machine.of(P1, sent(9, 0, 7, 1)));
     assertThat(machine.apply(both).getOutcomes(1).getFirstOffset()).as("in one entry").isZero();
     assertThat(machine.reader(P1).state().getNextOffset()).isEqualTo(1);

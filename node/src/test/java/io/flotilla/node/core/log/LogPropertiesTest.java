@@ -10,10 +10,10 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Table;
 import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
-import io.flotilla.proto.state.v1.GroupCommand;
-import io.flotilla.proto.state.v1.GroupOutcome;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.state.v1.RaftGroupCommand;
+import io.flotilla.proto.state.v1.RaftGroupOutcome;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.StoredBatch;
@@ -40,7 +40,8 @@ class LogPropertiesTest {
   }
 
   /** Retries, gaps, fencing, leaps of the clock both ways: all that producers and leaders do. */
-  private static GroupCommand randomEntry(Random random, Map<Integer, Integer> next, long timeMs) {
+  private static RaftGroupCommand randomEntry(
+      Random random, Map<Integer, Integer> next, long timeMs) {
     PartitionCommand[] commands = new PartitionCommand[1 + random.nextInt(3)];
     for (int i = 0; i < commands.length; i++) {
       int producer = random.nextInt(12);
@@ -78,10 +79,10 @@ class LogPropertiesTest {
         });
   }
 
-  private static List<GroupCommand> history(long seed) {
+  private static List<RaftGroupCommand> history(long seed) {
     Random random = new Random(seed);
     Map<Integer, Integer> next = new TreeMap<>();
-    List<GroupCommand> entries = new ArrayList<>();
+    List<RaftGroupCommand> entries = new ArrayList<>();
     long timeMs = 1_000_000;
     for (int i = 0; i < ENTRIES; i++) {
       timeMs += random.nextInt(20) == 0 ? Producers.STEP_MS_MAX : random.nextInt(20) - 5;
@@ -104,7 +105,7 @@ class LogPropertiesTest {
             seed -> {
               Machine one = new Machine();
               Machine other = new Machine();
-              for (GroupCommand entry : history(seed)) {
+              for (RaftGroupCommand entry : history(seed)) {
                 assertThat(one.apply(entry)).as("seed " + seed).isEqualTo(other.apply(entry));
               }
               assertThat(StoreRows.of(one.store))
@@ -122,7 +123,7 @@ class LogPropertiesTest {
               Machine lived = new Machine();
               Machine reopened = new Machine();
               Random random = new Random(~seed);
-              for (GroupCommand entry : history(seed)) {
+              for (RaftGroupCommand entry : history(seed)) {
                 if (random.nextInt(5) == 0) {
                   reopened.reopen();
                 }
@@ -148,8 +149,8 @@ class LogPropertiesTest {
     Map<PartitionId, TreeMap<Long, EventBatch>> model =
         Map.of(P0, new TreeMap<>(), P1, new TreeMap<>());
     Map<PartitionId, Long> starts = new TreeMap<>();
-    for (GroupCommand entry : history(seed)) {
-      GroupOutcome outcome = machine.apply(entry);
+    for (RaftGroupCommand entry : history(seed)) {
+      RaftGroupOutcome outcome = machine.apply(entry);
       for (int i = 0; i < entry.getCommandsCount(); i++) {
         PartitionCommand command = entry.getCommands(i);
         PartitionId partition = PartitionId.of(command.getPartitionId());

@@ -11,9 +11,9 @@ import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.Drop;
-import io.flotilla.proto.state.v1.GroupCommand;
-import io.flotilla.proto.state.v1.GroupOutcome;
 import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.proto.state.v1.RaftGroupCommand;
+import io.flotilla.proto.state.v1.RaftGroupOutcome;
 import io.flotilla.proto.state.v1.Trim;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.Event;
@@ -82,12 +82,12 @@ public final class Machine {
     return new LogReader(store, partition);
   }
 
-  GroupOutcome apply(GroupCommand command) {
+  RaftGroupOutcome apply(RaftGroupCommand command) {
     try (WriteBatch batch = store.newBatch()) {
       ByteString outcome = machine.apply(new Applied(1, ++index), command.toByteString(), batch);
       store.commit(batch);
       machine.makeVisible();
-      return GroupOutcome.parseFrom(outcome);
+      return RaftGroupOutcome.parseFrom(outcome);
     } catch (InvalidProtocolBufferException e) {
       throw new AssertionError(e);
     }
@@ -126,8 +126,8 @@ public final class Machine {
         .build();
   }
 
-  public static GroupCommand command(long timeMs, PartitionCommand... commands) {
-    return GroupCommand.newBuilder()
+  public static RaftGroupCommand command(long timeMs, PartitionCommand... commands) {
+    return RaftGroupCommand.newBuilder()
         .setTimeUnixMs(timeMs)
         .addAllCommands(List.of(commands))
         .build();

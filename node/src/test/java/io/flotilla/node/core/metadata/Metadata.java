@@ -16,16 +16,16 @@ import io.flotilla.proto.state.v1.CreateTopics;
 import io.flotilla.proto.state.v1.DeleteTopic;
 import io.flotilla.proto.state.v1.DeleteTopics;
 import io.flotilla.proto.state.v1.DrainNodes;
-import io.flotilla.proto.state.v1.GroupChoice;
-import io.flotilla.proto.state.v1.GroupLeader;
-import io.flotilla.proto.state.v1.GroupMove;
-import io.flotilla.proto.state.v1.GroupRecovery;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
-import io.flotilla.proto.state.v1.MoveGroups;
+import io.flotilla.proto.state.v1.MoveRaftGroups;
 import io.flotilla.proto.state.v1.OpenNamedProducer;
 import io.flotilla.proto.state.v1.PreferLeader;
-import io.flotilla.proto.state.v1.RecoverGroups;
+import io.flotilla.proto.state.v1.RaftGroupChoice;
+import io.flotilla.proto.state.v1.RaftGroupLeader;
+import io.flotilla.proto.state.v1.RaftGroupMove;
+import io.flotilla.proto.state.v1.RaftGroupRecovery;
+import io.flotilla.proto.state.v1.RecoverRaftGroups;
 import io.flotilla.proto.state.v1.RegisterNode;
 import io.flotilla.proto.state.v1.ReplicaSet;
 import io.flotilla.proto.state.v1.ReportLeaders;
@@ -121,11 +121,11 @@ public final class Metadata {
 
   static MetadataCommand.Builder recover(long group, String peer, int recoveries) {
     return MetadataCommand.newBuilder()
-        .setRecoverGroups(
-            RecoverGroups.newBuilder()
-                .addGroups(
-                    GroupRecovery.newBuilder()
-                        .setGroup(group)
+        .setRecoverRaftGroups(
+            RecoverRaftGroups.newBuilder()
+                .addRaftGroups(
+                    RaftGroupRecovery.newBuilder()
+                        .setRaftGroup(group)
                         .setPeer(peer)
                         .setRecoveries(recoveries)));
   }
@@ -137,7 +137,7 @@ public final class Metadata {
     topic.setPartitions(partitions);
     List<ReplicaSet> groups = new ArrayList<>();
     for (int i = 0; i < partitions; i++) {
-      topic.addGroups(GroupChoice.newBuilder().setOpened(i));
+      topic.addRaftGroups(RaftGroupChoice.newBuilder().setOpened(i));
       groups.add(replicas("1.a", "2.b", "3.c"));
     }
     return newTopics(groups, topic);
@@ -146,7 +146,7 @@ public final class Metadata {
   /** Topics that choose among groups that there are and these. */
   public static MetadataCommand.Builder newTopics(
       List<ReplicaSet> groups, CreateTopic.Builder... topics) {
-    CreateTopics.Builder create = CreateTopics.newBuilder().addAllGroups(groups);
+    CreateTopics.Builder create = CreateTopics.newBuilder().addAllRaftGroups(groups);
     List.of(topics).forEach(create::addTopics);
     return MetadataCommand.newBuilder().setCreateTopics(create);
   }
@@ -156,7 +156,7 @@ public final class Metadata {
     CreateTopic.Builder topic =
         CreateTopic.newBuilder().setName(name).setReplicationFactor(3).setPartitions(partitions);
     LongStream.of(groups)
-        .forEach(group -> topic.addGroups(GroupChoice.newBuilder().setGroup(group)));
+        .forEach(group -> topic.addRaftGroups(RaftGroupChoice.newBuilder().setRaftGroup(group)));
     return topic;
   }
 
@@ -166,7 +166,7 @@ public final class Metadata {
             CreateCoordinators.newBuilder()
                 .addCoordinators(
                     CoordinatorPlacement.newBuilder()
-                        .setGroup(group)
+                        .setRaftGroup(group)
                         .setReplicas(replicas(peers))));
   }
 
@@ -181,7 +181,7 @@ public final class Metadata {
   public static MetadataCommand.Builder grow(String name, int partitions, long... groups) {
     AlterTopic.Builder alter = AlterTopic.newBuilder().setName(name).setPartitions(partitions);
     LongStream.of(groups)
-        .forEach(group -> alter.addGroups(GroupChoice.newBuilder().setGroup(group)));
+        .forEach(group -> alter.addRaftGroups(RaftGroupChoice.newBuilder().setRaftGroup(group)));
     return MetadataCommand.newBuilder()
         .setAlterTopic(alter.addOpened(replicas("1.a", "2.b", "3.c")));
   }
@@ -208,20 +208,27 @@ public final class Metadata {
         .setReportLeaders(
             ReportLeaders.newBuilder()
                 .addLeaders(
-                    GroupLeader.newBuilder().setGroup(group).setTerm(term).setNodeId(nodeId)));
+                    RaftGroupLeader.newBuilder()
+                        .setRaftGroup(group)
+                        .setTerm(term)
+                        .setNodeId(nodeId)));
   }
 
   static MetadataCommand.Builder move(long group, String... target) {
     return MetadataCommand.newBuilder()
-        .setMoveGroups(
-            MoveGroups.newBuilder()
-                .addGroups(GroupMove.newBuilder().setGroup(group).addAllTarget(List.of(target))));
+        .setMoveRaftGroups(
+            MoveRaftGroups.newBuilder()
+                .addRaftGroups(
+                    RaftGroupMove.newBuilder().setRaftGroup(group).addAllTarget(List.of(target))));
   }
 
   static MetadataCommand.Builder has(long group, long index, String... peers) {
     return MetadataCommand.newBuilder()
         .setReportMembers(
-            ReportMembers.newBuilder().setGroup(group).setIndex(index).addAllPeers(List.of(peers)));
+            ReportMembers.newBuilder()
+                .setRaftGroup(group)
+                .setIndex(index)
+                .addAllPeers(List.of(peers)));
   }
 
   static MetadataCommand.Builder drain(int node, boolean cancelled) {

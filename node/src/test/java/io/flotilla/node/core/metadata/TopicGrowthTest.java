@@ -69,7 +69,7 @@ class TopicGrowthTest {
 
   @Test
   void groupsOfATopicsOwnStayItsOwn() {
-    metadata.done(newTopics(List.of(replicas("1.a")), joining("a", 1, 0).setOwnGroups(true)));
+    metadata.done(newTopics(List.of(replicas("1.a")), joining("a", 1, 0).setOwnRaftGroups(true)));
     metadata.done(newTopic("b", 1, ""));
     metadata.refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, grow("a", 2, 1001));
     metadata.refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, grow("b", 2, 1000));

@@ -38,9 +38,9 @@ class TopicRaftGroupsTest {
     ReplicaSet one = replicas("1.a", "2.b");
     ReplicaSet other = replicas("2.b", "3.c");
     CreateTopic.Builder second = joining("b", 1, 0);
-    second.getGroupsBuilder(0).setOpened(1);
+    second.getRaftGroupsBuilder(0).setOpened(1);
     CreateTopic.Builder first = joining("a", 5, 0, 0);
-    first.getGroupsBuilder(1).setOpened(1);
+    first.getRaftGroupsBuilder(1).setOpened(1);
     metadata.done(newTopics(List.of(one, other), first, second));
     metadata.done(newTopics(List.of(), joining("c", 1, 1000)));
 
@@ -98,25 +98,25 @@ class TopicRaftGroupsTest {
     assertThat(carried()).containsExactly(List.of(), List.of(), List.of("t2-0"));
 
     MetadataCommand.Builder close = delete("b", 0);
-    close.getDeleteTopicsBuilder().addGroups(1001).addGroups(1002).addGroups(1003);
+    close.getDeleteTopicsBuilder().addRaftGroups(1001).addRaftGroups(1002).addRaftGroups(1003);
     metadata.done(close);
     assertThat(metadata.image().groups()).containsOnlyKeys(1000L);
     metadata.done(newTopic("a", 1, ""));
     close = delete("b", 0);
-    close.getDeleteTopicsBuilder().addGroups(1003);
+    close.getDeleteTopicsBuilder().addRaftGroups(1003);
     metadata.apply(close);
     assertThat(metadata.image().groups()).as("it carries a topic").containsKey(1003L);
   }
 
   @Test
   void groupsOfATopicsOwnTakeNoOtherAndGoWithIt() {
-    metadata.done(newTopics(List.of(replicas("1.a")), joining("a", 2, 0).setOwnGroups(true)));
+    metadata.done(newTopics(List.of(replicas("1.a")), joining("a", 2, 0).setOwnRaftGroups(true)));
     metadata.refused(
         ErrorReason.ERROR_REASON_INVALID_ARGUMENT, newTopics(List.of(), joining("b", 1, 1000)));
     metadata.done(newTopic("c", 1, ""));
     metadata.refused(
         ErrorReason.ERROR_REASON_INVALID_ARGUMENT,
-        newTopics(List.of(), joining("b", 1, 1001).setOwnGroups(true)));
+        newTopics(List.of(), joining("b", 1, 1001).setOwnRaftGroups(true)));
 
     metadata.done(delete("a", 0));
     assertThat(metadata.image().groups()).containsOnlyKeys(1001L);

@@ -21,9 +21,9 @@ import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.internal.v1.DigestReplicaResponse;
 import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.Compact;
-import io.flotilla.proto.state.v1.GroupCommand;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.state.v1.RaftGroupCommand;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Event;
@@ -81,8 +81,11 @@ class PartitionVerifierTest {
     }
 
     private void apply(PartitionCommand.Builder partitionCommand) {
-      GroupCommand command =
-          GroupCommand.newBuilder().setTimeUnixMs(1_000_000).addCommands(partitionCommand).build();
+      RaftGroupCommand command =
+          RaftGroupCommand.newBuilder()
+              .setTimeUnixMs(1_000_000)
+              .addCommands(partitionCommand)
+              .build();
       try (WriteBatch batch = store.newBatch()) {
         machine.apply(new Applied(1, ++index), command.toByteString(), batch);
         store.commit(batch);

@@ -18,7 +18,7 @@ class ConsolesTest {
   }
 
   @Test
-  void itIsWhereTheNodeListensOrWhereverTheOthersFindTheNode() {
+  void theAddressIsTheListenAddressOrTheAdvertisedHost() {
     assertThat(address("127.0.0.1", 9096, true)).isEqualTo("127.0.0.1:9096");
     assertThat(address("10.1.2.3", 9096, true)).isEqualTo("10.1.2.3:9096");
     assertThat(address("0.0.0.0", 9096, true)).isEqualTo("node-1.example:9096");
@@ -37,7 +37,7 @@ class ConsolesTest {
   }
 
   @Test
-  void whereNoneIsServedNoneIsTold() {
+  void noAddressIsAdvertisedWithoutAConsole() {
     assertThat(address("127.0.0.1", 0, true)).isEmpty();
     assertThat(address("127.0.0.1", 9096, false)).isEmpty();
   }

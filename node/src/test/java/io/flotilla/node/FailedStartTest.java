@@ -28,7 +28,7 @@ class FailedStartTest {
 
   @TempDir Path folder;
 
-  /** Ratis would end the whole process, which may be that of somebody's tests. */
+  /** Ratis would exit the whole process, which may be running an application's tests. */
   @Test
   void aNodeWhoseRaftPortIsTakenFailsToStartAndSaysWhy() throws Exception {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -58,9 +58,9 @@ class FailedStartTest {
     }
   }
 
-  /** Whoever changes the file later, or the environment, can look up what the node was told. */
+  /** The output records the settings, even if the file or the environment changes later. */
   @Test
-  void aStartTellsTheSettingsThatWereGivenAndWhere() throws Exception {
+  void startupReportsTheConfiguredSettingsAndTheirSources() throws Exception {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       Process node = start("1@127.0.0.1:%d:1".formatted(taken.getLocalPort()));
 
@@ -75,7 +75,7 @@ class FailedStartTest {
   /** As on a machine that has just started, or in a new container. */
   @ParameterizedTest
   @ValueSource(strings = {"grpc", "raft"})
-  void aNodeWaitsUntilTheNameIsKnownWhereItIsToListen(String port) throws Exception {
+  void aNodeWaitsUntilItsListenHostResolves(String port) throws Exception {
     Path hosts = Files.writeString(folder.resolve("hosts"), "127.0.0.1 localhost\n");
     Process node =
         start(

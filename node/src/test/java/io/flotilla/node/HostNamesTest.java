@@ -28,7 +28,7 @@ class HostNamesTest {
   }
 
   @Test
-  void aNameThatIsLoopbackHereIsDoubtedWhenOthersAreElsewhere() throws IOException {
+  void aLoopbackNameCausesAWarningWhenOtherNodesAreRemote() throws IOException {
     assertThat(reachabilityWarning("localhost", "192.0.2.7"))
         .contains("localhost")
         .contains("cannot reach");
@@ -37,7 +37,7 @@ class HostNamesTest {
   }
 
   @Test
-  void aNameThatNobodyKnowsHereIsToldAndDoesNotKeepTheNodeFromListening() throws IOException {
+  void anUnresolvableNameIsReportedAndTheNodeStillListens() throws IOException {
     assertThat(reachabilityWarning("node-1.invalid", "192.0.2.7"))
         .contains("node-1.invalid")
         .contains("cannot be resolved");

@@ -16,7 +16,7 @@ class IdentityFileTest {
   @TempDir Path folder;
 
   @Test
-  void aNewDiskIsANewPeerAndAnOldOneTheSame() {
+  void aNewDiskGetsANewPeerIdAndAnOldDiskKeepsItsId() {
     NodeIdentity first = new IdentityFile(folder.resolve("a")).open(1);
     NodeIdentity other = new IdentityFile(folder.resolve("b")).open(1);
 
@@ -39,7 +39,7 @@ class IdentityFileTest {
   }
 
   @Test
-  void dataWithoutItsIdentityIsRefusedWithWhatToDo() throws IOException {
+  void dataWithoutAnIdentityFileIsRefusedWithAdvice() throws IOException {
     Files.createDirectories(folder.resolve("logs/raft/groups/some"));
     Files.createDirectories(folder.resolve("rows/store"));
     Files.createFile(folder.resolve("rows/store/CURRENT"));
@@ -61,7 +61,7 @@ class IdentityFileTest {
   }
 
   @Test
-  void whatALaterVersionWroteIsPassedOverAndKept() throws IOException {
+  void fieldsFromALaterVersionAreIgnoredAndKept() throws IOException {
     NodeIdentity fresh = new IdentityFile(folder).open(2);
     Path file = folder.resolve("identity.json");
     Files.writeString(file, Files.readString(file).replaceFirst("\\{", "{\"x\": 1,"));

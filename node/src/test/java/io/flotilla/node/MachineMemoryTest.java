@@ -27,7 +27,7 @@ class MachineMemoryTest {
   }
 
   @Test
-  void theLeastLimitOfAllGroupsAroundTheProcessCounts() throws IOException {
+  void theLowestLimitOfAllEnclosingCgroupsApplies() throws IOException {
     write("v2/pod/pids.max", "250\n");
     write("v2/pod/container/pids.max", "max\n");
 

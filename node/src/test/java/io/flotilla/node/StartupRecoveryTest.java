@@ -116,7 +116,7 @@ class StartupRecoveryTest {
     new IdentityFile(data()).write(identity);
   }
 
-  /** A group of which only an empty vote is left. */
+  /** A group of which only an empty vote file is left. */
   private void damage() throws IOException {
     new RaftGroupFolders(data().resolve("raft")).forget(List.of());
     Path current = Files.createDirectories(metadata().resolve("current"));
@@ -142,7 +142,7 @@ class StartupRecoveryTest {
   }
 
   @Test
-  void aDamagedNodeTakesAnotherNameAndPutsTheGroupAside() throws Exception {
+  void aDamagedNodeTakesANewNameAndMovesTheGroupAside() throws Exception {
     write(formed("1.aa", "2.bb", "3.cc"));
     damage();
     StartupRecovery node = node(List.of("1@127.0.0.1:1:2", other(2), other(3)));
@@ -175,7 +175,7 @@ class StartupRecoveryTest {
   }
 
   @Test
-  void aNodeThatLostHowFarItsLogsWereTakesAnotherName() throws Exception {
+  void aNodeThatLostItsDurableIndexesTakesANewName() throws Exception {
     write(formed("1.aa", "2.bb", "3.cc"));
     StartupRecovery node = node(List.of("1@127.0.0.1:1:2", other(2), other(3)));
 
@@ -203,7 +203,7 @@ class StartupRecoveryTest {
   }
 
   @Test
-  void aStoreThatWasGivenUpIsPutAsideAndBegunAnew() throws Exception {
+  void anAbandonedStoreIsMovedAsideAndRecreated() throws Exception {
     write(formed("1.aa", "2.bb", "3.cc"));
     new RaftGroupFolders(data().resolve("raft")).forget(List.of());
     try (Store store = node(THREE).openStore()) {
@@ -219,7 +219,7 @@ class StartupRecoveryTest {
   }
 
   @Test
-  void aStoreThatWasGivenUpStaysWhereItHoldsTheOnlyReplica() throws Exception {
+  void anAbandonedStoreIsKeptIfItHoldsTheOnlyReplica() throws Exception {
     NodeIdentity before = formed("1.aa", "2.bb", "3.cc");
     write(before);
     new RaftGroupFolders(data().resolve("raft")).forget(List.of());
@@ -259,7 +259,7 @@ class StartupRecoveryTest {
   }
 
   @Test
-  void aNewNodeIsNotLookedThrough() throws Exception {
+  void aNewNodeIsNotCheckedForDamage() throws Exception {
     StartupRecovery node = node(List.of("1@127.0.0.1:1:2"));
 
     node.openStore().close();

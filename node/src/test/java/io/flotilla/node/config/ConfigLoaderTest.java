@@ -41,7 +41,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void whereANodeListensIsNotWhereOthersFindIt() throws IOException {
+  void theListenAddressIsSeparateFromTheAdvertisedAddress() throws IOException {
     NodeConfig published =
         load(THREE + "raft: {host: 10.0.0.2, port: 7}", Map.of("FLOTILLA_GRPC_PORT", "5"));
 
@@ -53,7 +53,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void aNodeThatIsToldToOthersAsLoopbackListensThereAlone() throws IOException {
+  void aNodeAdvertisedAsLoopbackListensOnlyOnLoopback() throws IOException {
     String alone = "node: {id: 1, dir: d}\ncluster: {nodes: [\"1@127.0.0.1:9095:9097\"]}\n";
 
     assertThat(load(alone, Map.of()).grpc().host()).isEqualTo("127.0.0.1");
@@ -88,7 +88,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void variablesOfKubernetesAndOfTheCommandLineAreNoSettings() throws IOException {
+  void kubernetesAndCommandLineVariablesAreNotSettings() throws IOException {
     NodeConfig config =
         load(
             THREE,
@@ -108,14 +108,14 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void topicsAreCreatedByPublishingOnlyWhereThatIsSaid() throws IOException {
+  void publishingCreatesTopicsOnlyIfEnabled() throws IOException {
     assertThat(load(THREE, Map.of()).topics().autoCreate()).isFalse();
     assertThat(load(THREE + "topics: {auto-create: true}", Map.of()).topics().autoCreate())
         .isTrue();
   }
 
   @Test
-  void whatMetricsMayCostHasBounds() throws IOException {
+  void metricsLimitsAreBounded() throws IOException {
     NodeConfig config =
         load(THREE + "metrics: {partitions: true, otlp-url: \"http://c:4318/v1\"}", Map.of());
 
@@ -138,7 +138,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void allFaultsAreToldAtOnce() {
+  void allErrorsAreReportedAtOnce() {
     assertThatThrownBy(() -> load("node: {id: x}\nraft: {checkpoint-intervall: 5s}", Map.of()))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("node.id is \"x\"; expected a whole number")
@@ -163,15 +163,15 @@ class ConfigLoaderTest {
         .hasMessageContaining("expected a whole number");
   }
 
-  /** It was 1 GiB, once the upper bits were gone. */
+  /** It used to overflow to 1 GiB. */
   @Test
-  void aSizeBeyondAllNumbersIsRefused() {
+  void aSizeThatOverflowsIsRefused() {
     assertThatThrownBy(() -> load(THREE + "topics: {retention-bytes: 17179869185GiB}", Map.of()))
         .hasMessageContaining("topics.retention-bytes is \"17179869185GiB\", which is too large");
   }
 
   @Test
-  void anEmptyVariableLeavesWhatTheFileSays() throws IOException {
+  void anEmptyVariableKeepsTheValueFromTheFile() throws IOException {
     NodeConfig config =
         load(THREE + "topics: {retention-time: 3d}", Map.of("FLOTILLA_TOPICS_RETENTION_TIME", ""));
 
@@ -179,7 +179,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void theHttpPortIsOneOfItsOwn() {
+  void theHttpPortMustDifferFromTheOtherPorts() {
     assertThatThrownBy(() -> load(THREE + "http: {port: 9097}", Map.of()))
         .hasMessageContaining("http.port is 9097, where this node listens for gRPC or Raft");
   }
@@ -221,7 +221,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void whatIsWrongIsToldWithItsPlace() {
+  void errorsAreReportedWithTheirLocation() {
     String yaml =
         """
         node: {id: 1, dir: d}
@@ -253,7 +253,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void whatIsGivenIsToldWithItsPlace() throws IOException {
+  void configuredSettingsAreReportedWithTheirLocation() throws IOException {
     Path file =
         Files.writeString(
             folder.resolve("node.yaml"),
@@ -272,7 +272,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void aNodeThatOthersReachIsNotOpenUnlessSomebodySaysSo() throws IOException {
+  void aReachableNodeIsUnsecuredOnlyIfExplicitlyConfigured() throws IOException {
     Path three = Files.writeString(folder.resolve("three.yaml"), THREE);
     assertThatThrownBy(() -> ConfigLoader.load(three, Map.of()))
         .hasMessageContaining(
@@ -332,7 +332,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void aSectionMayBeEmptyAndMayComeInPieces() throws IOException {
+  void aSectionMayBeEmptyOrSplit() throws IOException {
     NodeConfig config =
         load(THREE + "topics:\nraft: {rebuilds-max: 3}\nraft.segment-bytes: 8MiB", Map.of());
 
@@ -341,7 +341,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void aFileThatIsNoConfigurationIsSaidSo() {
+  void aFileThatIsNotAConfigurationIsReported() {
     assertThatThrownBy(() -> load("node", Map.of()))
         .hasMessageContaining("must be keys with values, such as node: {id: 1} (line 1)");
     assertThatThrownBy(() -> load(THREE + "---\nnode: {id: 3}", Map.of()))
@@ -360,7 +360,7 @@ class ConfigLoaderTest {
   }
 
   @Test
-  void unreadableYamlIsSaidSo() {
+  void unreadableYamlIsReported() {
     assertThatThrownBy(() -> load("node: [", Map.of()))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("not readable as YAML");

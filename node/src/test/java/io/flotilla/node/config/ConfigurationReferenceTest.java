@@ -99,7 +99,7 @@ class ConfigurationReferenceTest {
   @TempDir Path folder;
 
   @Test
-  void theReferenceSaysWhatTheCodeSays() throws IOException {
+  void theReferenceMatchesTheCode() throws IOException {
     Map<String, Kind> kinds = kinds();
     NodeConfig config = ConfigLoader.load(Path.of("/dev/null"), environment());
     Map<String, StringBuilder> sections = new TreeMap<>();
@@ -167,7 +167,7 @@ class ConfigurationReferenceTest {
             setting.reason());
   }
 
-  /** What the loader says of values that are not allowed. */
+  /** The loader's errors for invalid values. */
   private String values(String key, Kind kind) {
     for (String extreme : kind.extremes()) {
       Map<String, String> environment = environment();

@@ -28,7 +28,7 @@ class MemoryPlanTest {
   }
 
   @Test
-  void aSmallContainerIsGivenTheLeastThatWorksAndAWarning() {
+  void aSmallContainerGetsTheMinimumAndAWarning() {
     NodeConfig node = node(MemoryConfig.defaults());
     MemoryPlan plan =
         MemoryPlan.of(node, new Machine(GIB, 512 * MIB, 512 * MIB, 2, 1024, Machine.UNKNOWN));
@@ -43,9 +43,9 @@ class MemoryPlanTest {
   /** Heap and direct memory as docker/entrypoint gives them: 30 % of the limit each. */
   @ParameterizedTest
   @CsvSource({
-    "1, 96, 48", // The least that works.
+    "1, 96, 48", // The minimum that works.
     "2, 153, 76",
-    "4, 307, 128", // Write buffers do not grow on: they are what a crash has replayed.
+    "4, 307, 128", // Write buffers stop growing: their contents are replayed after a crash.
     "8, 614, 128",
     "16, 1228, 128",
     "32, 2048, 128",
@@ -68,7 +68,7 @@ class MemoryPlanTest {
 
   @ParameterizedTest
   @CsvSource({"1, 76", "2, 153", "4, 256", "32, 256"})
-  void publishersMayHaveAsMuchUnderWayAsTheHeapBears(int gib, long mib) {
+  void theLimitOnBytesInFlightDependsOnTheHeap(int gib, long mib) {
     NodeConfig node = node(MemoryConfig.defaults());
     GrpcConfig grpc = MemoryPlan.of(node, container(gib * GIB)).grpc(node);
     assertThat(grpc.publishBytesMax() / MIB).isEqualTo(mib);
@@ -76,7 +76,7 @@ class MemoryPlanTest {
   }
 
   @Test
-  void aDerivedStoreFitsBesideTheRestUnlessNothingWould() {
+  void aDerivedStoreSizeFitsInTheRemainingMemoryIfPossible() {
     for (long total = 256; total <= 1 << 20; total *= 2) {
       for (long heap = 64; heap <= total; heap *= 2) {
         for (long direct = 64; direct <= total; direct *= 2) {
@@ -92,7 +92,7 @@ class MemoryPlanTest {
   }
 
   @Test
-  void whereFilesAreFewStoreRaftAndConnectionsShareThem() {
+  void aLowFileLimitIsSharedByStoreRaftAndConnections() {
     for (int files = 512; files <= 1 << 20; files *= 2) {
       Machine machine = new Machine(24 * GIB, 512 * MIB, 512 * MIB, 2, files, Machine.UNKNOWN);
       MemoryPlan plan = MemoryPlan.of(node(MemoryConfig.defaults()), machine);
@@ -110,9 +110,9 @@ class MemoryPlanTest {
     assertThat(plan.groupsMax()).isEqualTo(16);
   }
 
-  /** A developer's machine: three nodes of it are not to take all of it. */
+  /** A developer's machine: three nodes must not use all of its memory. */
   @Test
-  void aHeapThatNobodyChoseLeavesTheStoreItsShareOfTheMachine() {
+  void aDefaultHeapLeavesTheStoreItsShareOfTheMachine() {
     for (long gib : new long[] {4, 8, 16, 24, 64}) {
       Machine machine = new Machine(gib * GIB, 512 * MIB, 512 * MIB, 2, 65_536, Machine.UNKNOWN);
       assertThat(MemoryPlan.of(node(MemoryConfig.defaults()), machine).store())
@@ -126,7 +126,7 @@ class MemoryPlanTest {
   }
 
   @Test
-  void whatIsConfiguredHolds() {
+  void configuredValuesAreKept() {
     MemoryConfig memory = new MemoryConfig(200 * MIB, 100 * MIB, 50 * MIB, 300);
     MemoryPlan plan = MemoryPlan.of(node(memory), ROOMY);
 
@@ -149,7 +149,7 @@ class MemoryPlanTest {
   }
 
   @Test
-  void aHeapThatItsUsersWouldFillIsWarnedOf() {
+  void aHeapThatIsTooSmallCausesAWarning() {
     NodeConfig node = node(MemoryConfig.defaults());
     MemoryPlan plan =
         MemoryPlan.of(node, new Machine(24 * GIB, 64 * MIB, 4 * GIB, 2, 65_536, Machine.UNKNOWN));

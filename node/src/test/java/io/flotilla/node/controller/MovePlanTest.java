@@ -85,7 +85,7 @@ class MovePlanTest {
     return now(group).nodeIds();
   }
 
-  /** Begins the moves; those of before arrive, some of them. */
+  /** Starts the moves. Some of the earlier moves complete. */
   private void go(Collection<RaftGroupMove> moves, Random random) {
     for (RaftGroupInfo group : List.copyOf(groups.values())) {
       if (group.moves() && random.nextBoolean()) {
@@ -117,7 +117,7 @@ class MovePlanTest {
     Map<Integer, Integer> busy = new HashMap<>();
     for (RaftGroupMove move : moves) {
       RaftGroupInfo group = now(move.getRaftGroup());
-      Set<String> target = Set.copyOf(move.getTargetList()); // Fails when one is there twice.
+      Set<String> target = Set.copyOf(move.getTargetList()); // Fails on a duplicate.
       assertThat(target).hasSameSizeAs(group.wanted());
       Set<String> come = new HashSet<>(target);
       come.removeAll(group.wanted());
@@ -138,9 +138,9 @@ class MovePlanTest {
         .sum();
   }
 
-  /** As many partitions everywhere; but some are large, and others busy. */
+  /** All nodes have equally many partitions, but some partitions are large and others busy. */
   @Test
-  void nodesAreLevelledByWhatIsStoredAndWrittenToo() {
+  void nodesAreAlsoBalancedBySizeAndWriteRate() {
     long seed = Long.getLong("flotilla.seed", System.nanoTime());
     System.out.println("-Dflotilla.seed=" + seed);
     Random random = new Random(seed);
@@ -148,7 +148,7 @@ class MovePlanTest {
     for (int i = 0; i < 40; i++) {
       int on = 1 + i % 4;
       group(1000 + i, 1, List.of(on));
-      // All that is large begins on node 1, and all that is busy on node 2.
+      // All large groups start on node 1, and all busy groups on node 2.
       long stored = on == 1 ? 20L << 30 : 1L << 20;
       uses.put(1000L + i, new RaftGroupTraffic.Use(stored, on == 2 ? 5e6 : 10));
     }
@@ -179,7 +179,7 @@ class MovePlanTest {
   }
 
   @Test
-  void aLargeClusterIsPlannedWithinMoments() {
+  void aLargeClusterIsPlannedQuickly() {
     nodes(Collections.nCopies(50, "").toArray(new String[0]));
     Random random = new Random(1);
     for (int i = 0; i < 2_000; i++) {
@@ -199,7 +199,7 @@ class MovePlanTest {
   }
 
   @Test
-  void groupsGetAsManyReplicasAsTheTopicWantsThatWantsMost() {
+  void groupsGetTheHighestReplicaCountOfTheirTopics() {
     nodes("", "", "", "");
     group(1000, 2, List.of(1, 2, 3));
     Random random = new Random(1);
@@ -233,7 +233,7 @@ class MovePlanTest {
   }
 
   @Test
-  void nothingMovesWhileAReplicaThatStaysDoesNotAnswerAndThatIsSaid() {
+  void nothingMovesWhileARemainingReplicaIsUnresponsiveAndThisIsReported() {
     nodes("", "", "", "", "");
     group(1000, 1, List.of(1, 2, 3));
     states.put(1, DRAINED);
@@ -245,7 +245,7 @@ class MovePlanTest {
   }
 
   @Test
-  void anotherNodeIsTakenWhenTheOneThatWasToGetAReplicaDies() {
+  void anotherNodeIsChosenWhenTheTargetOfAMoveDies() {
     nodes("", "", "", "", "");
     put(1000, 1, peers(List.of(1, 2, 3)), peers(List.of(4, 2, 3)));
     states.put(4, SILENT);
@@ -267,7 +267,7 @@ class MovePlanTest {
   }
 
   @Test
-  void coordinatorsMakeDoWithTheNodesThatAreLeftAndGrowAgain() {
+  void coordinatorsShrinkToTheRemainingNodesAndGrowAgain() {
     nodes("", "", "");
     group(Coordinators.FIRST, 0, List.of(1, 2, 3));
     states.put(3, DRAINED);
@@ -317,7 +317,7 @@ class MovePlanTest {
   }
 
   @Test
-  void aDrainFillsNoDiskBeyond85PercentAndSaysSo() {
+  void aDrainFillsNoDiskBeyond85PercentAndReportsIt() {
     twoEqualNodes();
     states.put(1, DRAINED);
     spare(2, 400);
@@ -330,7 +330,7 @@ class MovePlanTest {
   }
 
   @Test
-  void aDiskAbove80PercentIsRelievedOrItIsSaidWhyNot() {
+  void aDiskAbove80PercentIsRelievedOrTheReasonIsReported() {
     twoEqualNodes();
     spare(1, 90);
     spare(2, 200);
@@ -346,7 +346,7 @@ class MovePlanTest {
   }
 
   @Test
-  void aSharedDiskThatOthersHaveMostlyFilledHindersNothing() {
+  void aSharedDiskMostlyFilledByOthersDoesNotBlockMoves() {
     FullDisks disks =
         new FullDisks(1, () -> new DiskStatus(DiskLevel.WARN, 30_000, 1_000_000, 5_000));
     disks.update(2, new DiskStatus(DiskLevel.WARN, 30_000, 1_000_000, 5_000));

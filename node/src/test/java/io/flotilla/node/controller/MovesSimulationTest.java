@@ -20,7 +20,7 @@ class MovesSimulationTest {
   private static final int ROUNDS = Integer.getInteger("flotilla.rounds", 1);
 
   @Test
-  void clustersComeToRestWholeWhateverHappenedAndThenNothingMovesForAnHour() {
+  void clustersSettleFullyReplicatedAndThenNothingMovesForAnHour() {
     long seed = Long.getLong("flotilla.seed", System.nanoTime());
     System.out.println("-Dflotilla.seed=" + seed);
     Random random = new Random(seed);
@@ -47,9 +47,9 @@ class MovesSimulationTest {
     }
   }
 
-  /** What a new node gets has to be copied, and hardly anything else. */
+  /** Little is copied except the replicas that the new node gets. */
   @Test
-  void aNodeThatJoinsCostsLittleMoreThanWhatItGets() {
+  void addingANodeCopiesLittleMoreThanItsShare() {
     Random random = new Random(1);
     long moved = 0;
     long got = 0;
@@ -74,7 +74,7 @@ class MovesSimulationTest {
 
   @Test
   @Tag("campaign")
-  void disksThatFillUpAreRelievedOrItIsSaidWhyNotAndNothingMovesInCircles() {
+  void fullDisksAreRelievedOrTheReasonIsReportedAndMovesDoNotLoop() {
     long seed = Long.getLong("flotilla.seed", System.nanoTime());
     System.out.println("-Dflotilla.seed=" + seed);
     Random random = new Random(seed);
@@ -109,7 +109,7 @@ class MovesSimulationTest {
     }
   }
 
-  /** A group has one reason at a time; that of a drain that is stuck comes first. */
+  /** A group has one reason at a time. A stuck drain takes priority. */
   private static boolean hasReasonForEachReplica(MovesWorld world, int node) {
     Map<Long, String> reasons = world.plan().obstacles();
     return world.metadata.image().groups().values().stream()

@@ -36,22 +36,22 @@ final class MovesWorld {
 
   static final int HOUR = 3_600;
 
-  /** Seconds from plan to plan. */
+  /** Seconds between two plans. */
   private static final int STEP = 5;
 
-  /** What a node copies meanwhile. */
+  /** How much a node copies between two plans. */
   private static final long COPIED = STEP * (64L << 20);
 
   private static final PartitionConfig LIMITS = PartitionConfig.defaults();
 
   final Random random;
   final Metadata metadata = new Metadata();
-  final Map<Integer, Integer> changedAt = new TreeMap<>(); // node → when it came or went
+  final Map<Integer, Integer> changedAt = new TreeMap<>(); // node → when it joined or left
   final Set<Integer> down = new HashSet<>();
   final Map<Long, RaftGroupTraffic.Use> uses = new HashMap<>();
   final Map<Long, List<String>> members = new HashMap<>(); // as Raft has them
-  final Map<Long, Long> copied = new HashMap<>(); // bytes of the next member of a group
-  final Map<Integer, Long> disks = new HashMap<>(); // bytes; others are endless
+  final Map<Long, Long> copied = new HashMap<>(); // bytes copied to the new member
+  final Map<Integer, Long> disks = new HashMap<>(); // bytes; other disks are unlimited
   final Map<Integer, Integer> joinedAt = new HashMap<>();
   final boolean racks;
   int now = HOUR;
@@ -102,7 +102,7 @@ final class MovesWorld {
     return metadata.image().groups().values().stream().filter(group -> group.isPlacedOn(peer));
   }
 
-  /** With the copies that have begun. */
+  /** Includes the copies in progress. */
   long used(int node) {
     String peer = node + ".a";
     return placedOn(node)
@@ -129,7 +129,7 @@ final class MovesWorld {
         .isLessThanOrEqualTo(LIMITS.maxPerNode());
   }
 
-  /** How far from the average load the node is that is furthest, as a part of it. */
+  /** The largest deviation of a node's load from the average, as a fraction of the average. */
   double imbalance() {
     MetadataImage image = metadata.image();
     RaftGroupShares shares = new RaftGroupShares(image, uses);
@@ -172,7 +172,7 @@ final class MovesWorld {
     now += STEP;
   }
 
-  /** What the group's leader does about its members, if there is one. */
+  /** Simulates the membership changes made by the group's leader, if it has one. */
   void work(RaftGroupInfo group) {
     List<String> has = members.computeIfAbsent(group.group(), g -> group.peers());
     if (2 * has.stream().filter(this::isUp).count() <= has.size()) {
@@ -244,7 +244,7 @@ final class MovesWorld {
     }
   }
 
-  /** Something happens, if it may. */
+  /** Applies a random event, if it is allowed. */
   void happen() {
     List<NodeInfo> nodes = List.copyOf(metadata.image().nodes().values());
     NodeInfo any = nodes.get(random.nextInt(nodes.size()));
@@ -291,7 +291,7 @@ final class MovesWorld {
     down.clear();
   }
 
-  /** Until nothing has moved for a while. */
+  /** Runs until nothing has moved for a while. */
   void rest() {
     int before = moves;
     for (int quiet = 0; quiet < 120; quiet += STEP) {
@@ -337,7 +337,10 @@ final class MovesWorld {
     assertThat(moves).isEqualTo(moved);
   }
 
-  /** No replica stays where there is clearly more of everything than on a node that may take it. */
+  /**
+   * Checks that no replica stays on a node with clearly more load, by every measure, than a
+   * possible target.
+   */
   void demandBalanced() {
     MetadataImage image = metadata.image();
     RaftGroupShares shares = new RaftGroupShares(image, uses);

@@ -49,7 +49,7 @@ class OperationsTest {
     topics.put(id, new TopicInfo(id, name, replicas, 0, List.of(), settings, List.of()));
   }
 
-  /** Of 1,000 bytes, with a partition of each topic that there is. */
+  /** A group of 1,000 bytes, with one partition of each existing topic. */
   private void group(long number, List<Integer> on, List<Integer> target) {
     List<PartitionId> carried =
         topics.keySet().stream()
@@ -86,7 +86,7 @@ class OperationsTest {
   }
 
   @Test
-  void aClusterAtRestHasNone() {
+  void anIdleClusterHasNoOperations() {
     nodes(FIT, FIT, FIT);
     topic(ORDERS, 3);
     group(1000, List.of(1, 2, 3), STAYS);
@@ -154,7 +154,7 @@ class OperationsTest {
   }
 
   @Test
-  void aDrainedMemberThatIsLeftOverIsNoChangeOfTheTopic() {
+  void aLeftoverDrainedMemberIsNotATopicChange() {
     nodes(DRAINED, FIT);
     topic(ORDERS, 1);
     group(1000, List.of(1, 2), List.of(2));
@@ -162,7 +162,7 @@ class OperationsTest {
   }
 
   @Test
-  void movesThatAreOnlyPlannedAreBalance() {
+  void movesThatAreOnlyPlannedCountAsBalancing() {
     nodes(FIT, FIT);
     topic(ORDERS, 1);
     IntStream.range(1000, 1004).forEach(group -> group(group, List.of(1), STAYS));

@@ -60,7 +60,7 @@ class PlacementTest {
     return CreateTopic.newBuilder().setPartitions(partitions).setReplicationFactor(replicas);
   }
 
-  /** Where its groups are, by numbers of those that were opened. */
+  /** Places the topic. Returns its groups as indexes into the newly opened groups. */
   private static List<Integer> place(Placement placement, CreateTopic.Builder topic) {
     return placement.place(topic.build()).getRaftGroupsList().stream()
         .map(RaftGroupChoice::getOpened)
@@ -71,7 +71,7 @@ class PlacementTest {
     return placement.opened().get(opened).getPeersList();
   }
 
-  /** Groups 1000 and on with these partitions each, on three nodes that lead in turn. */
+  /** Groups from 1000 up, each with these partitions, on three nodes that lead in turn. */
   private static MetadataImage carrying(int... partitions) {
     TreeMap<Long, RaftGroupInfo> groups = new TreeMap<>();
     for (int i = 0; i < partitions.length; i++) {
@@ -100,7 +100,7 @@ class PlacementTest {
   }
 
   @Test
-  void topicsThatComeTogetherAndAreTooManyForAGroupEachLeaveRoom() {
+  void aBatchWithTooManyTopicsForOneGroupEachLeavesRoom() {
     assertThat(openedByOneCommand(32)).isEqualTo(32);
     assertThat(openedByOneCommand(33)).isEqualTo(12);
   }
@@ -114,7 +114,7 @@ class PlacementTest {
   }
 
   @Test
-  void topicsHaveGroupsOfTheirOwnWhileThereIsRoomAndShareThemThen() {
+  void topicsGetTheirOwnGroupsWhileThereIsRoomAndThenShare() {
     Placement placement = over("", "", "");
     for (int i = 0; i < PER_NODE; i++) {
       assertThat(place(placement, topic(1, 3))).containsExactly(i);
@@ -126,7 +126,7 @@ class PlacementTest {
   }
 
   @Test
-  void partitionsOfATopicShareOneGroupForEachNodeToLead() {
+  void partitionsOfATopicShareOneGroupPerLeaderNode() {
     assertThat(place(over("", "", ""), topic(1, 3))).hasSize(1);
     assertThat(place(over("", "", ""), topic(6, 3))).hasSize(3);
     assertThat(place(over("", "", ""), topic(100, 3))).hasSize(3);
@@ -143,7 +143,7 @@ class PlacementTest {
   }
 
   @Test
-  void aTopicJoinsTheLightestGroupsOfWhichAnotherNodeLeadsEach() {
+  void aTopicJoinsTheLeastLoadedGroupsWithDistinctLeaders() {
     Placement placement =
         new Placement(
             carrying(5, 2, 9, 1, 7, 8), nodes("", "", ""), List.of(), limits(1, PER_NODE, 50));
@@ -170,7 +170,7 @@ class PlacementTest {
   }
 
   @Test
-  void aGroupThatCarriesNothingIsTakenBeforeAnotherIsOpened() {
+  void anEmptyGroupIsUsedBeforeANewOneIsOpened() {
     Placement placement =
         new Placement(carrying(3, 0, 2), nodes("", "", ""), List.of(), limits(1, PER_NODE, 50));
     assertThat(joined(placement, topic(1, 3))).containsExactly(1001L);
@@ -185,7 +185,7 @@ class PlacementTest {
   }
 
   @Test
-  void whoAsksForOwnGroupsGetsThemUntilTheNodesCanHoldNoMore() {
+  void dedicatedGroupsAreGrantedUntilTheNodesAreFull() {
     Placement placement =
         new Placement(carrying(1, 1, 1), nodes("", "", ""), List.of(), limits(1, 2, 5));
     CreateTopic.Builder own = topic(1, 3).setOwnRaftGroups(true);
@@ -234,7 +234,7 @@ class PlacementTest {
   }
 
   @Test
-  void aTopicThatGrowsGetsGroupsUntilEachNodeLeadsOneAndUsesThoseThatItHas() {
+  void aGrowingTopicReusesItsGroupsAndGetsMoreUntilEachNodeLeadsOne() {
     Placement placement =
         new Placement(carrying(1), nodes("", "", ""), List.of(), limits(1, PER_NODE, 50));
     assertThat(grow(placement, 1, 6))
@@ -271,7 +271,7 @@ class PlacementTest {
   }
 
   @Test
-  void emptyGroupsGoWithTheLastTopicOnlyWhereThereAreTooMany() {
+  void emptyGroupsAreRemovedWithTheLastTopicOnlyIfThereAreTooMany() {
     MetadataImage image = carrying(3, 2, 0, 1);
     assertThat(Placement.surplus(image, Set.of(2), 4)).isEmpty();
     assertThat(Placement.surplus(image, Set.of(2), 3)).containsExactly(1001L);

@@ -51,7 +51,7 @@ class RaftGroupTrafficTest {
   }
 
   @Test
-  void aNodeThatDoesNotAnswerHasWhatItHadAndGroupsThatAreGoneHaveNothing() {
+  void anUnresponsiveNodeKeepsItsLastValuesAndRemovedGroupsHaveNone() {
     told.put(1001L, new RaftGroupBytes(99, 100));
     seconds(70, 1_000);
     told.remove(1001L);

@@ -23,7 +23,7 @@ class TopicCommandQueueTest {
   private static final Duration SOON = Duration.ofSeconds(20);
   private static final long BYTES_MAX = 4 << 10;
 
-  /** One command, and what the metadata answer in the end. */
+  /** One command, and the metadata's eventual response. */
   private record Command(
       List<TopicCommandQueue.Change> changes, CompletableFuture<MetadataOutcome> outcome) {
 
@@ -31,7 +31,7 @@ class TopicCommandQueueTest {
       return changes.stream().map(TopicCommandQueueTest::name).toList();
     }
 
-    /** Topics get their place in the command as id. */
+    /** A topic's id is its position in the command. */
     void applied() {
       MetadataOutcome.Builder done = MetadataOutcome.newBuilder();
       IntStream.rangeClosed(1, changes.size())
@@ -80,7 +80,7 @@ class TopicCommandQueueTest {
   }
 
   @Test
-  void whatComesMeanwhileGoesTogetherCreationsApartFromDeletions() {
+  void waitingCreationsAndDeletionsAreBatchedSeparately() {
     TopicCommandQueue.Change first = create("first");
     TopicCommandQueue.Change last = create("last");
     queue.add(List.of(first));
@@ -118,7 +118,7 @@ class TopicCommandQueueTest {
   }
 
   @Test
-  void oneThatIsRefusedBeforeIsNotProposedAndTheOthersGetTheirOwnAnswers() {
+  void aRequestRefusedEarlyIsNotProposedAndTheOthersGetTheirOwnAnswers() {
     List<TopicCommandQueue.Change> changes = List.of(create("a"), create("bad"), create("b"));
     queue.add(changes);
 

@@ -23,7 +23,7 @@ class VoterPlanTest {
   private final SortedMap<Integer, NodeInfo> nodes = new TreeMap<>();
   private final Map<Integer, NodeState> states = new HashMap<>();
 
-  /** A letter for each node from 1 on, its rack: capitals vote, the others observe. */
+  /** One letter per node, from node 1: its rack. Upper case is a voter, lower case an observer. */
   private void cluster(String racks) {
     for (int id = 1; id <= racks.length(); id++) {
       char rack = racks.charAt(id - 1);
@@ -93,14 +93,14 @@ class VoterPlanTest {
   }
 
   @Test
-  void aVoterThatARecoveryGaveUpIsReplacedWithinSeconds() {
+  void aVoterAbandonedByARecoveryIsReplacedWithinSeconds() {
     cluster("AAAAAa");
     silent(2, Duration.ofSeconds(11));
     assertThat(plan(List.of("1.i"))).isEqualTo("+6 -2");
   }
 
   @Test
-  void aVoterThatWorksIsSparedOnlyWhileAllOthersWork() {
+  void aHealthyVoterIsReplacedOnlyWhileAllOthersAreHealthy() {
     cluster("AAAAAa");
     drain(3);
     assertThat(plan()).isEqualTo("+6 -3");

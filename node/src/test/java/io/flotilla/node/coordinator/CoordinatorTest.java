@@ -57,7 +57,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void aNewMemberGetsAPartitionWhenItsOwnerHasLetItGo() {
+  void aNewMemberGetsAPartitionWhenItsOwnerHasReleasedIt() {
     partitions = 3;
     coordinator.refreshTopics();
     assertThat(b.partitions).isEqualTo("1 2");

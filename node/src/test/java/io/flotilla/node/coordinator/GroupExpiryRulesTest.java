@@ -22,14 +22,14 @@ class GroupExpiryRulesTest {
   }
 
   @Test
-  void ofAGroupWithMembersOnlyTopicsThatNobodyHasReadForLong() {
+  void aGroupWithMembersForgetsOnlyLongUnreadTopics() {
     ConsumerGroupCommand command = requireNonNull(GroupExpiryRules.command(group().build(), NOW));
     assertThat(command.getForgetTopics().getTopicIdsList()).containsExactly(2);
     assertThat(GroupExpiryRules.command(group().build(), NOW - 1)).isNull();
   }
 
   @Test
-  void allOfAGroupThatHasHadNoMembersForLong() {
+  void aGroupWithoutMembersForLongExpiresCompletely() {
     ConsumerGroupCommand command =
         requireNonNull(GroupExpiryRules.command(group().setIdleSinceUnixMs(NOW - 1).build(), NOW));
     assertThat(command.hasDelete()).isTrue();

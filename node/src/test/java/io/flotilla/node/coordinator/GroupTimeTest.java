@@ -28,7 +28,7 @@ class GroupTimeTest {
   }
 
   @Test
-  void whoseClockIsWrongFromTheStartGoesByTheOthers() {
+  void aNodeWhoseClockIsWrongFromTheStartUsesTheOthersTime() {
     for (long wrong : List.of(NOW + 3 * WEEK.toMillis(), NOW - 3 * WEEK.toMillis())) {
       here.setUnixMs(wrong);
       GroupTime time = time();
@@ -39,7 +39,7 @@ class GroupTimeTest {
   }
 
   @Test
-  void nothingIsAgreedOnBeforeAMajorityHasToldItsClock() {
+  void noTimeIsAgreedUntilAMajorityHasReportedItsClock() {
     others.clear();
     GroupTime time = time();
     time.agree(NODES);
@@ -52,7 +52,7 @@ class GroupTimeTest {
   }
 
   @Test
-  void whileTooFewAreHeardTheMonotonicClockGoesOn() {
+  void theMonotonicClockIsUsedWhileTooFewNodesReport() {
     GroupTime time = time();
     time.agree(NODES);
     long agreed = time.unixMs();
@@ -66,7 +66,7 @@ class GroupTimeTest {
   }
 
   @Test
-  void aLoneNodeGoesByItsOwnClockUnlessItLeaps() {
+  void aSingleNodeUsesItsOwnClockUnlessItJumps() {
     GroupTime time = time();
     here.setUnixMs(NOW + WEEK.toMillis());
     time.agree(Set.of(1));

@@ -15,7 +15,7 @@ class DiskThresholdsTest {
   private static final DiskConfig CONFIG = DiskConfig.defaults();
 
   @Test
-  void sharesHoldOnDisksOfMiddleSize() {
+  void percentagesApplyOnMediumDisks() {
     assertThat(CONFIG.warnBelow(100 * GIB)).isBetween(14 * GIB, 15 * GIB);
     assertThat(CONFIG.refuseBelow(100 * GIB)).isBetween(4 * GIB, 5 * GIB);
     assertThat(CONFIG.reserve(100 * GIB)).isEqualTo(64 * MIB);
@@ -46,7 +46,7 @@ class DiskThresholdsTest {
   }
 
   @Test
-  void theMarkThatCountsIsNamed() {
+  void theThresholdThatAppliesIsNamed() {
     DiskStatus filling = new DiskThresholds(CONFIG).next(WARN, 60 * MIB, 400 * MIB);
     assertThat(filling).hasToString("60 MiB of 400 MiB free (writes are refused below 50 MiB)");
     DiskStatus full = new DiskThresholds(CONFIG).next(FULL, 60 * MIB, 400 * MIB);

@@ -51,7 +51,7 @@ class FullDisksTest {
   }
 
   @Test
-  void theOwnDiskIsSeenAtOnce() {
+  void theLocalDiskIsSeenAtOnce() {
     own.set(of(DiskLevel.FULL));
     assertThat(disks.isFull(1)).isTrue();
     own.set(of(DiskLevel.NORMAL));

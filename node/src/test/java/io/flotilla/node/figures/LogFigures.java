@@ -134,8 +134,8 @@ public final class LogFigures {
   }
 
   /**
-   * One partition of so many MiB, beside another that gets one batch in so many as the first; then
-   * the first one keeps a tenth, and in the end both go.
+   * Writes one partition of the given size in MiB, and a second one that gets the given share of
+   * the batches. Then trims the first to a tenth, and finally drops both.
    */
   private void space(Path folder, int mib, int batchBytes, int share) {
     byte[] value = new byte[batchBytes];
@@ -194,7 +194,7 @@ public final class LogFigures {
     return new LogReader(store, partition).state().getStoredBytes();
   }
 
-  /** Files may go while they are counted. */
+  /** Files may be deleted while they are counted. */
   private static long bytes(Path folder) {
     File[] files = folder.toFile().listFiles();
     return files == null ? 0 : Stream.of(files).mapToLong(File::length).sum();

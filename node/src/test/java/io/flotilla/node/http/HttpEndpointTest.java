@@ -111,7 +111,7 @@ class HttpEndpointTest {
   }
 
   @Test
-  void whatIsNotThereSaysWhatIs() throws Exception {
+  void anUnknownPathListsTheValidPaths() throws Exception {
     HttpResponse<String> answer = call("GET", "/metric");
     assertThat(answer.statusCode()).isEqualTo(404);
     assertThat(answer.body()).contains("/live, /ready and /metrics");
@@ -119,7 +119,7 @@ class HttpEndpointTest {
   }
 
   @Test
-  void partitionsAreToldOnlyWhereThatIsSwitchedOn() throws Exception {
+  void partitionsAreReportedOnlyIfEnabled() throws Exception {
     assertThat(call("GET", "/metrics/partitions").body()).contains("metrics.partitions to true");
     endpoint.close();
     endpoint =
@@ -137,7 +137,7 @@ class HttpEndpointTest {
   }
 
   @Test
-  void scrapesThatHangDoNotKeepANodeFromSayingThatItLives() throws Exception {
+  void hangingScrapesDoNotBlockTheLivenessCheck() throws Exception {
     CountDownLatch begun = new CountDownLatch(2);
     CountDownLatch disk = new CountDownLatch(1);
     endpoint.close();

@@ -17,7 +17,7 @@ class RequestMetersTest {
   }
 
   @Test
-  void aCallIsCountedByItsEnd() {
+  void aCallIsCountedByItsOutcome() {
     RequestMeters.Rpc rpc = requests.rpc("flotilla.v1.ProducerService/Publish");
     rpc.ended("OK");
     rpc.ended("OK");
@@ -49,7 +49,7 @@ class RequestMetersTest {
   }
 
   @Test
-  void thereAreNoMorePairsThanThereMayBe() {
+  void theNumberOfLabelPairsIsBounded() {
     RequestMeters.Rpc rpc = requests.rpc("flotilla.v1.ProducerService/Publish");
     for (int i = 0; i < 2_000; i++) {
       rpc.ended("R" + i);

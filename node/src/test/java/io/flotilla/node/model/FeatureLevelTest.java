@@ -35,18 +35,18 @@ class FeatureLevelTest {
   }
 
   @Test
-  void aNodeThatIsTooOldForItsClusterEnds() {
+  void aNodeThatIsTooOldForItsClusterExits() {
     assertThatThrownBy(() -> FeatureLevel.demandKnown(FeatureLevel.newest() + 1))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("start this node with a newer version");
   }
 
   /**
-   * Only the metadata's leader checks the level. Whoever gives a field of the others one has to
-   * check it where it is proposed: in GroupCommitter, or in Coordinator.
+   * Only the metadata leader checks the level. If you give a level to a field of another group's
+   * commands, check it where the command is proposed: in GroupCommitter or Coordinator.
    */
   @Test
-  void fieldsOfLaterLevelsAreWhereTheyAreChecked() {
+  void fieldsOfLaterLevelsExistOnlyWhereTheLevelIsChecked() {
     assertThat(highest(MetadataCommand.getDescriptor(), new HashSet<>()))
         .isEqualTo(FeatureLevel.newest());
     assertThat(highest(RaftGroupCommand.getDescriptor(), new HashSet<>())).isZero();

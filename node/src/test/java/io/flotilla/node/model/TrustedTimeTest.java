@@ -25,7 +25,7 @@ class TrustedTimeTest {
   }
 
   @Test
-  void oneClockThatLeapsAheadOfThreeIsNotBelieved() {
+  void oneOfThreeClocksJumpingAheadIsNotTrusted() {
     long leaped = NOW + WEEK_MS;
     assertThat(now(leaped, Map.of(2, NOW + 3, 3, NOW + 7), 1, 2, 3)).hasValue(NOW + 7);
     assertThat(now(NOW, Map.of(2, leaped, 3, NOW + 7), 1, 2, 3)).hasValue(NOW + 7);
@@ -33,7 +33,7 @@ class TrustedTimeTest {
   }
 
   @Test
-  void ofTwoClocksTheLowerIsBelieved() {
+  void theLowerOfTwoClocksIsTrusted() {
     assertThat(now(NOW + WEEK_MS, Map.of(2, NOW), 1, 2, 3)).hasValue(NOW);
     assertThat(now(NOW, Map.of(2, NOW + WEEK_MS), 1, 2)).hasValue(NOW);
   }

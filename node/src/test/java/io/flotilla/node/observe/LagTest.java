@@ -17,7 +17,7 @@ class LagTest {
   }
 
   @Test
-  void whoHasEverythingIsNotBehindAndNobodyIsAheadOfTheClock() {
+  void aCaughtUpGroupHasNoLagAndAgeIsNeverNegative() {
     assertThat(Lag.NONE.seconds(10_000)).isZero();
     assertThat(new Lag(1, 10_001).seconds(10_000)).isZero();
   }

@@ -32,7 +32,7 @@ class LeaderChangesTest {
   }
 
   @Test
-  void groupsThatAreGoneAreForgottenThoughNobodyAsks() {
+  void removedGroupsAreForgottenWithoutAQuery() {
     for (long group = 1_000; group < 3_000; group++) {
       changes.changed(group);
       time.pass(Duration.ofMinutes(1));
@@ -41,7 +41,7 @@ class LeaderChangesTest {
   }
 
   @Test
-  void whatIsRememberedOfAGroupHasABound() {
+  void theHistoryOfAGroupIsBounded() {
     for (int i = 0; i < 10_000; i++) {
       changes.changed(1_000);
     }

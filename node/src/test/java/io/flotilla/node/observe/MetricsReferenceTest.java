@@ -46,7 +46,7 @@ class MetricsReferenceTest {
       """;
 
   @Test
-  void theReferenceSaysWhatTheCodeSays() throws IOException {
+  void theReferenceMatchesTheCode() throws IOException {
     ReferencePage.check(
         "docker/monitoring/METRICS.md",
         "Metrics",

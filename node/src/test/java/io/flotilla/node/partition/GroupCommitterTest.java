@@ -33,7 +33,7 @@ class GroupCommitterTest {
   private static final int ENTRY_BYTES_MAX = 4 << 20;
   private static final int IN_FLIGHT_MAX = 2;
 
-  /** An entry that was proposed, and what the log answers in the end. */
+  /** A proposed entry, and the log's eventual response. */
   private record Entry(RaftGroupCommand command, CompletableFuture<ByteString> answer) {
 
     int batches() {
@@ -105,7 +105,7 @@ class GroupCommitterTest {
   }
 
   @Test
-  void theFirstBatchGoesAtOnceAndTheNextOnesWaitAndGoTogether() {
+  void theFirstBatchIsProposedAtOnceAndLaterOnesShareAnEntry() {
     append(100);
     assertThat(entries()).containsExactly(1);
 
@@ -193,7 +193,7 @@ class GroupCommitterTest {
   }
 
   @Test
-  void aStepOfCompactionCountsAsWhatItReadsSinceTheWholeGroupWaitsForIt() {
+  void aCompactionStepCountsTheBytesItReadsBecauseTheGroupWaitsForIt() {
     append(100);
     Compact step = Compact.newBuilder().setBytesMax(ENTRY_BYTES_MAX / 2 - 1_000).build();
     for (int partition = 0; partition < 3; partition++) {

@@ -32,7 +32,7 @@ class HighWatermarkTest {
   }
 
   @Test
-  void itNeverFalls() {
+  void theWatermarkNeverDecreases() {
     watermark.advance(4, 20);
     watermark.advance(2, 15);
 
@@ -50,7 +50,7 @@ class HighWatermarkTest {
   }
 
   @Test
-  void closingSignalsEverybodyAlsoThoseWhoComeLater() {
+  void closingSignalsAllReadersIncludingLaterOnes() {
     watermark.await(100, () -> signals.add("waiting"));
 
     watermark.close();

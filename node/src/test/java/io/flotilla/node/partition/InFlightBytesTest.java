@@ -10,7 +10,7 @@ class InFlightBytesTest {
   private final InFlightBytes bytes = new InFlightBytes(100);
 
   @Test
-  void beyondTheBoundNothingIsTaken() {
+  void bytesBeyondTheLimitAreRefused() {
     assertThat(bytes.tryTake(60)).isTrue();
     assertThat(bytes.tryTake(60)).isFalse();
 
@@ -20,13 +20,13 @@ class InFlightBytesTest {
   }
 
   @Test
-  void aLoneBatchLargerThanTheBoundStillGoes() {
+  void aSingleBatchLargerThanTheLimitIsAccepted() {
     assertThat(bytes.tryTake(1_000)).isTrue();
     assertThat(bytes.tryTake(1)).isFalse();
   }
 
   @Test
-  void whoWaitsForRoomIsSignalledOnceWhenHalfIsFree() {
+  void aWaiterIsSignalledOnceWhenHalfIsFree() {
     AtomicInteger signals = new AtomicInteger();
     bytes.tryTake(40);
     bytes.tryTake(60);

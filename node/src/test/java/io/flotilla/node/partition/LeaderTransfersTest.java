@@ -19,7 +19,7 @@ class LeaderTransfersTest {
     assertThat(transfers.isNew(GROUP + 1, "2.aa", 7)).isTrue();
   }
 
-  /** Sent away, called back and sent away again, all between two looks of the balancer. */
+  /** Leadership moves away, back and away again, all between two checks of the balancer. */
   @Test
   void aLeadershipThatCameBackIsOfferedAgain() {
     transfers.add(GROUP, "2.aa", 7);

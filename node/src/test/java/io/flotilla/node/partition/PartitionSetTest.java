@@ -121,7 +121,7 @@ class PartitionSetTest {
         1001);
   }
 
-  /** Topics of one partition each, of the numbers 1 and 2, in group 1000, which stays. */
+  /** Topics 1 and 2, with one partition each, in group 1000. The group is never removed. */
   private MetadataImage sharing(long revision, Integer... topicIds) {
     TreeMap<String, TopicInfo> topics = new TreeMap<>();
     Map<Integer, TopicInfo> byId = new TreeMap<>();
@@ -209,7 +209,7 @@ class PartitionSetTest {
   }
 
   @Test
-  void retentionTrimsWhatIsOldByMostClocksNotByOneThatLeaps() throws Exception {
+  void retentionFollowsTheMajorityOfClocksNotOneThatJumps() throws Exception {
     publishMetadata(topic(true));
     Partition orders = led();
     assertThat(orders.append(batch("a"))).succeedsWithin(SOON);
@@ -240,7 +240,7 @@ class PartitionSetTest {
     Map<Integer, Long> others = Map.of(2, now, 3, now);
 
     try (LogCleaner cleaner = hourly(others, wrong)) {
-      cleaner.check(); // It is this node's clock that is ahead: more would be stamped by it.
+      cleaner.check(); // This node's clock is ahead, so more appends would get its time.
     }
     assertThat(orders.state().getLastAppendTimeUnixMs()).isEqualTo(wrong);
     try (LogCleaner cleaner = hourly(others, now)) {
@@ -328,7 +328,7 @@ class PartitionSetTest {
   }
 
   @Test
-  void aTopicLeavesItsGroupAndTheOthersThereStayWhole() throws Exception {
+  void aTopicLeavesItsGroupAndTheOtherTopicsStayIntact() throws Exception {
     PartitionId other = new PartitionId(2, 0);
     publishMetadata(sharing(2, 1, 2));
     Partition orders = led();
@@ -341,7 +341,7 @@ class PartitionSetTest {
         .until(() -> CarriedPartitions.all(store).get(1000L), List.of(other)::equals);
     assertThat(orders.closed()).isTrue();
 
-    image = sharing(2, 1, 2); // As a node sees it whose metadata have not caught up.
+    image = sharing(2, 1, 2); // The view of a node whose metadata has not caught up.
     restart();
     assertThat(led(other).read(0, 1).nextOffset()).isEqualTo(1);
     publishMetadata(sharing(3, 2));
@@ -355,7 +355,7 @@ class PartitionSetTest {
     publishMetadata(topic(true));
     assertThat(led().append(batch("a"))).succeedsWithin(SOON);
 
-    // As a node sees it whose metadata has not caught up: the numbers are not given out yet.
+    // The view of a node whose metadata has not caught up: the ids are not assigned yet.
     image =
         new MetadataImage(
             1, topic(true).nodes(), new TreeMap<>(), Map.of(), new TreeMap<>(), 1, 1000);

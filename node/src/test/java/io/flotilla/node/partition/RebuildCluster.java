@@ -62,7 +62,7 @@ final class RebuildCluster implements AutoCloseable {
   static final long GROUP = 1_000;
   private static final int CHUNK_BYTES = 64 << 10;
 
-  /** What happens to a chunk on its way; may throw. */
+  /** Transforms a chunk in transit. May throw. */
   volatile UnaryOperator<RaftGroupChunk> onTheWay = chunk -> chunk;
 
   private volatile boolean deleted;
@@ -160,7 +160,7 @@ final class RebuildCluster implements AutoCloseable {
     private void close() {
       partitions.close();
       raft.close();
-      store.flush(); // As a node does, whose store it is.
+      store.flush(); // The owner of the store does this, as in a real node.
       store.close();
     }
   }
@@ -177,7 +177,7 @@ final class RebuildCluster implements AutoCloseable {
     return addresses.stream().map(a -> peer(a.id())).toList();
   }
 
-  /** Deletes the only topic, as far as the metadata goes. */
+  /** Deletes the only topic from the metadata. */
   void deleteTopic() {
     deleted = true;
     running().forEach(node -> node.partitions.metadataChanged());
@@ -294,7 +294,7 @@ final class RebuildCluster implements AutoCloseable {
         .build();
   }
 
-  /** Flushes all stores until their logs are purged down to so many bytes each. */
+  /** Flushes all stores until each log is purged down to the given number of bytes. */
   void awaitPurged(long group, long bytesEach) {
     await()
         .atMost(SOON)
@@ -315,7 +315,7 @@ final class RebuildCluster implements AutoCloseable {
           .mapToLong(file -> file.toFile().length())
           .sum();
     } catch (IOException e) {
-      return Long.MAX_VALUE; // A file went while it was counted.
+      return Long.MAX_VALUE; // A file was deleted while it was counted.
     }
   }
 

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("campaign")
 class RebuildTest {
 
-  /** Less than a segment and a bit: the rest was purged. */
+  /** At most a little more than one segment: the rest was purged. */
   private static final long LITTLE = 600 << 10;
 
   @TempDir Path folder;
@@ -58,7 +58,7 @@ class RebuildTest {
     cluster.close();
   }
 
-  /** Stops a follower and purges all that it misses; answers its id. */
+  /** Stops a follower and purges all entries that it misses. Returns its id. */
   private int missing(int batches) throws Exception {
     cluster.append(10);
     cluster.awaitEqual();
@@ -69,7 +69,7 @@ class RebuildTest {
     return away;
   }
 
-  /** Appends on and on, on another thread, as long as that says so. */
+  /** Appends continuously on another thread while the flag is set. */
   private CompletableFuture<Void> write(AtomicBoolean writing) {
     return CompletableFuture.runAsync(
         () -> {
@@ -134,7 +134,7 @@ class RebuildTest {
   }
 
   @Test
-  void whatWasRebuiltOutlivesARestartAndGoesOn() throws Exception {
+  void aRebuiltReplicaSurvivesARestartAndContinues() throws Exception {
     int away = missing(60);
     cluster.start(away);
     assertEqual();
@@ -178,7 +178,7 @@ class RebuildTest {
   }
 
   @Test
-  void aStreamThatBreaksIsGoneOnWithAndNotBegunAnew() throws Exception {
+  void aBrokenStreamIsResumedNotRestarted() throws Exception {
     int away = missing(120);
     AtomicInteger breaks = new AtomicInteger();
     cluster.onTheWay =
@@ -192,7 +192,7 @@ class RebuildTest {
 
     assertEqual();
     assertThat(breaks.get()).isGreaterThanOrEqualTo(6);
-    // 130 batches of 30 KiB, two a chunk, and few other rows: all once, and those that were lost.
+    // 130 batches of 30 KiB, two per chunk, and a few other rows. Only lost chunks are resent.
     assertThat(cluster.chunksSent.get()).isLessThan(75 + breaks.get());
   }
 
@@ -242,7 +242,7 @@ class RebuildTest {
     int leader = cluster.leader(GROUP).id;
     RebuildCluster.Node wrong = cluster.node(cluster.follower(GROUP));
     falsify(wrong, 30);
-    // All purge what they may on the way: what the replica applies meanwhile it applies again.
+    // All nodes purge during the copy. The replica must reapply what it applies meanwhile.
     cluster.onTheWay =
         chunk -> {
           cluster.running().forEach(node -> node.raft.checkpoint());
@@ -286,7 +286,7 @@ class RebuildTest {
     assertEqual();
   }
 
-  /** Holds the rebuild at a chunk. Who was told that it is there has to let it go on. */
+  /** Pauses the rebuild at a chunk. The caller is notified and must then resume it. */
   private CompletableFuture<Void> holdAt(long number, CompletableFuture<Void> goOn) {
     CompletableFuture<Void> there = new CompletableFuture<>();
     cluster.onTheWay =

@@ -42,7 +42,7 @@ class TailCacheTest {
   }
 
   @Test
-  void nothingIsKeptUntilAReaderHasBeenAtTheEnd() {
+  void nothingIsCachedUntilAReaderHasReachedTheEnd() {
     tail.appended(row(0));
     assertThat(read(tail, 0, 10, EVERYTHING)).isEmpty();
 
@@ -67,7 +67,7 @@ class TailCacheTest {
   }
 
   @Test
-  void theOldestBatchOfAllPartitionsGoesFirst() {
+  void theOldestBatchOfAllPartitionsIsEvictedFirst() {
     tail.wanted();
     other.wanted();
     tail.appended(row(0));
@@ -79,7 +79,7 @@ class TailCacheTest {
   }
 
   @Test
-  void whatWasNotKeptMeanwhileLeavesNoGap() {
+  void batchesThatWereNotCachedLeaveNoGap() {
     tail.wanted();
     tail.appended(row(0));
     time.pass(Duration.ofSeconds(11));

@@ -16,13 +16,13 @@ class ClosedWhileOpeningTest {
 
   /** It used to fail, with exit code 1, for a group that had no log yet. */
   @Test
-  void itClosesInOrder(@TempDir Path folder) throws Exception {
+  void theNodeClosesCleanly(@TempDir Path folder) throws Exception {
     try (RaftNodes nodes = new RaftNodes(folder, 1)) {
       long count = nodes.count();
       RaftHost host = nodes.node(1).host;
       for (int i = 0; i < GROUPS; i++) {
         long group = GROUP + i;
-        Thread.currentThread().interrupt(); // As the end of its thread does: nobody waits for it.
+        Thread.currentThread().interrupt(); // As when its thread is stopped: nobody waits for it.
         assertThatThrownBy(() -> host.addGroup(group, List.of(RaftNodes.peer(1, "aa"))))
             .hasCauseInstanceOf(InterruptedException.class);
         assertThat(Thread.interrupted()).isTrue();

@@ -28,13 +28,13 @@ class HandedOnTest {
   private static final int TRANSFERS = 10;
   private static final int ENTRIES = 30;
 
-  /** So that entries are on all logs and not yet applied when leadership goes. */
+  /** Ensures that entries are in all logs, but not yet applied, when leadership moves. */
   private static final Duration APPLY_TAKES = Duration.ofMillis(2);
 
   @TempDir Path folder;
 
   @Test
-  void everyEntryUnderWayIsEitherCountedOnceOrSurelyNot() throws Exception {
+  void everyEntryInFlightIsAppliedOnceOrDefinitelyNotApplied() throws Exception {
     try (RaftNodes nodes = new RaftNodes(folder, 3, APPLY_TAKES)) {
       long counted = nodes.count();
       int done = 0;

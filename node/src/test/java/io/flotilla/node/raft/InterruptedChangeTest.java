@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A group elects a leader again after nodes stop in the middle of a membership change. */
 @Tag("long")
 class InterruptedChangeTest {
-  /** Where Ratis lets a test look at each append that a follower gets. */
+  /** The Ratis hook that lets a test inspect each append that a follower receives. */
   private static final String APPENDS = "RaftServerImpl.appendEntries";
 
   @TempDir Path folder;
@@ -63,7 +63,7 @@ class InterruptedChangeTest {
   }
 
   @Test
-  void twoThatBecomeOneGoOnAfterBothWereStopped() throws Exception {
+  void aGroupShrinkingFromTwoMembersToOneRecoversAfterBothStop() throws Exception {
     try (RaftNodes nodes = new RaftNodes(folder, 2)) {
       nodes.count();
       int stays = nodes.leader();
@@ -100,7 +100,7 @@ class InterruptedChangeTest {
     }
   }
 
-  /** The new one catches up, and then hears nothing more. Answers its id. */
+  /** The new member catches up and then receives nothing more. Returns its id. */
   private static int replaceAFollowerThatIsNotTold(RaftNodes nodes) throws Exception {
     nodes.count();
     int id = nodes.leader() % 3 + 1;

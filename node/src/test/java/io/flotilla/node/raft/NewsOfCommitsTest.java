@@ -17,9 +17,7 @@ class NewsOfCommitsTest {
   private static final int NODES = 3;
   private static final int ENTRIES = 100;
 
-  /**
-   * As seldom as the configuration allows, so that whoever waits for one is told from who is slow.
-   */
+  /** The longest allowed interval, to tell waiting for a heartbeat apart from being slow. */
   private static final Duration HEARTBEAT = Duration.ofSeconds(4);
 
   private static final Duration WITHOUT_HEARTBEAT = HEARTBEAT.dividedBy(2);
@@ -56,7 +54,7 @@ class NewsOfCommitsTest {
   }
 
   @Test
-  void whoAsksBehindAnEntryIsAnsweredByLeaderAndFollower() throws Exception {
+  void aReadBarrierAfterAnEntryCompletesOnLeaderAndFollowers() throws Exception {
     for (int i = 0; i < ENTRIES; i++) {
       long count = nodes.count();
       RaftNodes.Node asked = nodes.node(1 + i % NODES);

@@ -64,7 +64,7 @@ class PendingProposalsTest {
   }
 
   @Test
-  void anEntryOfAnotherNodeIsNotTakenForOnesOwn() {
+  void anEntryOfAnotherNodeIsNotMistakenForALocalOne() {
     Proposal mine = appended(1, 7);
 
     open.applied(entry(ClientId.randomId(), 1), OUTCOME);
@@ -84,7 +84,7 @@ class PendingProposalsTest {
   }
 
   @Test
-  void whatIsUnderWayWhenTheReplicaClosesIsNotKnown() {
+  void entriesInFlightWhenTheReplicaClosesHaveAnUnknownOutcome() {
     Proposal before = appended(1, 7);
     open.close();
     Proposal after = appended(2, 7);

@@ -10,7 +10,7 @@ import java.util.List;
 /** Raft configurations for tests: small entries and files, and checkpoints only on request. */
 public final class RaftConfigs {
 
-  /** Hears nothing; a fault fails the test. */
+  /** Ignores all notifications. A fault fails the test. */
   public static final RaftListener QUIET = new Quiet();
 
   static class Quiet implements RaftListener {
@@ -35,7 +35,7 @@ public final class RaftConfigs {
     return book;
   }
 
-  /** With timeouts that a busy machine keeps. */
+  /** With timeouts that are long enough for a busy machine. */
   public static RaftConfig small(long logKeepBytes) {
     return small(Duration.ofMillis(900), Duration.ofMillis(1600), logKeepBytes);
   }

@@ -88,7 +88,7 @@ class RaftHostTest {
 
     void close() {
       host.close();
-      store.flush(); // As a node does, whose store it is.
+      store.flush(); // The owner of the store does this, as in a real node.
       store.close();
     }
   }
@@ -113,7 +113,7 @@ class RaftHostTest {
     addGroup(GROUP);
   }
 
-  /** Its first member, who asks to lead it, opens it when the others have. */
+  /** The first member requests leadership, so it opens the group after the others. */
   private void addGroup(long group) {
     List<String> peers = addresses.stream().map(a -> a.id() + ".aa").toList();
     for (int i = nodes.size() - 1; i >= 0; i--) {
@@ -186,7 +186,7 @@ class RaftHostTest {
   }
 
   @Test
-  void whoDoesNotLeadRefusesAtOnceAndLeadershipCanBeHandedOver() throws Exception {
+  void aFollowerRefusesAtOnceAndLeadershipCanBeTransferred() throws Exception {
     start(3);
     Replica leader = leader();
     count(leader, "a");
@@ -206,7 +206,9 @@ class RaftHostTest {
     assertThat(count(replica(follower), "b")).isEqualTo(2);
   }
 
-  /** It used to fail in the moment of stepping down, and with it the stop of a node (exit 143). */
+  /**
+   * This used to fail while the leader stepped down, which also failed the node's stop (exit 143).
+   */
   @Test
   void aLeaderCanBeAskedForItsFollowersWhileItStepsDown() throws IOException {
     start(3);
@@ -229,7 +231,7 @@ class RaftHostTest {
     assertThat(asking).succeedsWithin(SOON);
   }
 
-  /** Hands leadership on, if somebody is ready for it; answers how often that was done. */
+  /** Transfers leadership if a follower is ready. Returns the number of transfers. */
   private int transfer() throws Exception {
     Replica leader = leader();
     Optional<String> next =
@@ -261,7 +263,8 @@ class RaftHostTest {
     gone.close();
     nodes.remove(gone);
 
-    // Of several groups one: in another, both may have stood in the same moment, and wait.
+    // One group is enough: in another, both nodes may have become candidates at once and be
+    // waiting.
     Replica next = await().atMost(SOON).until(() -> nextOf(led), Objects::nonNull);
     assertThat(count(next, "b")).isEqualTo(2);
   }
@@ -326,8 +329,8 @@ class RaftHostTest {
     dead.close();
     nodes.remove(dead);
 
-    // The new term begins a new file: the successor may purge all that the dead one had, and must
-    // still be able to say what comes before the first entry that the dead one lacks.
+    // The new term starts a new file, so the successor may purge all entries of the dead leader. It
+    // must still know the entry before the first one that the dead leader lacks.
     write(leader(), 60);
     for (Node node : nodes) {
       node.host.checkpoint();
@@ -338,7 +341,7 @@ class RaftHostTest {
     await().atMost(SOON).until(() -> leader().isCaughtUp(dead.host.peerId(), 2_000, 0));
   }
 
-  /** The leader, whoever it is by then, when all others have what it has. */
+  /** Returns the current leader once all other members have caught up with it. */
   private Replica leaderOfAll() {
     return await().atMost(SOON).until(this::leader, this::everybodyHasAll);
   }
@@ -360,7 +363,7 @@ class RaftHostTest {
     }
   }
 
-  /** Files may go while they are counted: that is what is being waited for. */
+  /** Files may be deleted while they are counted. The test waits for exactly that. */
   private long logBytes() throws IOException {
     AtomicLong bytes = new AtomicLong();
     Files.walkFileTree(

@@ -66,7 +66,7 @@ public final class RaftNodes implements AutoCloseable {
     public void makeVisible() {}
   }
 
-  /** One of them. */
+  /** One node. */
   public static final class Node {
     final Store store;
     public final RaftHost host;
@@ -109,7 +109,7 @@ public final class RaftNodes implements AutoCloseable {
 
     void close() {
       host.close();
-      store.flush(); // As a node does, whose store it is.
+      store.flush(); // The owner of the store does this, as in a real node.
       store.close();
     }
   }
@@ -127,12 +127,12 @@ public final class RaftNodes implements AutoCloseable {
     this(folder, count, KEEP_BYTES);
   }
 
-  /** The same, whose logs keep so many bytes for nodes that are away. */
+  /** The same, but the logs keep the given number of bytes for absent nodes. */
   public RaftNodes(Path folder, int count, long keepBytes) throws IOException {
     this(folder, count, RaftConfigs.small(keepBytes), Duration.ZERO);
   }
 
-  /** The same, whose leaders say that they are there, and nothing else, so often. */
+  /** The same, with the given heartbeat interval. */
   public static RaftNodes withHeartbeat(Path folder, int count, Duration heartbeat)
       throws IOException {
     Duration timeout = heartbeat.multipliedBy(2);
@@ -143,7 +143,7 @@ public final class RaftNodes implements AutoCloseable {
         Duration.ZERO);
   }
 
-  /** The same, with a store so busy that each entry takes so long. */
+  /** The same, with a slow store that needs the given time for each entry. */
   public RaftNodes(Path folder, int count, Duration applyTakes) throws IOException {
     this(folder, count, RaftConfigs.small(KEEP_BYTES), applyTakes);
   }
@@ -243,7 +243,7 @@ public final class RaftNodes implements AutoCloseable {
     }
   }
 
-  /** Waits for a leader among the open nodes; answers its id. */
+  /** Waits for a leader among the open nodes. Returns its id. */
   public int leader() {
     return await().pollDelay(Duration.ZERO).atMost(SOON).until(this::leaderNow, id -> id != 0);
   }
@@ -261,7 +261,7 @@ public final class RaftNodes implements AutoCloseable {
     return replica != null && replica.isLeaderReady();
   }
 
-  /** Adds one to the count, through whoever leads; answers the count. */
+  /** Increments the count through the current leader. Returns the count. */
   public long count() throws Exception {
     Replica replica = node(leader()).host.replica(GROUP);
     if (replica == null) {
@@ -278,7 +278,7 @@ public final class RaftNodes implements AutoCloseable {
     return node(leader()).host.members().of(GROUP).stream().sorted().toList();
   }
 
-  /** Puts a member in another one's place, as the repair does, again and again until it is done. */
+  /** Replaces one member with another, as the repair does. Retries until it succeeds. */
   public void replace(String gone, String by) {
     await()
         .atMost(SOON)

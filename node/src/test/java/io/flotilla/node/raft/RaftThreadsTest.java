@@ -30,9 +30,9 @@ class RaftThreadsTest {
     Thread.setDefaultUncaughtExceptionHandler(before);
   }
 
-  /** The leader's, that had an acknowledgement in hand when its topic was deleted. */
+  /** Example: a leader's thread that was handling an acknowledgement when its topic was deleted. */
   @Test
-  void whoMeetsTheClosedLogEndsQuietly() throws Exception {
+  void aThreadThatHitsAClosedLogExitsQuietly() throws Exception {
     log.open();
     log.close();
 
@@ -49,7 +49,7 @@ class RaftThreadsTest {
   }
 
   @Test
-  void anyOtherFaultIsTold() throws Exception {
+  void anyOtherFaultIsReported() throws Exception {
     AssertionError fault = new AssertionError("currentTerm");
 
     run(
@@ -61,14 +61,14 @@ class RaftThreadsTest {
   }
 
   @Test
-  void theThreadsOfAGroupAreAmongThem(@TempDir Path folder) throws Exception {
+  void theThreadsOfARaftGroupAreCovered(@TempDir Path folder) throws Exception {
     try (RaftNodes nodes = new RaftNodes(folder, 1)) {
       nodes.count();
 
       assertThat(Thread.getAllStackTraces().keySet())
           .filteredOn(thread -> thread.getName().contains("LeaderStateImpl"))
           .extracting(Thread::getThreadGroup)
-          .filteredOn(Objects::nonNull) // Ended meanwhile: another test's.
+          .filteredOn(Objects::nonNull) // The thread belonged to another test and has ended.
           .isNotEmpty()
           .allMatch(RaftThreadsTest::isAmong);
     }

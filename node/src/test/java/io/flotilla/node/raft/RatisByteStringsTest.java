@@ -20,7 +20,7 @@ class RatisByteStringsTest {
   }
 
   @Test
-  void whateverTheyAreMadeOfTheyComeBackAsTheyWere() {
+  void allKindsOfByteStringSurviveARoundTrip() {
     System.out.println("RatisByteStringsTest: seed=" + seed);
     ByteString whole = ByteString.copyFrom(some(3_000));
     ByteString rope = whole;

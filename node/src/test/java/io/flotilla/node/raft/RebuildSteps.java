@@ -22,7 +22,7 @@ public final class RebuildSteps {
 
   private RebuildSteps() {}
 
-  /** The batch also says up to where the group is applied, as the adapter has it. */
+  /** The batch also records the group's applied index, as the adapter does. */
   public static void applied(WriteBatch batch, long group, Applied at) {
     AppliedRow.put(batch, group, at, false);
   }
@@ -34,7 +34,7 @@ public final class RebuildSteps {
   }
 
   /**
-   * Puts what is staged in the place of the group's rows.
+   * Replaces the group's rows with the staged rows.
    *
    * @param logEnd the last entry that the replica's log holds
    */

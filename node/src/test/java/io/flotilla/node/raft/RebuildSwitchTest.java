@@ -149,7 +149,7 @@ class RebuildSwitchTest {
   }
 
   @Test
-  void aRestartBetweenTheRowsAndTheLogDoesTheRest() {
+  void aRestartBetweenSwitchingTheRowsAndTheLogCompletesTheSwitch() {
     try (WriteBatch batch = store.newBatch()) {
       AppliedRow.put(batch, GROUP, AT, true);
       store.commit(batch);

@@ -27,12 +27,10 @@ class RemovedRaftGroupsTest {
 
   @TempDir Path folder;
 
-  /**
-   * What Ratis keeps open for a group that was removed just as something was sent, stays for ever.
-   */
+  /** Ratis leaks what it has open for a group that is removed during a send. */
   @Test
   void appendersOfRemovedGroupsAreForgotten() throws Exception {
-    long before = appenders(); // Of other tests' nodes in this process, which end by themselves.
+    long before = appenders(); // From other tests' nodes; they end by themselves.
     try (RaftNodes nodes = new RaftNodes(folder, NODES)) {
       nodes.leader();
       List<String> peers =
@@ -41,7 +39,7 @@ class RemovedRaftGroupsTest {
         comeAndGo(nodes, group, peers);
       }
 
-      // Those of the group that stays, of its leader to the others; perhaps of a deposed one.
+      // The appenders of the remaining group's leader, and perhaps of a former leader.
       await()
           .atMost(RaftNodes.SOON)
           .untilAsserted(
@@ -75,7 +73,7 @@ class RemovedRaftGroupsTest {
     return null;
   }
 
-  /** How many can be reached, after a full collection. */
+  /** The number that are still reachable after a full garbage collection. */
   private static long appenders() throws JMException {
     Object histogram =
         ManagementFactory.getPlatformMBeanServer()

@@ -32,7 +32,7 @@ class ReplacedMemberTest {
   }
 
   @Test
-  void aWipedNodeIsLetInUnderItsNewNameAndGivenEverything() throws Exception {
+  void aWipedNodeIsAdmittedUnderItsNewNameAndGetsAllEntries() throws Exception {
     try (RaftNodes nodes = new RaftNodes(folder, 3)) {
       count(nodes, SOME);
       int wiped = other(nodes.leader());
@@ -60,7 +60,7 @@ class ReplacedMemberTest {
   }
 
   @Test
-  void aWipedNodeMakesNoMajorityBeforeItIsLetIn() throws Exception {
+  void aWipedNodeDoesNotCountTowardsAMajorityBeforeItIsAdmitted() throws Exception {
     try (RaftNodes nodes = new RaftNodes(folder, 3)) {
       count(nodes, SOME);
       int leader = nodes.leader();
@@ -96,7 +96,7 @@ class ReplacedMemberTest {
       back.host.addGroup(RaftNodes.GROUP, List.of());
       count(nodes, SOME);
 
-      // Ratis would have the old member's entries given to whoever listens at its address.
+      // Ratis would send the old member's entries to any node that listens at its address.
       await()
           .during(Duration.ofSeconds(3))
           .atMost(RaftNodes.SOON)

@@ -49,7 +49,7 @@ class StuckLeaderTest {
   }
 
   @Test
-  void aLeaderThatATransferLeftSteppingDownStepsDown() throws Exception {
+  void aLeaderStuckInAFailedTransferStepsDown() throws Exception {
     int id = nodes.leader();
     Replica leader = Objects.requireNonNull(nodes.node(id).host.replica(GROUP));
     String other = id % 3 + 1 + ".aa";
@@ -110,7 +110,7 @@ class StuckLeaderTest {
 
   /** A transfer to it would hold up all writes until its timeout. */
   @Test
-  void aNewLeaderOfAShortLogDoesNotTakeTheDeadOneForCaughtUp() throws Exception {
+  void aNewLeaderWithAShortLogDoesNotTreatTheDeadLeaderAsCaughtUp() throws Exception {
 
     int dead = nodes.leader();
     nodes.close(dead);

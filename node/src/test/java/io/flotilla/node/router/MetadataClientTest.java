@@ -34,7 +34,7 @@ class MetadataClientTest {
   }
 
   @Test
-  void whatPassesByItselfIsTriedAgain() {
+  void aTransientFailureIsRetried() {
     for (ErrorReason reason :
         List.of(
             ErrorReason.ERROR_REASON_STARTING,

@@ -22,14 +22,14 @@ class PeerChannelsTest {
   private static final int MESSAGE_BYTES_MAX = 1 << 20;
   private static final int CALL_SECONDS_MAX = 10;
 
-  /** Left to itself gRPC pauses for 1, 1.6, 2.6, 4.1, 6.6 s, give or take a fifth of each. */
+  /** By default gRPC backs off for 1, 1.6, 2.6, 4.1 and 6.6 s, with 20 % jitter. */
   private static final int ATTEMPTS = 10;
 
   private static final Duration LIMIT = Duration.ofSeconds(10);
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aLostNodeIsSoughtWheneverSomebodyAsksForIt(boolean session) throws Exception {
+  void everyCallToALostNodeTriggersAReconnect(boolean session) throws Exception {
     try (ServerSocket lost = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
         PeerChannels channels = new PeerChannels(MESSAGE_BYTES_MAX, NodeSecurity.none())) {
       AtomicInteger attempts = new AtomicInteger();

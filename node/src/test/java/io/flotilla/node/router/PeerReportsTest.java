@@ -48,7 +48,7 @@ class PeerReportsTest {
   }
 
   @Test
-  void aClockGoesOnBetweenTwoReportsAndIsForgottenWhenItsNodeIsSilent() {
+  void aClockAdvancesBetweenReportsAndIsForgottenWhenItsNodeIsSilent() {
     onReport(2, false);
     time.pass(Duration.ofSeconds(4));
     onReport(3, false);

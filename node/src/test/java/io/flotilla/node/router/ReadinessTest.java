@@ -23,7 +23,7 @@ class ReadinessTest {
   private static final long ORDERS = 100;
   private static final long AUDIT = 101;
 
-  /** Replicas as a test has them. */
+  /** Fake replicas that the test controls. */
   private static final class Given implements Readiness.Replicas {
     final CompletableFuture<Void> heard = new CompletableFuture<>();
     final Map<Long, RaftMemberState> memberStates = new ConcurrentHashMap<>();
@@ -87,7 +87,7 @@ class ReadinessTest {
   }
 
   @Test
-  void itWaitsForEachReplicaToBeLetInAndToCatchUpOnce() {
+  void readinessWaitsForEachReplicaToBeAdmittedAndCatchUpOnce() {
     replicas.heard.complete(null);
     replicas.memberStates.putAll(
         Map.of(
@@ -123,7 +123,7 @@ class ReadinessTest {
   }
 
   @Test
-  void aTopicThatComesLaterOrGoesHoldsNobodyUp() {
+  void aTopicCreatedLaterOrDeletedDoesNotDelayReadiness() {
     replicas.heard.complete(null);
     replicas.memberStates.putAll(
         Map.of(METADATA, RaftMemberState.LED, ORDERS, RaftMemberState.OUTSIDE));

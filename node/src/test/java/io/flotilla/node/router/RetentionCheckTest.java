@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 class RetentionCheckTest {
 
   @Test
-  void aNodeThatKeepsEventsForAnotherTimeIsNamedOnce() {
+  void aNodeWithADifferentRetentionIsReportedOnce() {
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     log.start();
     Logger logger = (Logger) LoggerFactory.getLogger(RetentionCheck.class);

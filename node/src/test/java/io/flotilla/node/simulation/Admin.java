@@ -32,14 +32,14 @@ final class Admin {
   private static final int TOPICS = 5;
   private static final int PARTITIONS_MAX = 3;
 
-  /** While there are fewer, topics open groups; then they join those that there are. */
+  /** Below this number of groups, topics open new groups. After that they join existing ones. */
   private static final int GROUPS = 3;
 
-  /** A committed offset that was not used for so long may be forgotten. */
+  /** A committed offset that was unused for this long may be forgotten. */
   private static final long UNUSED_MS = 60_000;
 
   private final World world;
-  // Creations whose answer did not come: name → request id, to ask again with the same.
+  // Unanswered creations: name → request id, to retry with the same id.
   private final Map<String, String> open = new HashMap<>();
   private int requests;
 
@@ -59,7 +59,7 @@ final class Admin {
     world.cluster().propose(RaftGroupIds.METADATA, new Proposal(command.build(), 0, client));
   }
 
-  /** Odd ones are compacted. A creation that was not answered is asked for again as it was. */
+  /** Odd-numbered topics are compacted. An unanswered creation is retried unchanged. */
   void create(int number, int partitions) {
     String name = topic(number);
     String request = open.computeIfAbsent(name, any -> "r" + ++requests + "p" + partitions);
@@ -96,7 +96,7 @@ final class Admin {
         .toList();
   }
 
-  /** Now and then with groups that are to go if they carry nothing. */
+  /** Sometimes also names groups to remove if they are empty. */
   void drop(int number, int groups) {
     MetadataCommand.Builder command = Metadata.delete(topic(number), 0);
     if (groups % 4 == 0) {
@@ -127,7 +127,7 @@ final class Admin {
     metadata(Metadata.alter(topic(number), settings.build()), Proposal.NOBODY);
   }
 
-  /** Mostly one that is there. */
+  /** Usually an existing one. */
   private static MetadataCommand.Builder prefer(int what) {
     return Metadata.prefer(topic(what / 8), what / 16 % PARTITIONS_MAX, 1 + what / 64 % 4);
   }
@@ -144,7 +144,7 @@ final class Admin {
         Proposal.NOBODY);
   }
 
-  /** Tells a group what there is, and what it knows that is no more. */
+  /** Tells a group which topics exist, and which of its known topics were deleted. */
   void topics(int number) {
     UpdateTopics.Builder news =
         UpdateTopics.newBuilder().addAllTopics(SimMember.topics(world, "t*"));
@@ -172,7 +172,7 @@ final class Admin {
     coordinate(number, Groups.delete(0), Proposal.NOBODY);
   }
 
-  /** A new generation first, as the product does, then with it the committed offset. */
+  /** Gets a new generation first, as the product does. Then resets the committed offset with it. */
   void reset(int number, @Nullable PartitionId id, int where) {
     if (id != null) {
       coordinate(number, Groups.fence(), (end, outcome) -> fenced(number, id, where, outcome));
@@ -193,12 +193,12 @@ final class Admin {
     }
   }
 
-  /** Between 0 and a little behind the end. */
+  /** Between 0 and slightly past the end. */
   private long somewhere(PartitionId id, int where) {
     return where % (world.history().partition(id).end() + 2);
   }
 
-  /** As whoever has the generation that the group is in. */
+  /** Forgets a committed offset, using the group's current generation. */
   void forget(int number, @Nullable PartitionId id, int how) {
     SimNode leader = world.cluster().leader(SimMember.COORDINATOR);
     GroupImage image =
@@ -217,7 +217,7 @@ final class Admin {
         Proposal.NOBODY);
   }
 
-  /** A trim to somewhere, now and then beyond the end. */
+  /** A trim to a random offset, sometimes beyond the end. */
   void trim(@Nullable PartitionId id, int where) {
     if (id != null) {
       PartitionLedger ledger = world.history().partition(id);

@@ -25,7 +25,7 @@ final class Audit {
     this.reader = new LogReader(node.store(), ledger.id());
   }
 
-  /** Of any replica, however far it lags: what it shows was committed, and there is no hole. */
+  /** Checks any replica, however far it lags: it shows only committed events, without a gap. */
   void shown(Replica replica) {
     Replica.Shown shown = replica.shown(ledger.id());
     long from = Math.max(shown.start(), ledger.start());
@@ -36,8 +36,7 @@ final class Audit {
   }
 
   /**
-   * Of a replica that has applied everything: it is the log, its keys, producers and committed
-   * offsets.
+   * Checks a replica that has applied everything: its log, keys, producers and committed offsets.
    */
   void complete() {
     ledger.checkAcknowledged();
@@ -70,7 +69,7 @@ final class Audit {
     checkProducers();
   }
 
-  /** A reader refuses to pass over a hole. */
+  /** A reader refuses to skip a gap. */
   private void read(long from, long end, LogCheck check) {
     try {
       reader.read(from, end, Integer.MAX_VALUE).forEach(check::add);
@@ -96,7 +95,7 @@ final class Audit {
         bytes);
   }
 
-  /** Forgetting goes on with appends, so a few may be left; none may be missing. */
+  /** Producers expire during appends, so a few expired ones may remain. None may be missing. */
   private void checkProducers() {
     LogPlace place = LogPlace.of(node.store(), ledger.id());
     long rows = 0;
@@ -113,7 +112,7 @@ final class Audit {
         ledger.producersKnown());
   }
 
-  /** No node has rows of a topic that is no more, or that a rebuild has left. */
+  /** Checks that no node has rows of a deleted topic, or rows left over from a rebuild. */
   static void nothingElse(SimNode node) {
     try (View.Cursor rows = node.store().scan(Table.PARTITIONS, Keys.FIRST, Keys.last())) {
       while (rows.next()) {

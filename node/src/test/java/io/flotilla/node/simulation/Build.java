@@ -10,12 +10,12 @@ import io.flotilla.node.store.Table;
  */
 class Build {
 
-  /** Makes the same build again, which remembers nothing. */
+  /** Creates a fresh copy of this build, without its state. */
   interface Maker {
     Build make();
   }
 
-  /** The machine of a group on a node. */
+  /** The state machine of a group on a node. */
   StateMachine machine(int node, long group, Store store, StateMachine real) {
     return real;
   }
@@ -43,7 +43,7 @@ class Build {
     return new Disk.Memory();
   }
 
-  /** Replicas' rows are compared at every so many entries. */
+  /** Replicas' rows are compared at this interval, in entries. */
   int comparedEvery() {
     return 1;
   }

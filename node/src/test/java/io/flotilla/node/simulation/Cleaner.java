@@ -33,7 +33,7 @@ final class Cleaner {
     }
   }
 
-  /** A step up to somewhere below what the leader has. */
+  /** One compaction step, up to an offset below the leader's end. */
   void compact(@Nullable PartitionId id, int where) {
     SimNode leader = id == null ? null : world.leader(id);
     TopicInfo topic = id == null ? null : world.image().topic(id.topicId());

@@ -7,7 +7,7 @@ interface Disk extends AutoCloseable {
 
   Store store();
 
-  /** What was not flushed is gone; the store is another one from now on, or the same. */
+  /** Discards unflushed data. The store may be a different object afterwards. */
   void crash();
 
   /** A sum over the rows of a scope; see {@link RowSums}. */

@@ -20,7 +20,7 @@ final class Entries {
 
   private Entries() {}
 
-  /** Commands that one entry of the group takes, if it may take so many. */
+  /** The number of commands for one entry: as many as wanted, if the group allows that. */
   static int commandsMax(long group, int wanted) {
     return group == RaftGroupIds.METADATA ? 1 : wanted;
   }

@@ -33,7 +33,7 @@ final class GroupsLedger {
     this.tally = tally;
   }
 
-  /** An entry was applied for the first time: how the groups are now. */
+  /** Records the state of the groups after an entry was applied for the first time. */
   void changed(Map<String, GroupImage> images) {
     images.forEach(
         (name, image) -> {
@@ -66,7 +66,7 @@ final class GroupsLedger {
     }
   }
 
-  /** Everybody's share is apart from the others', and all of them are all there is. */
+  /** Checks that the members' assignments are disjoint and cover all partitions. */
   private static void checkShares(String name, GroupImage image) {
     try {
       Groups.owned(image);
@@ -111,12 +111,12 @@ final class GroupsLedger {
     given.computeIfAbsent(grant, any -> new HashSet<>()).add(now.generation);
   }
 
-  /** A generation of the whole group, which is not a member's, was given out for a reset. */
+  /** Records a generation that was issued to the whole group for a reset, not to a member. */
   void fenced(String group, PartitionId partition, long generation) {
     given.computeIfAbsent(new Grant(partition, group), any -> new HashSet<>()).add(generation);
   }
 
-  /** Who speaks for a partition was given it. */
+  /** Checks that the partition was assigned in this generation. */
   void checkGiven(PartitionId partition, String group, long generation) {
     Set<Long> all = given.getOrDefault(new Grant(partition, group), Set.of());
     Invariant.G3.holds(

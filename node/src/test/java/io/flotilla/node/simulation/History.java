@@ -59,12 +59,12 @@ final class History {
     return ++tags;
   }
 
-  /** A batch was refused for certain, each time that it was sent. */
+  /** Records that every attempt to send a batch was definitely refused. */
   void failed(long tag) {
     failed.set((int) tag);
   }
 
-  /** Nothing is in a log that definitely failed. */
+  /** Checks that no log holds a batch that definitely failed. */
   void checkFailed() {
     BitSet both = (BitSet) failed.clone();
     both.and(stored);
@@ -96,9 +96,7 @@ final class History {
     }
   }
 
-  /**
-   * A leader that does not wait for a majority: what it would say, were nothing to come between.
-   */
+  /** Answers as a leader that does not wait for a majority would, assuming that nothing fails. */
   boolean answerEarly(IdealRaft raft, Proposal proposal) {
     if (!(proposal.command() instanceof PartitionCommand command) || !command.hasAppend()) {
       return false;

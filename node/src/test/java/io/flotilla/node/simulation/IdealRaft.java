@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class IdealRaft {
 
-  /** An entry, and what came of it where it was applied first. */
+  /** An entry, and its outcome on the replica that applied it first. */
   static final class Entry {
     final long term;
     final long timeMs;
@@ -32,7 +32,7 @@ final class IdealRaft {
     }
   }
 
-  /** Of {@link #leader}: nobody. */
+  /** The value of {@link #leader} when there is no leader. */
   static final int NOBODY = 0;
 
   private final long group;
@@ -99,12 +99,12 @@ final class IdealRaft {
     }
   }
 
-  /** A majority has some more entries. */
+  /** Commits some more entries, as if a majority had them. */
   void commit(int entries) {
     committed = Math.min(log.size(), committed + entries);
   }
 
-  /** The leader's process ended: its clients hear nothing. */
+  /** The leader's process ended. Its clients get no response. */
   void leaderLost() {
     leader = NOBODY;
     openTail().forEach(Proposal::abandon);
@@ -113,7 +113,7 @@ final class IdealRaft {
   }
 
   /**
-   * Another term begins. What was queued was never in a log.
+   * Starts a new term. Queued proposals never reached a log.
    *
    * @param kept how many of the uncommitted entries the new leader has
    * @return whether any was lost
@@ -132,7 +132,9 @@ final class IdealRaft {
     return lost;
   }
 
-  /** Those whose clients the leader has not answered: also committed ones that it lags behind. */
+  /**
+   * Proposals that the leader has not answered, including committed ones that it has not applied.
+   */
   private List<Proposal> openTail() {
     List<Proposal> open = new ArrayList<>();
     for (int i = log.size() - 1; i >= 0 && log.get(i).term == term; i--) {

@@ -45,13 +45,13 @@ enum Invariant {
     this.says = says;
   }
 
-  /** The promise in words. */
+  /** The guarantee as text. */
   String says() {
     return says;
   }
 
   /** Fails with this invariant unless it holds. */
-  @SuppressWarnings("AnnotateFormatMethod") // The annotation is a library that nothing else needs.
+  @SuppressWarnings("AnnotateFormatMethod") // The annotation needs an otherwise unused library.
   void holds(boolean held, String format, @Nullable Object... values) {
     if (!held) {
       throw new Violation(this, String.format(format, values));

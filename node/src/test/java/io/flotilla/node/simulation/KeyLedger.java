@@ -17,7 +17,7 @@ import java.util.TreeMap;
  */
 final class KeyLedger {
 
-  /** An event with a key, and the first later one of it. */
+  /** An event with a key, and the next event with the same key. */
   private static final class Keyed {
     final ByteString key;
     final boolean tombstone;
@@ -72,7 +72,7 @@ final class KeyLedger {
     return !compactions.isEmpty();
   }
 
-  /** Fails unless compaction may have taken the event. */
+  /** Fails unless compaction may have removed the event. */
   void checkMayBeGone(long offset) {
     Invariant.R3.holds(wasCompacted(), "offset %d is missing, and nothing was compacted", offset);
     open();
@@ -88,7 +88,7 @@ final class KeyLedger {
     Invariant.R4.holds(superseded || mayHaveExpired(event), "tombstone %d is gone", offset);
   }
 
-  /** By the earliest moment that any step could have given it, and the latest that one has seen. */
+  /** Compares the earliest expiry that any step could have set with the latest time of a step. */
   private boolean mayHaveExpired(Keyed tombstone) {
     long expires = Long.MAX_VALUE;
     long seen = Long.MIN_VALUE;

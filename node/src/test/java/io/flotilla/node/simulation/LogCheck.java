@@ -13,7 +13,7 @@ import java.util.Map;
 final class LogCheck {
 
   private final PartitionLedger ledger;
-  // Offsets at which there was an event, when they are asked for.
+  // Offsets that had an event, collected only on request.
   private final List<Long> present = new ArrayList<>();
   private long next;
 
@@ -25,7 +25,7 @@ final class LogCheck {
     this.next = from;
   }
 
-  /** Where reading goes on. */
+  /** The next offset to read. */
   long next() {
     return next;
   }
@@ -34,7 +34,7 @@ final class LogCheck {
     return present;
   }
 
-  /** The next batch in order; everything between must have gone. */
+  /** Checks the next batch. Any skipped events must have been removed. */
   void add(StoredBatch stored) {
     long base = stored.getBaseOffset();
     PartitionLedger.Written written = ledger.log().get(base);
@@ -88,7 +88,7 @@ final class LogCheck {
     Invariant.W3.holds(at == left.size(), "%s: events too many in %s", ledger.id(), stored);
   }
 
-  /** Whatever lies between where reading is and an offset must have been compacted away. */
+  /** Checks that compaction removed all events between the read position and an offset. */
   private void gone(long to) {
     for (long offset = Math.max(next, ledger.start()); offset < to; offset++) {
       Map.Entry<Long, PartitionLedger.Written> holder = ledger.log().floorEntry(offset);
@@ -99,7 +99,7 @@ final class LogCheck {
     }
   }
 
-  /** Nothing more was there up to an end. */
+  /** Checks that no more events exist before an end offset. */
   void end(long end) {
     gone(end);
     next = Math.max(next, end);

@@ -126,7 +126,7 @@ final class MetadataLedger {
     topics.put(command.getName(), new Topic(topic.id, topic.requestId, settings, carrying));
   }
 
-  /** The group that carries added partitions; null when that must not be. */
+  /** The group for added partitions; null if adding them is not allowed. */
   private @Nullable Group added(AlterTopic command, Topic topic) {
     boolean own = topic.groups.get(0).own;
     long number = command.getRaftGroups(0).getRaftGroup();
@@ -162,7 +162,7 @@ final class MetadataLedger {
     Invariant.M1.holds(said == expected, "the metadata answer %s, not %s", said, expected);
   }
 
-  /** A topic's own groups go with it, and others that carry nothing when they are named. */
+  /** Deletes a topic's dedicated groups with it, and other named groups if they are empty. */
   private void close(@Nullable Topic gone, List<Long> named) {
     if (gone != null) {
       gone.groups.stream().filter(group -> group.own).forEach(group -> groups.remove(group.number));
@@ -176,7 +176,7 @@ final class MetadataLedger {
         .forEach(groups::remove);
   }
 
-  /** Its groups, which are opened if it names none; null when one is no more. */
+  /** A topic's groups. Opens new ones if it names none. Null if a named group no longer exists. */
   private @Nullable List<Group> groups(CreateTopic command) {
     List<Group> chosen = new ArrayList<>();
     for (RaftGroupChoice choice : command.getRaftGroupsList()) {
@@ -263,7 +263,7 @@ final class MetadataLedger {
     }
   }
 
-  /** What a node that has all of it must know. */
+  /** Checks the metadata of a node that has applied all entries. */
   void check(MetadataImage image) {
     Invariant.M1.holds(
         image.topics().keySet().equals(topics.keySet()),

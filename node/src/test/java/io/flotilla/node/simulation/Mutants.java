@@ -32,7 +32,7 @@ final class Mutants {
 
   private Mutants() {}
 
-  /** Those with a kept schedule that finds them out, by its name. */
+  /** The mutants that have a saved schedule that detects them, by schedule name. */
   static SortedMap<String, Build.Maker> named() {
     SortedMap<String, Build.Maker> named = new TreeMap<>();
     named.put("stores-what-comes", Mutants::noDuplicateCheck);
@@ -51,7 +51,7 @@ final class Mutants {
     return named;
   }
 
-  /** What becomes of a command before the real machine has it. */
+  /** Transforms a command before the real state machine gets it. */
   private interface Change {
     PartitionCommand of(PartitionCommand command, long nodeTimeMs, WriteBatch batch);
   }
@@ -91,7 +91,7 @@ final class Mutants {
     return append.toBuilder().setProducerId(0).setProducerEpoch(0).setFirstSequence(-1).build();
   }
 
-  /** Stores whatever comes. */
+  /** Stores every batch without checking its sequence. */
   static Build noDuplicateCheck() {
     return changing(
         (command, time, batch) ->
@@ -100,7 +100,7 @@ final class Mutants {
                 : command);
   }
 
-  /** Stores what a past self of a producer sends. */
+  /** Stores batches from an old epoch of a producer. */
   static Build oldEpochAccepted() {
     return changing(
         (command, time, batch) ->
@@ -120,7 +120,7 @@ final class Mutants {
     }
   }
 
-  /** A committed offset takes whoever's word. */
+  /** Accepts an offset commit from any generation. */
   static Build noGenerationCheck() {
     return changing(
         (command, time, batch) -> {
@@ -221,7 +221,7 @@ final class Mutants {
     }
   }
 
-  /** A leader answers what only it has. */
+  /** A leader acknowledges uncommitted entries. */
   static Build answersBeforeCommit() {
     return new Build() {
       @Override
@@ -231,7 +231,7 @@ final class Mutants {
     };
   }
 
-  /** A leader applies, and shows, what only it has. */
+  /** A leader applies uncommitted entries and shows them to readers. */
   static Build showsUncommitted() {
     return new Build() {
       @Override
@@ -265,7 +265,7 @@ final class Mutants {
     };
   }
 
-  /** The applied index is durable at once, the rows later: it is not in their write. */
+  /** The applied index is written separately, and becomes durable before the rows. */
   static Build indexIsApartFromTheRows() {
     return new Build() {
       private final Map<Long, Applied> before = new TreeMap<>();

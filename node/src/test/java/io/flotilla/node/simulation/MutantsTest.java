@@ -26,61 +26,61 @@ class MutantsTest {
     return Mutants.named().keySet();
   }
 
-  /** A few steps each, which the product stands (SimulationTest). */
+  /** Each has a few steps. The product passes them (SimulationTest). */
   @ParameterizedTest
   @MethodSource("named")
-  void keptScheduleFindsItsMutant(String name) {
+  void eachSavedScheduleDetectsItsMutant(String name) {
     Build.Maker mutant = Objects.requireNonNull(Mutants.named().get(name));
     assertThat(Simulation.find(Runs.kept(name + ".txt"), mutant.make())).isNotNull();
   }
 
   @Test
-  void storingWhatComesIsFoundOut() {
+  void storingEveryBatchIsDetected() {
     isFoundOut(Mutants::noDuplicateCheck, Invariant.P1);
   }
 
   @Test
-  void forgettingProducersOverARestartIsFoundOut() {
+  void forgettingProducersOverARestartIsDetected() {
     isFoundOut(Mutants::producersAreNotKept, Invariant.O6, Invariant.P1);
   }
 
   @Test
-  void acceptingAnOldEpochIsFoundOut() {
+  void acceptingAnOldEpochIsDetected() {
     isFoundOut(Mutants::oldEpochAccepted, Invariant.P3);
   }
 
   @Test
-  void committingWithAnOldGenerationIsFoundOut() {
+  void committingWithAnOldGenerationIsDetected() {
     isFoundOut(Mutants::noGenerationCheck, Invariant.G3);
   }
 
   @Test
-  void applyingOtherwiseOnOneNodeIsFoundOut() {
+  void applyingDifferentlyOnOneNodeIsDetected() {
     isFoundOut(Mutants::appliesOtherwiseOnOneNode, Invariant.O5, Invariant.O6);
   }
 
   @Test
-  void answeringBeforeTheCommitIsFoundOut() {
+  void answeringBeforeTheCommitIsDetected() {
     isFoundOut(Mutants::answersBeforeCommit, Invariant.W1);
   }
 
   @Test
-  void showingWhatIsNotCommittedIsFoundOut() {
+  void showingUncommittedEventsIsDetected() {
     isFoundOut(Mutants::showsUncommitted, Invariant.O4);
   }
 
   @Test
-  void writingTheAppliedIndexApartIsFoundOut() {
+  void writingTheAppliedIndexSeparatelyIsDetected() {
     isFoundOut(Mutants::indexIsApartFromTheRows, Invariant.O6);
   }
 
   @Test
-  void trimmingTooMuchIsFoundOut() {
+  void trimmingTooMuchIsDetected() {
     isFoundOut(Mutants::trimsTooMuch, Invariant.R1);
   }
 
   @Test
-  void compactingTheLastEventOfAKeyIsFoundOut() {
+  void compactingTheLastEventOfAKeyIsDetected() {
     isFoundOut(
         Mutants::compactionTakesTheLast, Invariant.O3, Invariant.R1, Invariant.R3, Invariant.R4);
   }
@@ -90,7 +90,7 @@ class MutantsTest {
       value = Table.class,
       mode = EnumSource.Mode.EXCLUDE,
       names = {"RAFT", "PLACES"})
-  void rebuildingWithoutATableIsFoundOut(Table table) {
+  void rebuildingWithoutATableIsDetected(Table table) {
     isFoundOut(() -> Mutants.snapshotForgets(table), Invariant.O7);
   }
 }

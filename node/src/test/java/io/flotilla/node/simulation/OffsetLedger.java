@@ -177,7 +177,7 @@ final class OffsetLedger {
     }
   }
 
-  /** A member has been given all up to an offset, from where its claim began. */
+  /** Records that a member has received all events from the start of its claim up to an offset. */
   void delivered(String group, long generation, long upTo) {
     Held held = committedOffsets.get(group);
     if (held != null && held.generation >= generation) {

@@ -26,7 +26,7 @@ final class PartitionLedger {
     }
   }
 
-  /** A clock that leaps makes nobody forgotten: a step from append to append counts no more. */
+  /** The most that time advances between two appends, so that a clock jump expires no producer. */
   private static final long STEP_MS_MAX = 6L * 60 * 60 * 1000;
 
   /** What a client was told. */
@@ -83,8 +83,8 @@ final class PartitionLedger {
   }
 
   /**
-   * Its topic was deleted, and so were its rows. What late commands begin anew is dropped, too;
-   * only that replicas are equal is still promised.
+   * Its topic and its rows were deleted. Rows that late commands recreate are dropped too. The only
+   * remaining guarantee is that replicas are equal.
    */
   boolean isDropped() {
     return dropped;
@@ -95,7 +95,7 @@ final class PartitionLedger {
     return highestAcknowledged;
   }
 
-  /** Answers whether it stored a batch. */
+  /** Returns whether it stored a batch. */
   boolean committed(
       long timeMs, PartitionCommand command, AppendOutcome outcome, GroupsLedger groups) {
     if (dropped || command.hasDrop()) {
@@ -208,7 +208,7 @@ final class PartitionLedger {
     highestAcknowledged = Math.max(highestAcknowledged, offset + batch.getEventCount() - 1);
   }
 
-  /** What was acknowledged was committed there. */
+  /** Checks that each acknowledged batch was committed at its offset. */
   void checkAcknowledged() {
     for (Acknowledged one : acknowledged) {
       Written written = log.get(one.offset);
@@ -221,12 +221,12 @@ final class PartitionLedger {
     }
   }
 
-  /** Producers that it must still know at the log's time. */
+  /** Producers that the partition must still know at the log's time. */
   long producersKnown() {
     return producers.values().stream().filter(trace -> !trace.isForgotten(logMs)).count();
   }
 
-  /** Where a batch would go if all that was promised before were kept. */
+  /** The offset that a batch would get if all earlier acknowledged batches were committed. */
   long promise(AppendBatch append) {
     long offset = Math.max(promised, end);
     promised = offset + append.getBatch().getEventCount();

@@ -43,7 +43,7 @@ final class Payloads {
     return BatchCodec.encode(list, Compression.COMPRESSION_NONE);
   }
 
-  /** Now and then a large one: then a step of compaction does not do all at once. */
+  /** Sometimes a large one, so that compaction needs more than one step. */
   private static int padding(int chance) {
     if (chance % HUGE_ONE_IN == 0) {
       return HUGE_BYTES;

@@ -10,10 +10,10 @@ import io.flotilla.node.store.Table;
 /** A peer's rows of a group, in chunks, as gRPC would deliver them. Confined to one thread. */
 final class PeerRows implements RebuildSource {
 
-  /** Small, so that tables take several. */
+  /** Small, so that a table needs several chunks. */
   private static final int CHUNK_BYTES = 4 << 10;
 
-  /** The node that pulls is no more. */
+  /** The node that pulls the rows has died. */
   static final class NodeDied extends RuntimeException {}
 
   private final SimNode peer;

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProducerTrace {
 
-  /** A repeat of one of so many last batches is known for one. */
+  /** Repeats are recognised for this many of the latest batches. */
   private static final int REPEATS = 5;
 
   private static final long IDLE_MS_MAX = 24L * 60 * 60 * 1000;

@@ -11,7 +11,7 @@ final class Proposal {
 
   /** How it ended for the client. */
   enum End {
-    /** It has been committed and applied: the outcome says what came of it. */
+    /** It was committed and applied. The outcome holds the result. */
     ANSWERED,
     /** It was certainly not and never will be in the log. */
     REFUSED,
@@ -19,7 +19,7 @@ final class Proposal {
     UNKNOWN
   }
 
-  /** Hears of the end. */
+  /** Receives the result. */
   interface Client {
     /**
      * Is called once.
@@ -29,7 +29,7 @@ final class Proposal {
     void heard(End end, @Nullable Message outcome);
   }
 
-  /** Of a client that does not care. */
+  /** A listener that ignores the result. */
   static final Client NOBODY = (end, outcome) -> {};
 
   private final Message command;
@@ -62,7 +62,7 @@ final class Proposal {
     }
   }
 
-  /** The client waits no longer; what it will not hear is not known to it. */
+  /** The client stops waiting. The outcome is unknown to it. */
   void abandon() {
     end(End.UNKNOWN, null);
   }

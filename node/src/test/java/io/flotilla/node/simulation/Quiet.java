@@ -17,10 +17,12 @@ import java.util.Map;
  */
 final class Quiet {
 
-  /** Rounds in which all must have been answered; each is a retry of everything. */
+  /**
+   * The maximum number of rounds until all requests are answered. Each round retries everything.
+   */
   private static final int ROUNDS_MAX = 40;
 
-  /** In which members let go, are given, claim, read and commit. */
+  /** Rounds in which members release, receive, claim, read and commit. */
   private static final int SHARE_ROUNDS = 6;
 
   private final World world;
@@ -60,7 +62,9 @@ final class Quiet {
     }
   }
 
-  /** Elects, commits and delivers everything, the metadata first, since they say what there is. */
+  /**
+   * Elects, commits and delivers everything. The metadata is first, since it defines the groups.
+   */
   private void settle() {
     for (int pass = 0; pass < 2; pass++) {
       cluster.nodes().forEach(cluster::dropGone);
@@ -89,7 +93,7 @@ final class Quiet {
     }
   }
 
-  /** The dead are expelled, the others let go and claim until everybody has what it should. */
+  /** Expels dead members. The others release and claim until each has its assignment. */
   private void shareOut() {
     for (int round = 0; round < SHARE_ROUNDS; round++) {
       members.forEach(SimMember::sync);

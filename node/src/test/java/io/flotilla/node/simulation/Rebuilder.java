@@ -23,7 +23,7 @@ final class Rebuilder {
     this.build = build;
   }
 
-  /** From whoever has what is purged at the leader. False when nobody does. */
+  /** Rebuilds from any peer that has applied what the leader purged. False if there is none. */
   boolean fromAnybody(SimNode node, Replica replica) {
     for (SimNode peer : cluster.nodes()) {
       if (from(peer, node, replica, Integer.MAX_VALUE)) {
@@ -34,10 +34,9 @@ final class Rebuilder {
   }
 
   /**
-   * From one peer. False when it has less than the replica itself, or than what the leader has
-   * purged.
+   * Rebuilds from one peer. False if the peer is behind this replica or the leader's purge point.
    *
-   * @param chunksMax the node dies when it has so many chunks and there are more
+   * @param chunksMax the node dies after this many chunks, if there are more
    */
   boolean from(SimNode peer, SimNode node, Replica replica, int chunksMax) {
     long group = replica.group;

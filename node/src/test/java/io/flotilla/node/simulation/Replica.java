@@ -28,7 +28,7 @@ final class Replica implements LogListener {
   /** What readers of a partition are shown. */
   record Shown(long start, long end) {}
 
-  /** One in so many rows that are announced is compared with the store's. */
+  /** The interval at which announced rows are compared with the store's. */
   private static final int ANNOUNCED_CHECKED = 8;
 
   final long group;
@@ -40,7 +40,7 @@ final class Replica implements LogListener {
   /** The last entry that its own log holds. */
   private long received;
 
-  /** The last entry that its own log does not hold any more. */
+  /** The last entry that was purged from its own log. */
   private long purged;
 
   Replica(long group, Store store, Applied applied) {
@@ -87,7 +87,7 @@ final class Replica implements LogListener {
     purged = index;
   }
 
-  /** Its own log, which a crash leaves. */
+  /** Its own log, which survives a crash. */
   void log(long purgedUpTo, long receivedUpTo) {
     purged = purgedUpTo;
     received = Math.max(receivedUpTo, applied.index());

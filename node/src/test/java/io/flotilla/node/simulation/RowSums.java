@@ -40,7 +40,7 @@ final class RowSums {
     return sums.getOrDefault(scope, 0L);
   }
 
-  /** What is of a node alone does not count. */
+  /** Tables that are local to a node do not count. */
   private static boolean counts(Table table) {
     return table != Table.RAFT && table != Table.PLACES;
   }
@@ -49,7 +49,7 @@ final class RowSums {
     return from(table, key) == 0 ? METADATA : Keys.number(key, 0);
   }
 
-  /** Where a key's own part begins, behind the number of its scope. */
+  /** The index in a key just after the number of its scope. */
   private static int from(Table table, byte[] key) {
     return table == Table.METADATA || key.length < Long.BYTES ? 0 : Long.BYTES;
   }

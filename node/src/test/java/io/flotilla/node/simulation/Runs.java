@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** Runs schedules for tests, and reports how to reproduce a failing one. Stateless. */
 final class Runs {
 
-  /** Steps of a seed's schedule; a failure of longer ones is replayed with as many. */
+  /** The number of steps per seed. Replay a failure of a longer schedule with the same number. */
   static final int STEPS = Integer.getInteger("flotilla.simulation.steps", 3_000);
 
   /** Runs that shrinking may take. */
@@ -22,7 +22,7 @@ final class Runs {
 
   private Runs() {}
 
-  /** Fails with a short schedule when the product violates an invariant in a seed's one. */
+  /** Fails with a shrunk schedule if the product violates an invariant in the seed's schedule. */
   static History ofSeed(long seed, int steps) {
     Schedule schedule = Schedule.draw(seed, steps);
     try {
@@ -50,7 +50,7 @@ final class Runs {
     return found;
   }
 
-  /** The schedules that are kept, by file name. */
+  /** The saved schedules, by file name. */
   static List<String> kept() {
     try (Stream<Path> files = Files.list(folder())) {
       return files.map(file -> file.getFileName().toString()).sorted().toList();

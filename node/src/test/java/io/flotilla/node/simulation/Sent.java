@@ -24,7 +24,7 @@ final class Sent {
   private @Nullable Proposal last;
 
   /**
-   * @param refusal hears why an attempt was not stored; OUTCOME_UNKNOWN when that is not certain
+   * @param refusal receives why an attempt was not stored; OUTCOME_UNKNOWN if uncertain
    */
   Sent(
       World world,
@@ -44,7 +44,7 @@ final class Sent {
     return done;
   }
 
-  /** Gives up waiting for the last attempt, if it goes on, and makes another one. */
+  /** Abandons the last attempt, if it is still pending, and retries. */
   void send() {
     if (last != null) {
       last.abandon();
@@ -82,7 +82,7 @@ final class Sent {
     ledger.acknowledged(outcome.getFirstOffset(), append.getBatch());
   }
 
-  /** At the end of all: whether every attempt was refused for certain. */
+  /** At the end of the run: whether every attempt was definitely refused. */
   void settle() {
     if (!done && attempts == refused) {
       world.history().failed(tag);

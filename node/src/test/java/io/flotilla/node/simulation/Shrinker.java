@@ -15,8 +15,8 @@ final class Shrinker {
   private int triesLeft;
 
   /**
-   * @param fails whether some steps fail as the whole does
-   * @param triesMax how often to ask that
+   * @param fails whether a list of steps fails in the same way as the whole schedule
+   * @param triesMax the maximum number of calls to {@code fails}
    */
   Shrinker(Predicate<List<Step>> fails, int triesMax) {
     this.fails = fails;
@@ -31,7 +31,7 @@ final class Shrinker {
     while (again && triesLeft > 0) {
       int before = kept.size();
       kept = pass(kept, piece);
-      // The last passes go on until one takes nothing out.
+      // The last passes repeat until one removes nothing.
       again = piece > 1 || kept.size() < before;
       piece = Math.max(1, piece / 2);
     }

@@ -24,7 +24,7 @@ class ShrinkerTest {
   }
 
   @Test
-  void exactlyTheStepsThatItTakesAreLeft() {
+  void onlyTheNecessaryStepsRemain() {
     Seeds.some(5)
         .forEach(
             seed -> {
@@ -41,7 +41,7 @@ class ShrinkerTest {
   }
 
   @Test
-  void noStepCanBeTakenFromWhatIsLeft() {
+  void noRemainingStepCanBeRemoved() {
     // Any two of which one number is three times the other.
     Shrinker shrinker =
         new Shrinker(

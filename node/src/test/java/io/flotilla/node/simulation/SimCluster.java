@@ -133,8 +133,8 @@ final class SimCluster {
   }
 
   /**
-   * As partition.DroppedPartitions: has the groups that a node leads drop partitions whose topics
-   * are no more, as far as the node has heard.
+   * Like partition.DroppedPartitions: makes the groups that a node leads drop the partitions of
+   * topics that the node knows to be deleted.
    */
   void dropGone(SimNode node) {
     if (!node.isReached()) {
@@ -175,7 +175,7 @@ final class SimCluster {
     }
   }
 
-  /** Up to which entry the leader has none any more; 0 = there is none that could say. */
+  /** The last entry that the leader has purged; 0 if there is no leader. */
   long purgedAtLeader(long group) {
     SimNode leader = leader(group);
     Replica there = leader == null ? null : leader.replica(group);
@@ -235,7 +235,7 @@ final class SimCluster {
     }
   }
 
-  /** A replica has the rows that the first one had that applied so far. */
+  /** Checks that a replica has the same rows as the first replica that applied this entry. */
   void compare(Invariant invariant, SimNode node, Replica replica) {
     IdealRaft raft = raft(replica.group);
     long index = replica.applied().index();
@@ -258,7 +258,7 @@ final class SimCluster {
         node.id());
   }
 
-  /** A node that comes last and applies everything from the beginning is as the others are. */
+  /** Checks that a new node that replays all entries ends up equal to the others. */
   void replay() {
     SimNode fresh = new SimNode(nodes.size() + 1, build);
     nodes.add(fresh); // To be closed with the others.

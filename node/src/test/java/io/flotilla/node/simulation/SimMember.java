@@ -65,7 +65,7 @@ final class SimMember {
     this.pattern = pattern;
   }
 
-  /** What the metadata have for a pattern. */
+  /** The topics in the metadata that match a pattern. */
   static List<GroupTopic> topics(World world, String pattern) {
     return world.image().topics().values().stream()
         .filter(topic -> new TopicPattern(pattern).matches(topic.name()))
@@ -106,7 +106,7 @@ final class SimMember {
   }
 
   private void joined(Proposal.End end, @Nullable Message message) {
-    // When it does not hear of it, the coordinator has it expelled one day, or never had it.
+    // Without a response, the coordinator either expels it later or never added it.
     joined =
         message instanceof ConsumerGroupOutcome outcome
             && outcome.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED;
@@ -120,18 +120,18 @@ final class SimMember {
     }
   }
 
-  /** The coordinator thinks it dead. */
+  /** The coordinator considers it dead. */
   void expire() {
     propose(Groups.remove(id(), false), Proposal.NOBODY);
   }
 
-  /** Hears from the coordinator's leader what it has. */
+  /** Gets its assignment from the coordinator's leader. */
   void sync() {
     SimNode leader = world.cluster().leader(COORDINATOR);
     GroupImage image = leader == null ? null : leader.groups(COORDINATOR).get(group);
     MemberState me = image == null ? null : image.members().get(id());
     if (me == null || image == null) {
-      // Its id is not there yet, or not any more: it begins anew, but for a while it may not know.
+      // The group does not have its id yet, or any more. It rejoins, but may notice only later.
       joined &= leader == null || image == null;
       return;
     }

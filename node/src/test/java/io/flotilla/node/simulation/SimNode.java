@@ -36,7 +36,7 @@ final class SimNode {
   private final int id;
   private final Build build;
   private final SortedMap<Long, Replica> replicas = new TreeMap<>();
-  // The Raft logs, which are synced: a crash leaves them. Group → purged, received.
+  // The Raft logs. They are synced, so they survive a crash. Group → purged, received.
   private final Map<Long, long[]> logs = new TreeMap<>();
   private Disk disk;
   private MetadataImage image = MetadataImage.EMPTY;
@@ -167,7 +167,7 @@ final class SimNode {
     image = next;
   }
 
-  /** Hosts what the metadata say, and lets go of what is no more. */
+  /** Opens the groups that the metadata assigns to this node, and closes removed ones. */
   void reconcile() {
     for (long group : List.copyOf(replicas.keySet())) {
       boolean given = group >= MetadataLimits.FIRST_GROUP && group < image.nextGroup();
@@ -220,7 +220,9 @@ final class SimNode {
     return sum;
   }
 
-  /** A group was rebuilt: its log begins behind the rows, unless it reaches beyond them. */
+  /**
+   * After a rebuild, the group's log starts after the rows, unless it already extends past them.
+   */
   void reopen(long group, Applied at, long logEnd) {
     logs.put(group, new long[] {at.index(), logEnd});
     open(group);

@@ -23,7 +23,7 @@ final class SimProducer {
 
   private static final int WINDOW = 5;
 
-  /** After so many in a row a partition must have forgotten it: it begins anew. */
+  /** After this many gap errors in a row, the partition must have forgotten it. It starts over. */
   private static final int GAPS_MAX = 4 * WINDOW;
 
   /** One partition's sequence. */
@@ -119,7 +119,7 @@ final class SimProducer {
   /**
    * Sends some batches, or asks for an identity first.
    *
-   * @param careful what was lost comes before what is new
+   * @param careful whether to resend lost batches before new ones
    */
   void publish(PartitionId partition, int batches, int events, boolean careful) {
     Identity identity = now;
@@ -164,7 +164,7 @@ final class SimProducer {
     }
   }
 
-  /** The past self does not know that it is over. */
+  /** Sends from the old instance, which does not know that it was replaced. */
   void ghost(PartitionId partition, int events) {
     if (past != null) {
       Stream stream = stream(past, partition);
@@ -172,7 +172,7 @@ final class SimProducer {
     }
   }
 
-  /** Sends again whatever is not answered. True when all is, or can never be. */
+  /** Resends unanswered batches. True if all are answered or can never be. */
   boolean drain() {
     Identity identity = now;
     if (identity == null || identity.over) {
@@ -190,7 +190,7 @@ final class SimProducer {
     return idle;
   }
 
-  /** Nothing comes any more: what failed has failed. */
+  /** No more responses will arrive, so failures are final. */
   void settle() {
     all.forEach(Sent::settle);
   }

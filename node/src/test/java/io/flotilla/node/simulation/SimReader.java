@@ -23,7 +23,7 @@ final class SimReader {
     return position;
   }
 
-  /** Reads on, in this partition if it was none, or one that is no more. */
+  /** Continues reading. Switches to this partition if it has none, or its own was deleted. */
   void read(@Nullable PartitionId wanted, SimNode node, int bytes) {
     PartitionId id = partition;
     if (id == null || world.group(id) == null) {
@@ -36,7 +36,7 @@ final class SimReader {
     }
   }
 
-  /** Begins somewhere. */
+  /** Starts at a random offset. */
   void seek(PartitionId id, long offset) {
     partition = id;
     position = offset;

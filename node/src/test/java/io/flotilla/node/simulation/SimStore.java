@@ -42,7 +42,7 @@ final class SimStore implements Store {
   private final List<Replaced> replaced = new ArrayList<>();
   private final Sink sink = new Sink();
   private Map<Table, NavigableMap<byte[], byte[]>> tables = empty();
-  // Counts the copies: who looks at an older one is no hindrance.
+  // Counts the copies. A reader of an older copy does not affect writes.
   private int version;
   private int lookers;
   private long bytesSinceFlush;
@@ -91,7 +91,7 @@ final class SimStore implements Store {
     batch.close();
   }
 
-  /** Whoever looks keeps the maps as they are; writing goes on in new ones. */
+  /** Open readers keep the current maps. Writes continue in new copies. */
   private void letLookersBe() {
     if (lookers > 0) {
       Map<Table, NavigableMap<byte[], byte[]>> copy = empty();
@@ -204,7 +204,7 @@ final class SimStore implements Store {
     }
   }
 
-  /** Ends looking, if the maps are still those that were looked at. */
+  /** Unregisters a reader, if the maps were not copied since it opened. */
   private synchronized void away(int seenVersion) { // guards all fields
     if (seenVersion == version && lookers > 0) {
       lookers--;

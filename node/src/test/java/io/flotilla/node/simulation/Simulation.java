@@ -19,7 +19,7 @@ final class Simulation {
   private static final int READERS = 4;
   private static final int MEMBERS = 6;
 
-  /** A leap of the clock; producers are not forgotten for one, but for some of them. */
+  /** A clock jump. One jump does not expire producers, but several do. */
   private static final long LEAP_MS = 240L * 60 * 60 * 1000;
 
   private final Swarm swarm;
@@ -49,7 +49,7 @@ final class Simulation {
   }
 
   /**
-   * Runs a schedule and checks everything. Answers what happened.
+   * Runs a schedule and checks everything. Returns what happened.
    *
    * @throws Violation when an invariant does not hold
    */

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class SimulationTest {
 
-  /** Fresh seeds of each build; a second or two. */
+  /** The number of new seeds per build. They take a second or two. */
   private static final int FRESH = 12;
 
   private static final int LONG_STEPS = 20_000;
@@ -30,12 +30,12 @@ class SimulationTest {
 
   @ParameterizedTest
   @MethodSource("kept")
-  void scheduleThatOnceMatteredHolds(String name) {
+  void savedSchedulesPass(String name) {
     assertThat(Simulation.find(Runs.kept(name), new Build())).isNull();
   }
 
   @Test
-  void freshSeedsHold() {
+  void freshSeedsPass() {
     Seeds.some(FRESH)
         .forEach(seed -> assertThat(Runs.ofSeed(seed, Runs.STEPS).commands()).isPositive());
   }
@@ -43,7 +43,7 @@ class SimulationTest {
   /** A simulation in which nothing goes wrong proves nothing. */
   @Test
   @Tag("long")
-  void whatItIsForHappens() {
+  void everyIntendedCaseOccurs() {
     Tally tally = new Tally();
     LongStream.rangeClosed(1, 16).forEach(seed -> tally.add(Runs.ofSeed(seed, 4_000).tally()));
     assertThat(Tally.Event.values())
@@ -52,7 +52,7 @@ class SimulationTest {
   }
 
   @Test
-  void seedIsTheSameRunEachTime() {
+  void aSeedGivesTheSameRunEachTime() {
     History one = Runs.ofSeed(7, 1_000);
     History other = Runs.ofSeed(7, 1_000);
     assertThat(one.tally().toString()).isEqualTo(other.tally().toString());
@@ -60,7 +60,7 @@ class SimulationTest {
   }
 
   @Test
-  void productsOwnStoreKeepsThePromisesToo(@TempDir Path folder) {
+  void theProductionStoreKeepsTheGuaranteesToo(@TempDir Path folder) {
     Seeds.some(2)
         .forEach(
             seed ->
@@ -71,7 +71,7 @@ class SimulationTest {
 
   @Test
   @Tag("campaign")
-  void minutesOfFreshSeedsHold() {
+  void freshSeedsPassForMinutes() {
     Long minutes = Long.getLong("flotilla.simulation.minutes");
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(minutes == null ? 15 : 60 * minutes);
     long begun = System.nanoTime();

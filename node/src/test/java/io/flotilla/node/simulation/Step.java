@@ -8,58 +8,60 @@ import java.util.List;
  */
 record Step(Kind kind, int a, int b, int c) {
 
-  /** Numbers of a step are below. */
+  /** The exclusive upper bound of a step's numbers. */
   static final int BOUND = 1 << 16;
 
-  /** What may happen, how often beside the others, and whether a swarm may leave it out. */
+  /** The kinds of step, their relative weights, and whether a swarm may omit them. */
   enum Kind {
     /** Producer a sends batches to partition b; c: how many, how large. */
     PUBLISH(300, false),
     /** Producer a gives up waiting for answers of partition b and sends again. */
     RETRY(40, true),
-    /** Producer a starts anew under its name, in the next epoch; its past self lives on. */
+    /** Producer a restarts under its name, in the next epoch. Its old instance keeps running. */
     REOPEN(12, true),
-    /** Producer a's past self sends to partition b. */
+    /** Producer a's old instance sends to partition b. */
     GHOST(25, true),
-    /** Someone without a name sends c events to partition b. */
+    /** An anonymous producer sends c events to partition b. */
     ANONYMOUS(60, true),
-    /** Reader a reads on at node b, about c bytes. */
+    /** Reader a reads about c more bytes from node b. */
     READ(60, true),
-    /** Of the groups with work the a-th proposes and commits b entries; without leader, elects. */
+    /**
+     * The a-th group with work proposes and commits b entries, or elects a leader if it has none.
+     */
     COMMIT(260, false),
     /** Node a applies b entries of the c-th group in which it lags. */
     DELIVER(420, false),
     /** Group b elects node a; c of the uncommitted entries survive. */
     ELECT(12, false),
-    /** Node a dies, and with it what it had not flushed. */
+    /** Node a crashes and loses its unflushed data. */
     CRASH(6, true),
     /** Node a starts. */
     START(20, false),
-    /** Nobody reaches node a any more. */
+    /** Node a becomes unreachable. */
     ISOLATE(8, true),
-    /** Node a is reached again. */
+    /** Node a becomes reachable again. */
     HEAL(24, false),
     /** Node a flushes, and purges its logs when there is enough. */
     FLUSH(25, false),
-    /** Node a's group b is built anew from node c, or node a dies in the middle of it. */
+    /** Node a's group b is rebuilt from node c, or node a crashes during the rebuild. */
     REBUILD(6, true),
     /** Node a comes with a new disk. */
     WIPE(2, true),
-    /** Time goes on by a ms, or leaps when b is large; back when c is. */
+    /** Time advances by a ms. b decides whether it jumps, and c whether it goes backwards. */
     CLOCK(40, false),
     /** Member a joins its group. */
     JOIN(24, true),
     /** Member a leaves. */
     LEAVE(8, true),
-    /** Member a is thought dead, and does not know. */
+    /** Member a is considered dead, and does not know it. */
     EXPIRE(10, true),
-    /** Member a hears what it has and lets go of what it has no more. */
+    /** Member a gets its assignment and releases revoked partitions. */
     SYNC(40, true),
     /** Member a reads on in its b-th partition at node c, and commits. */
     CONSUME(70, true),
-    /** Group a is told of the topics that there are. */
+    /** Group a is told which topics exist. */
     TOPICS(6, true),
-    /** Group a is reset in partition b to somewhere. */
+    /** Group a is reset to a random offset in partition b. */
     RESET(12, true),
     /** A committed offset of group a in partition b is forgotten if it was not used for long. */
     FORGET(12, true),

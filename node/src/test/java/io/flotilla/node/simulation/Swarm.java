@@ -28,7 +28,7 @@ record Swarm(int nodes, int purgeEvery, int entryCommands, int burst) {
         1 + random.nextInt(40));
   }
 
-  /** Of which kind the next step is: cumulated weights → kind. */
+  /** Selects the kind of the next step: cumulative weights → kind. */
   static TreeMap<Integer, Step.Kind> mix(SplittableRandom random) {
     TreeMap<Integer, Step.Kind> mix = new TreeMap<>();
     int sum = 0;

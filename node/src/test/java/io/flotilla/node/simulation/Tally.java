@@ -8,7 +8,7 @@ import java.util.Map;
  */
 final class Tally {
 
-  /** A run, or many, in which one of these never happens does not try what it should. */
+  /** The cases to cover. If one never occurs in the runs, their coverage is incomplete. */
   enum Event {
     STORED,
     REPEATED,

@@ -16,7 +16,7 @@ final class Violation extends RuntimeException {
     this.invariant = invariant;
   }
 
-  /** At which step; beyond the schedule when it was found afterwards. */
+  /** The step at which it occurred. Past the schedule's end if it was found afterwards. */
   int step() {
     return step;
   }

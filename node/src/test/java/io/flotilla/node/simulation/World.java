@@ -31,7 +31,7 @@ final class World {
     return history;
   }
 
-  /** The newest metadata of any node that is reached. */
+  /** The newest metadata of any reachable node. */
   MetadataImage image() {
     MetadataImage newest = image;
     for (SimNode node : cluster.nodes()) {
@@ -58,14 +58,14 @@ final class World {
     return partitions.isEmpty() ? null : partitions.get(number % partitions.size());
   }
 
-  /** The group that carries a partition; null when its topic is no more. */
+  /** The group that holds a partition; null if its topic was deleted. */
   @Nullable Long group(PartitionId id) {
     TopicInfo topic = image().topic(id.topicId());
     RaftGroupInfo group = topic == null ? null : image.group(topic, id.partition());
     return group == null ? null : group.group();
   }
 
-  /** What leads a partition; null when nobody does. */
+  /** The leader of a partition; null if there is none. */
   @Nullable SimNode leader(PartitionId id) {
     Long group = group(id);
     return group == null ? null : cluster.leader(group);

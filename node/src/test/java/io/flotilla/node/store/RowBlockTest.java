@@ -21,7 +21,7 @@ class RowBlockTest {
   }
 
   @Test
-  void rowsComeOutAsTheyWentInWithoutWhatTheirKeysBeginWith() {
+  void rowsSurviveARoundTripWithoutTheirKeyPrefix() {
     RowBlock block = new RowBlock();
     block.add(bytes("xxone"), 2, bytes("1"));
     block.add(bytes("xx"), 2, bytes(""));
@@ -39,7 +39,7 @@ class RowBlockTest {
   }
 
   @Test
-  void aBlockThatWasCutOrHasLengthsOfItsOwnIsRefused() {
+  void aTruncatedBlockOrOneWithInvalidLengthsIsRefused() {
     RowBlock block = new RowBlock();
     block.add(bytes("one"), 0, bytes("1"));
     byte[] whole = block.toBytes();

@@ -27,7 +27,7 @@ public abstract class StoreContractTest {
 
   protected abstract Store open();
 
-  /** What a node finds after its process died: the store again, without flush. */
+  /** The store as a node finds it after a crash: reopened without a flush. */
   protected abstract Store crash(Store store);
 
   @BeforeEach
@@ -96,7 +96,7 @@ public abstract class StoreContractTest {
   }
 
   @Test
-  void tablesAreApart() {
+  void tablesAreIndependent() {
     put(Table.EVENTS, "01", "aa");
     assertThat(store.get(Table.TIMES, bytes("01"))).isNull();
     assertThat(store.get(Table.EVENTS, bytes("01"))).isEqualTo(bytes("aa"));

@@ -30,7 +30,7 @@ class NodeSpanNamesTest {
   }
 
   @Test
-  void nothingIsToldUnlessItIsAskedFor() {
+  void tracingIsOffByDefault() {
     assertThat(Traces.of(TracingConfig.defaults(), 1, "1")).isSameAs(Traces.OFF);
     assertThat(Traces.OFF.publish(null, "t", 1)).isSameAs(TraceSpan.NONE);
   }

@@ -24,7 +24,7 @@ class TraceContextTest {
   }
 
   @Test
-  void aLaterVersionMayHaveMoreBehind() {
+  void aLaterVersionMayHaveExtraFields() {
     assertThat(TraceContext.parse("cc" + VALID.substring(2) + "-what-the-future-brings", null))
         .isNotNull();
     assertThat(TraceContext.parse("cc" + VALID.substring(2) + "-" + "x".repeat(200), null))

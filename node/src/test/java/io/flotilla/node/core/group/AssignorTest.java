@@ -78,7 +78,7 @@ class AssignorTest {
   }
 
   @Test
-  void membersGetOnlyWhatTheyWant() {
+  void membersGetOnlyTheTopicsTheySubscribeTo() {
     Seeds.some(5)
         .forEach(
             seed -> {
@@ -112,7 +112,7 @@ class AssignorTest {
   }
 
   @Test
-  void aThousandMembersAreSharedOutQuickly() {
+  void aThousandMembersAreAssignedQuickly() {
     List<GroupTopic> topics = List.of(Groups.known("t1", PARTITIONS));
     SortedMap<String, Member> members = members(MEMBERS, "t*");
     share(members, topics);

@@ -24,7 +24,7 @@ class GroupPropertiesTest {
 
   private static final int ENTRIES = 300;
 
-  /** Random entries; releases name what a machine that lived through them would revoke. */
+  /** Random entries. Releases name the partitions that the state machine has revoked by then. */
   private static List<CoordinatorCommand> history(long seed) {
     Random random = new Random(seed);
     Groups model = new Groups().topic("t1", 5).topic("t2", 3);
@@ -118,7 +118,7 @@ class GroupPropertiesTest {
   }
 
   @Test
-  void onceEverythingIsLetGoAllIsSharedOutEvenly() {
+  void afterAllReleasesThePartitionsAreAssignedEvenly() {
     Seeds.some(10)
         .forEach(
             seed -> {
@@ -139,7 +139,10 @@ class GroupPropertiesTest {
             });
   }
 
-  /** Members that want the same differ by one at most, unless others take from them unevenly. */
+  /**
+   * Members with equal subscriptions differ by at most one, unless others take their partitions
+   * unevenly.
+   */
   private static void isEven(long seed, GroupImage image) {
     Map<List<String>, List<MemberState>> alike =
         image.members().values().stream()
@@ -152,7 +155,7 @@ class GroupPropertiesTest {
   }
 
   @Test
-  void twinsAreEqualByteForByte() {
+  void replicasAreEqualByteForByte() {
     Seeds.some(5)
         .forEach(
             seed -> {

@@ -47,7 +47,7 @@ public final class Groups {
   private long index;
   long timeMs = 1_000;
 
-  /** Forgets all that is only in memory. */
+  /** Discards all in-memory state. */
   public void reopen() {
     machine = new ConsumerGroupMachine(COORDINATOR, store, heard::add);
   }
@@ -182,7 +182,7 @@ public final class Groups {
                 .addAllTopicIds(List.of(topicIds)));
   }
 
-  /** Has every member let go of what it is to let go. */
+  /** Makes every member release its revoked partitions. */
   void releaseAll() {
     for (MemberState member : image().members().values()) {
       String[] revoked = revoked(member).toArray(String[]::new);
@@ -209,8 +209,8 @@ public final class Groups {
   }
 
   /**
-   * The group in words: its generation, then who has what, since which generation, and what of it
-   * is to be let go (in brackets).
+   * The group as text: its generation, then each member's partitions and the generation in which it
+   * got them. Partitions that must be released are in brackets.
    */
   String picture() {
     StringBuilder picture = new StringBuilder("gen " + image().state().getGeneration());
@@ -226,7 +226,7 @@ public final class Groups {
     return picture.toString();
   }
 
-  /** All that is owned: partition → generation; fails when two own one. */
+  /** All owned partitions: partition → generation. Fails if a partition has two owners. */
   public static Map<PartitionId, Long> owned(GroupImage image) {
     Map<PartitionId, Long> owned = new TreeMap<>();
     for (MemberState member : image.members().values()) {

@@ -53,7 +53,7 @@ class RebalanceTranscriptTest {
   }
 
   @Test
-  void aSecondMemberGetsHalfAsTheFirstLetsGo() {
+  void aSecondMemberGetsHalfAsTheFirstReleasesThem() {
     groups.apply(groups.join("a", "t1"));
     groups.apply(groups.join("b", "t1"));
     sees("gen 3 | a: 1-0@2 1-1@2 (1-2@2) (1-3@2) | b:");
@@ -64,7 +64,7 @@ class RebalanceTranscriptTest {
   }
 
   @Test
-  void aMemberThatLeavesGivesAllAtOnce() {
+  void aMemberThatLeavesReleasesEverythingAtOnce() {
     groups.apply(groups.join("a", "t1"), groups.join("b", "t1"));
     sees("gen 2 | a: 1-0@2 1-2@2 | b: 1-1@2 1-3@2");
     groups.apply(remove("b", true));
@@ -72,7 +72,7 @@ class RebalanceTranscriptTest {
   }
 
   @Test
-  void aMemberThatExpiresGivesAllAtOnceAndTheGroupRemembersWhy() {
+  void anExpiredMemberReleasesEverythingAtOnceAndTheGroupRecordsWhy() {
     groups.apply(groups.join("a", "t1"), groups.join("b", "t1"));
     groups.apply(remove("a", false));
     sees("gen 3 | b: 1-0@3 1-1@2 1-2@3 1-3@2");
@@ -82,7 +82,7 @@ class RebalanceTranscriptTest {
   }
 
   @Test
-  void theLastMembersEndLeavesTheGroupIdleInANewGeneration() {
+  void removingTheLastMemberLeavesTheGroupIdleInANewGeneration() {
     groups.apply(groups.join("a", "t1"));
     groups.timeMs = 5_000;
     groups.apply(remove("a", true));
@@ -97,7 +97,7 @@ class RebalanceTranscriptTest {
   }
 
   @Test
-  void aTopicIsRememberedFromItsLastReadersEndUntilItIsForgottenOrReadAgain() {
+  void aTopicWithoutReadersIsRememberedUntilItIsForgottenOrReadAgain() {
     groups.topic("t2", 1);
     groups.apply(groups.join("a", "t1"), groups.join("b", "t2"), groups.join("c", "t2"));
     groups.timeMs = 5_000;
@@ -147,14 +147,14 @@ class RebalanceTranscriptTest {
   }
 
   @Test
-  void removingWhoIsGoneChangesNothing() {
+  void removingAnAbsentMemberChangesNothing() {
     groups.apply(groups.join("a", "t1"));
     groups.apply(remove("b", true));
     sees("gen 2 | a: 1-0@2 1-1@2 1-2@2 1-3@2");
   }
 
   @Test
-  void whatIsNotRevokedCannotBeLetGo() {
+  void aPartitionThatIsNotRevokedCannotBeReleased() {
     groups.apply(groups.join("a", "t1"));
     groups.apply(release("a", "1-0", "7-7"));
     sees("gen 2 | a: 1-0@2 1-1@2 1-2@2 1-3@2");
@@ -170,7 +170,7 @@ class RebalanceTranscriptTest {
   }
 
   @Test
-  void whoIsRemovedWhileLettingGoLeavesNothingBehind() {
+  void aMemberRemovedWhileReleasingLeavesNothingBehind() {
     groups.apply(groups.join("a", "t1"));
     groups.apply(groups.join("b", "t1"));
     groups.apply(remove("a", false));
@@ -178,7 +178,7 @@ class RebalanceTranscriptTest {
   }
 
   @Test
-  void twoThatJoinInOneEntryAreSharedOutOnce() {
+  void twoJoinsInOneEntryCauseOneRebalance() {
     groups.apply(groups.join("a", "t1"), groups.join("b", "t1"));
     sees("gen 2 | a: 1-0@2 1-2@2 | b: 1-1@2 1-3@2");
   }
@@ -192,7 +192,7 @@ class RebalanceTranscriptTest {
   }
 
   @Test
-  void whatAStaticMemberWasToLetGoIsFreeWhenItIsTakenOver() {
+  void aStaticMembersRevokedPartitionsAreFreedOnTakeover() {
     groups.apply(Groups.join(groups.member("a", "t1").setInstanceId("i")));
     groups.apply(groups.join("b", "t1"));
     sees("gen 3 | a: 1-0@2 1-1@2 (1-2@2) (1-3@2) | b:");
@@ -219,14 +219,14 @@ class RebalanceTranscriptTest {
   }
 
   @Test
-  void aTopicThatIsGoneIsNobodysAtOnce() {
+  void aDeletedTopicIsUnassignedAtOnce() {
     groups.topic("t2", 1).apply(groups.join("a", "t1", "t2"));
     groups.apply(update(UpdateTopics.newBuilder().addGone(1)));
     sees("gen 3 | a: 2-0@2");
   }
 
   @Test
-  void aTopicOfTheSameNameIsAnotherOne() {
+  void aRecreatedTopicIsADifferentTopic() {
     groups.apply(groups.join("a", "t1"));
     groups.apply(
         update(
@@ -237,7 +237,7 @@ class RebalanceTranscriptTest {
   }
 
   @Test
-  void whoWantsOtherTopicsSaysSoAgain() {
+  void aMemberChangesItsTopicsByJoiningAgain() {
     groups.topic("t2", 2);
     groups.apply(groups.join("a", "t1"), groups.join("b", "t1"));
     groups.apply(groups.join("b", "t2"));
@@ -249,7 +249,7 @@ class RebalanceTranscriptTest {
   }
 
   @Test
-  void aGroupThatIsMadeAgainBeginsAboveTheOldOne() {
+  void aRecreatedGroupStartsAboveTheOldGeneration() {
     groups.apply(groups.join("a", "t1"));
     groups.apply(remove("a", true));
     groups.apply(delete(0));
@@ -284,7 +284,7 @@ class RebalanceTranscriptTest {
   }
 
   @Test
-  void limitsAreKept() {
+  void limitsAreEnforced() {
     assertThat(refused(Groups.join(groups.member("", "t1"))))
         .isEqualTo(ErrorReason.ERROR_REASON_INVALID_ARGUMENT);
     assertThat(refused(groups.join("a"))).isEqualTo(ErrorReason.ERROR_REASON_GROUP_LIMIT);
@@ -311,7 +311,7 @@ class RebalanceTranscriptTest {
   }
 
   @Test
-  void partitionsGoWhereAReplicaIsInTheRackAsFarAsThatIsEven() {
+  void partitionsPreferAReplicasRackIfTheAssignmentStaysEven() {
     var racks =
         known("t1", 4).toBuilder()
             .addRacks(PartitionRacks.newBuilder().addRacks("north"))
@@ -337,7 +337,7 @@ class RebalanceTranscriptTest {
   }
 
   @Test
-  void whatMostMembersWantIsDone() {
+  void theAssignorThatMostMembersWantIsUsed() {
     groups.topic("t1", 3);
     groups.apply(
         Groups.join(groups.member("a", "t1").setAssignor(PartitionAssignor.RANGE)),

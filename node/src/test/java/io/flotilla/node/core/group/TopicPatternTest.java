@@ -30,7 +30,7 @@ class TopicPatternTest {
   }
 
   @Test
-  void whatCanMatchNothingIsRefused() {
+  void aPatternThatCanMatchNothingIsRefused() {
     for (String bad : new String[] {"", "a b", "a/b", "x".repeat(201)}) {
       assertThatThrownBy(() -> TopicPattern.of(bad)).isInstanceOf(FlotillaException.class);
     }

@@ -100,7 +100,7 @@ class CommittedOffsetsTest {
   }
 
   @Test
-  void whoHasALowerGenerationIsFenced() {
+  void aLowerGenerationIsFenced() {
     apply(claim(5, 0));
     refused(claim(4, 0), ErrorReason.ERROR_REASON_MEMBER_FENCED);
     refused(commit(4, 3), ErrorReason.ERROR_REASON_MEMBER_FENCED);
@@ -131,7 +131,7 @@ class CommittedOffsetsTest {
   }
 
   @Test
-  void aCommittedOffsetFromBeforeTheGroupWasBornCountsAsNone() {
+  void anOffsetCommittedBeforeTheGroupWasCreatedIsIgnored() {
     apply(claim(3, 0));
     apply(commit(3, 8));
     AppendOutcome outcome = apply(claim(9, 2).setBornGeneration(7));
@@ -140,7 +140,7 @@ class CommittedOffsetsTest {
   }
 
   @Test
-  void anOperatorMovesItForwardOrBackWithinTheLog() {
+  void anOperatorCanMoveACommittedOffsetWithinTheLog() {
     apply(commit(1, 8));
     OffsetState moved = apply(reset(2, 1)).getCommittedOffset();
     assertThat(moved.getOffset()).isEqualTo(1);
@@ -153,7 +153,7 @@ class CommittedOffsetsTest {
   }
 
   @Test
-  void itIsForgottenUnlessItWasUsedSince() {
+  void aCommittedOffsetIsForgottenUnlessItWasUsedSince() {
     apply(commit(3, 8));
     apply(delete(3, machine.timeMs));
     assertThat(stored().getOffset()).as("used at that moment").isEqualTo(8);
@@ -163,7 +163,7 @@ class CommittedOffsetsTest {
   }
 
   @Test
-  void marksTenSecondsApartTellTheRates() {
+  void marksTenSecondsApartGiveTheRates() {
     apply(commit(1, 1));
     machine.timeMs += CommittedOffsets.MARK_MS - 1;
     apply(commit(1, 2));
@@ -184,7 +184,7 @@ class CommittedOffsetsTest {
   }
 
   @Test
-  void committedOffsetsOfTwoGroupsAndTwoPartitionsAreApartAndSurviveReopening() {
+  void committedOffsetsOfGroupsAndPartitionsAreIndependentAndSurviveReopening() {
     apply(commit(1, 1));
     apply(commit(1, 2).setGroup("h"));
     machine.reopen();
@@ -208,7 +208,7 @@ class CommittedOffsetsTest {
   }
 
   @Test
-  void committedOffsetsGoWithTheirPartitionAlsoOfALogThatNeverHadAnEvent() {
+  void committedOffsetsAreDroppedWithTheirPartitionEvenIfItsLogIsEmpty() {
     PartitionId empty = PartitionId.of(P0.toLong() + 1);
     machine.apply(
         Machine.command(

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 /** When a log is compacted, and how far. */
 class CompactionPlanTest extends CompactedLog {
   @Test
-  void whatIsYoungerThanTheMinimumLagIsLeftAlone() {
+  void eventsYoungerThanTheMinimumLagAreNotCompacted() {
     at(1_000, "a=1", "a=2");
     at(2_000, "a=3");
     at(3_000, "a=4");
@@ -19,7 +19,7 @@ class CompactionPlanTest extends CompactedLog {
   }
 
   @Test
-  void aRoundIsWorthItWhenEnoughIsNewOrAnEventHasWaitedTooLong() {
+  void aRoundStartsWhenEnoughIsNewOrAnEventHasWaitedTooLong() {
     for (int i = 0; i < 10; i++) {
       at(1_000, "a=" + i);
     }
@@ -38,7 +38,7 @@ class CompactionPlanTest extends CompactedLog {
   }
 
   @Test
-  void aRoundThatWasBrokenOffIsGoneOnWithAndTombstonesComeDue() {
+  void anInterruptedRoundResumesAndTombstonesBecomeDue() {
     CompactionRules rules = new CompactionRules(0, -1, 100, GRACE_MS);
     at(1_000, "a=1");
     at(1_000, "a");

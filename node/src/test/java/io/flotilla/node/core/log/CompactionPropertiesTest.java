@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** Checks random histories of a compacted log against models of its events and of its size. */
 class CompactionPropertiesTest {
   @Test
-  void anyHistoryEndsAsTheModelSays() {
+  void anyHistoryMatchesTheModel() {
     Seeds.some(5).forEach(CompactionPropertiesTest::compareWithTheModel);
   }
 
@@ -58,7 +58,7 @@ class CompactionPropertiesTest {
     assertThat(values(test.log())).as("seed " + seed).isEqualTo(latest(all));
   }
 
-  /** Rules 1 to 3: what is there is what was appended, in order; final states are all there. */
+  /** Rules 1 to 3: all remaining events were appended, in this order. No final state is lost. */
   private static void checkContract(List<String> log, Map<Long, String> all, long seed) {
     assertThat(all.entrySet().stream().map(e -> e.getKey() + " " + e.getValue()).toList())
         .as("seed " + seed)
@@ -120,7 +120,7 @@ class CompactionPropertiesTest {
     }
   }
 
-  /** Its mark, with what was freed behind it, must not outlive the next trim. */
+  /** The batch's mark counts the bytes freed after it. The next trim must remove that mark. */
   @Test
   void sizesStayExactWhenTheBatchThatHeldLogStartIsCompactedAway() {
     CompactedLog test = new CompactedLog();

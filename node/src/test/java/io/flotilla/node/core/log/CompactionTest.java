@@ -31,7 +31,7 @@ class CompactionTest extends CompactedLog {
   }
 
   @Test
-  void eventsFromTheEndOfTheCompactedPartOnAreAllThere() {
+  void allEventsAfterTheCompactedPartRemain() {
     append("a=1");
     append("a=2");
     append("a=3", "a=4");
@@ -52,7 +52,7 @@ class CompactionTest extends CompactedLog {
   }
 
   @Test
-  void aTombstoneRemovesItsKeyAndAfterItsGraceItself() {
+  void aTombstoneRemovesItsKeyAndIsRemovedAfterItsGracePeriod() {
     append("a=1", "b=1");
     append("a");
 
@@ -120,7 +120,7 @@ class CompactionTest extends CompactedLog {
   }
 
   @Test
-  void anOffsetThatWasRemovedReadsAsTheNextOneThatIsThere() {
+  void readingARemovedOffsetReturnsTheNextExistingOne() {
     append("a=1", "b=1", "a=2");
     append("a=3");
     append("b=2");

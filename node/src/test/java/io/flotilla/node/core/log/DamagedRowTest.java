@@ -83,7 +83,7 @@ class DamagedRowTest {
 
   /** As when damage hides rows from the store. Only compaction may leave a hole. */
   @Test
-  void aMissingRowIsRefusedAndWhatLiesBeforeItIsRead() {
+  void aMissingRowIsRefusedAndEarlierRowsAreRead() {
     for (int sequence = 0; sequence < 9; sequence += 3) {
       machine.append(P0, sent(9, 0, sequence, 3));
     }
@@ -100,7 +100,7 @@ class DamagedRowTest {
     }
   }
 
-  /** Also in RocksDB's own data, of which it checks less than it might. */
+  /** Includes RocksDB's internal data, which it does not fully verify. */
   @Test
   void noBitOfTheStoresFilesCanChangeWhatIsRead() throws IOException {
     List<StoredBatch> appended;

@@ -86,7 +86,7 @@ class EventLogTest {
   }
 
   @Test
-  void readingNeverStraysIntoAnotherPartition() {
+  void readingNeverCrossesIntoAnotherPartition() {
     machine.append(P0, anonymous(events(1)));
     machine.append(P1, anonymous(events(1, 2)));
     assertThat(read(0, Long.MAX_VALUE, 10_000)).containsExactly(0L);
@@ -102,7 +102,7 @@ class EventLogTest {
   }
 
   @Test
-  void timesHasOneRowForEachBlockOfOffsets() {
+  void theTimesTableHasOneRowPerBlockOfOffsets() {
     for (int batch = 0; batch < 100; batch++) {
       machine.append(P0, anonymous(events(0, 5, 5, 3, 9, 1)));
     }
@@ -164,7 +164,7 @@ class EventLogTest {
   }
 
   @Test
-  void aLateBatchBeginsADroppedPartitionAnew() {
+  void aLateBatchRecreatesADroppedPartition() {
     machine.append(P1, sent(9, 0, 0, 2));
     machine.drop(P1);
     assertThat(machine.append(P1, sent(9, 0, 0, 1)).getFirstOffset()).isZero();
@@ -177,7 +177,7 @@ class EventLogTest {
   }
 
   @Test
-  void storedBatchesOpenToTheirEvents() {
+  void storedBatchesDecodeToTheirEvents() {
     machine.append(P0, anonymous(events(4, 2)));
     StoredBatch stored = machine.reader(P0).read(0, 2, 1000).get(0);
     assertThat(BatchCodec.decode(stored.getBatch(), BatchLimits.defaults()))

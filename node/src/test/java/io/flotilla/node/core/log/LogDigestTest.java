@@ -47,7 +47,7 @@ class LogDigestTest {
   }
 
   @Test
-  void whatAddsNoEventLeavesTheChain() {
+  void commandsThatAddNoEventLeaveTheChainUnchanged() {
     machine.append(P0, sent(9, 0, 0, 3));
     ByteString before = chain(machine);
     machine.append(P0, sent(9, 0, 0, 3));
@@ -109,7 +109,7 @@ class LogDigestTest {
     assertThat(machine.reader(P0).digest(2, 6, 1 << 20).corrupt()).contains("offset 2");
   }
 
-  /** Changes a stored row behind everybody's back; an empty one is removed. */
+  /** Changes a row directly in the store. An empty value deletes the row. */
   private void tamper(long offset, UnaryOperator<byte[]> change) {
     byte[] key = Keys.of(LogPlace.first(P0).number(), offset);
     View view = machine.store;

@@ -16,7 +16,7 @@ class LogPlaceTest {
   private static final PartitionId NEIGHBOUR = new PartitionId(7, 4);
 
   @Test
-  void placesOfAPartitionNeverMeetThoseOfAnother() {
+  void placesOfDifferentPartitionsNeverOverlap() {
     LogPlace place = LogPlace.first(P);
     for (int i = 0; i < 5_000; i++) {
       assertThat(place.partition()).isEqualTo(P);

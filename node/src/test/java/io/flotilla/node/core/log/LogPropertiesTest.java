@@ -34,12 +34,12 @@ class LogPropertiesTest {
 
   private static final int ENTRIES = 400;
 
-  /** A trim to somewhere: below log start, into the log, beyond its end. */
+  /** A trim to a random offset: below the log start, inside the log, or beyond its end. */
   private static PartitionCommand randomTrim(Random random, int entry) {
     return Machine.trimOf(random.nextBoolean() ? P0 : P1, random.nextInt(2 + 2 * entry) - 1);
   }
 
-  /** Retries, gaps, fencing, leaps of the clock both ways: all that producers and leaders do. */
+  /** Everything that producers and leaders cause: retries, gaps, fencing, clock jumps both ways. */
   private static RaftGroupCommand randomEntry(
       Random random, Map<Integer, Integer> next, long timeMs) {
     PartitionCommand[] commands = new PartitionCommand[1 + random.nextInt(3)];
@@ -99,7 +99,7 @@ class LogPropertiesTest {
   }
 
   @Test
-  void twinsAreEqualByteForByte() {
+  void replicasAreEqualByteForByte() {
     Seeds.some(3)
         .forEach(
             seed -> {
@@ -157,7 +157,7 @@ class LogPropertiesTest {
         TreeMap<Long, EventBatch> log = model.getOrDefault(partition, new TreeMap<>());
         AppendOutcome answer = outcome.getOutcomes(i);
         if (command.hasCommittedOffset()) {
-          continue; // CommittedOffsetsTest is about them.
+          continue; // CommittedOffsetsTest covers these.
         }
         if (command.hasTrim()) {
           long start = starts.getOrDefault(partition, 0L);

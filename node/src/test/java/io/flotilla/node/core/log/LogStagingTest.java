@@ -30,7 +30,7 @@ class LogStagingTest {
     }
   }
 
-  /** All rows of a partition of the peer, as they travel. */
+  /** All rows of one of the peer's partitions, as they are transferred. */
   private void stage(PartitionId id) {
     RowBlock carried = new RowBlock();
     carried.add(Keys.of(id.toLong()), 0, new byte[0]);
@@ -55,7 +55,7 @@ class LogStagingTest {
   }
 
   @Test
-  void stagedRowsAreSeenByNobodyAndTheOldOnesStayUntilTheyTakeTheirPlace() {
+  void stagedRowsAreInvisibleUntilTheyReplaceTheOldRows() {
     append(old, P0, 3);
     append(old, P1, 2);
     append(peer, P0, 8);
@@ -82,7 +82,7 @@ class LogStagingTest {
   }
 
   @Test
-  void whatWasStagedIsForgottenNowOrAtTheNextStart() {
+  void stagedRowsAreDiscardedNowOrAtTheNextStart() {
     append(old, P0, 3);
     append(peer, P0, 8);
     List<String> before = StoreRows.of(old.store);
@@ -99,7 +99,7 @@ class LogStagingTest {
   }
 
   @Test
-  void aPartitionThatWasDroppedMeanwhileGoes() {
+  void aPartitionThatWasDroppedMeanwhileIsRemoved() {
     append(old, P0, 3);
     append(old, P1, 2);
     append(peer, P0, 4);
@@ -112,7 +112,7 @@ class LogStagingTest {
   }
 
   @Test
-  void aDropWhileACopyIsOnItsWaySparesTheCopy() {
+  void aDropDuringACopyDoesNotAffectTheCopy() {
     append(old, P0, 3);
     append(peer, P0, 8);
     stage(P0);
@@ -134,7 +134,7 @@ class LogStagingTest {
   }
 
   @Test
-  void rowsThatCannotBeAPartitionsAreRefused() {
+  void rowsThatCannotBelongToAPartitionAreRefused() {
     ByteString rubbish = ByteString.copyFromUtf8("rubbish");
     assertThatThrownBy(() -> staging.add(Table.EVENTS, P0.toLong(), rubbish))
         .isInstanceOf(FlotillaException.class);

@@ -66,7 +66,7 @@ class LogTrimTest {
   }
 
   @Test
-  void theBatchThatHoldsLogStartStaysAndEarlierOnesGo() {
+  void theBatchThatHoldsLogStartStaysAndEarlierOnesAreDeleted() {
     for (int i = 0; i < 3; i++) {
       machine.append(P0, anonymous(events(1, 2, 3)));
     }
@@ -80,7 +80,7 @@ class LogTrimTest {
   }
 
   @Test
-  void aReaderOfWhatWasTrimmedIsToldTheRange() {
+  void readingTrimmedOffsetsReportsTheValidRange() {
     machine.append(P0, anonymous(events(1, 2)));
     machine.append(P0, anonymous(events(3)));
     machine.trim(P0, 2);
@@ -95,7 +95,7 @@ class LogTrimTest {
   }
 
   @Test
-  void readersHearOfTheNewLogStart() {
+  void readersAreNotifiedOfTheNewLogStart() {
     machine.append(P0, anonymous(events(1, 2)));
     machine.trim(P0, 2);
     machine.trim(P0, 1);
@@ -116,7 +116,7 @@ class LogTrimTest {
   }
 
   @Test
-  void nothingButTheEndIsLeftOfALogThatWasTrimmedAway() {
+  void aFullyTrimmedLogKeepsOnlyItsEndOffset() {
     for (int i = 0; i < 600; i++) {
       machine.append(P0, anonymous(events(i)));
     }
@@ -129,7 +129,7 @@ class LogTrimTest {
   }
 
   @Test
-  void theHashChainGoesOnOverATrim() {
+  void theHashChainContinuesAcrossATrim() {
     Machine untrimmed = new Machine();
     for (Machine each : List.of(machine, untrimmed)) {
       each.append(P0, anonymous(events(1, 2)));

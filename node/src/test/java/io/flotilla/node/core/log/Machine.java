@@ -32,7 +32,7 @@ public final class Machine {
 
   final List<String> heard = new ArrayList<>();
 
-  /** Rows that readers may be given from memory, and when they must not be any more. */
+  /** Records the rows that readers may get from memory, and when they are invalidated. */
   final List<String> announced = new ArrayList<>();
 
   final Store store;
@@ -53,7 +53,7 @@ public final class Machine {
     return new PartitionGroupMachine(1000, store, new Hearing());
   }
 
-  /** Writes down what readers are told, in words. */
+  /** Records the notifications to readers, as text. */
   private final class Hearing implements LogListener {
     @Override
     public void appended(PartitionId partition, List<byte[]> rows) {
@@ -73,7 +73,7 @@ public final class Machine {
     }
   }
 
-  /** Forgets all that is only in memory. */
+  /** Discards all in-memory state. */
   void reopen() {
     machine = open();
   }
@@ -112,7 +112,7 @@ public final class Machine {
         .build();
   }
 
-  /** A majority of clocks says that it is only so late. */
+  /** Sets the time of the log back to the time of a majority of the clocks. */
   void takeBackTo(PartitionId partition, long nowMs) {
     PartitionCommand.Builder command = trimOf(partition, 0).toBuilder();
     command.getTrimBuilder().setTimeUnixMs(nowMs);
@@ -140,7 +140,7 @@ public final class Machine {
         .build();
   }
 
-  /** So many events of a producer. */
+  /** The given number of events from one producer. */
   public static AppendBatch sent(long producer, int epoch, int sequence, int events) {
     return AppendBatch.newBuilder()
         .setBatch(events(LongStream.range(0, events).toArray()))

@@ -70,7 +70,7 @@ class ProducerSequenceTest {
   }
 
   @Test
-  void aRepeatOlderThanTheFiveKeptBatchesIsSaidToBeOne() {
+  void aRepeatOlderThanTheFiveKeptBatchesIsReportedAsARepeat() {
     for (int i = 0; i < 6; i++) {
       assertAppended(i, sent(9, 0, i, 1));
     }
@@ -78,7 +78,10 @@ class ProducerSequenceTest {
     assertThat(assertNothingAppended(sent(9, 0, 1, 1)).getDuplicate()).isTrue();
   }
 
-  /** Called written, it would be lost: only what was forgotten can be a forgotten repeat. */
+  /**
+   * If reported as written, the batch would be lost. It can be a repeat only if batches were
+   * forgotten.
+   */
   @Test
   void anOlderSequenceIsAGapWhileNothingWasForgotten() {
     assertAppended(0, sent(9, 0, 100, 1));
@@ -123,7 +126,7 @@ class ProducerSequenceTest {
   }
 
   @Test
-  void partitionsAndProducersAreApart() {
+  void partitionsAndProducersAreIndependent() {
     assertAppended(0, sent(9, 0, 0, 1));
     assertAppended(1, sent(10, 0, 0, 1));
     assertThat(machine.append(P1, sent(9, 0, 0, 1)).getFirstOffset()).isZero();
@@ -192,7 +195,7 @@ class ProducerSequenceTest {
     }
   }
 
-  /** All but its last step, with an append by somebody else after each. */
+  /** Advances a day except for its last step. Another producer appends after each step. */
   private void passADay() {
     for (int i = 1; i < Producers.IDLE_MS_MAX / Producers.STEP_MS_MAX; i++) {
       machine.timeMs += Producers.STEP_MS_MAX;
@@ -200,9 +203,9 @@ class ProducerSequenceTest {
     }
   }
 
-  /** Its clock is wrong by days: who retried a batch just then had it stored twice. */
+  /** The leader's clock is off by days. A batch retried at that moment used to be stored twice. */
   @Test
-  void aLeaderWhoseClockLeapsForgetsNobody() {
+  void aLeaderWhoseClockJumpsForgetsNoProducer() {
     assertAppended(0, sent(9, 0, 0, 1));
     machine.timeMs += 10 * Producers.IDLE_MS_MAX;
     assertAppended(1, sent(8, 0, 0, 1));
@@ -228,7 +231,7 @@ class ProducerSequenceTest {
   }
 
   @Test
-  void beyondTheMaximumTheLongestIdleProducerGoes() {
+  void beyondTheMaximumTheLongestIdleProducerIsEvicted() {
     for (int i = 1; i <= Producers.COUNT_MAX; i++) {
       machine.append(P0, sent(i, 0, 0, 1));
     }

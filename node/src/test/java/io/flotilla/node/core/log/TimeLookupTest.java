@@ -64,7 +64,7 @@ class TimeLookupTest {
   }
 
   @Test
-  void anEventDatedInTheFutureIsFoundByWhenItCame() {
+  void anEventDatedInTheFutureIsFoundByItsAppendTime() {
     long came = machine.timeMs;
     machine.append(P0, anonymous(events(came - 5, came + 1_000_000, came - 3)));
     machine.timeMs += 1_000;
@@ -76,7 +76,7 @@ class TimeLookupTest {
   }
 
   @Test
-  void whatCameWhileAClockWasAheadIsNotTheNewest() {
+  void eventsAppendedWhileAClockWasAheadAreNotTheNewest() {
     long right = machine.timeMs;
     machine.timeMs += 1_000_000_000;
     machine.append(P0, anonymous(events(machine.timeMs)));
@@ -108,7 +108,7 @@ class TimeLookupTest {
   }
 
   @Test
-  void aBatchThatCannotBeOpenedIsPassedOver() {
+  void aBatchThatCannotBeDecodedIsSkipped() {
     EventBatch batch = events(50).toBuilder().setPayload(ByteString.copyFromUtf8("??")).build();
     machine.append(P0, anonymous(batch));
     machine.append(P0, anonymous(events(40)));
@@ -130,7 +130,7 @@ class TimeLookupTest {
   }
 
   @Test
-  void theAnswerIsThatOfASearchFromTheStart() {
+  void theResultMatchesALinearSearch() {
     Seeds.some(5).forEach(TimeLookupTest::answersAsASearchFromTheStart);
   }
 
@@ -145,7 +145,7 @@ class TimeLookupTest {
       int count = 1 + random.nextInt(batchEvents);
       List<Event> events = new ArrayList<>();
       for (int j = 0; j < count; j++) {
-        // Rises on the whole, with steps back.
+        // Mostly increasing, with some steps back.
         long time = Math.max(0, i * 10L + random.nextInt(200) - 100);
         model.add(time);
         events.add(Event.newBuilder().setTimestampUnixMs(time).build());

@@ -29,7 +29,7 @@ class TrimPointTest {
   }
 
   @Test
-  void withoutLimitsNothingGoes() {
+  void withoutLimitsNothingIsTrimmed() {
     fill(20);
     assertThat(point(-1, -1, Long.MAX_VALUE)).isZero();
   }
@@ -40,7 +40,7 @@ class TrimPointTest {
   }
 
   @Test
-  void bySizeTheOldestGoWhileTheLimitRemains() {
+  void sizeRetentionTrimsTheOldestEventsDownToTheLimit() {
     fill(40);
     long stored = machine.reader(P0).state().getStoredBytes();
     long point = point(-1, 3 * MIB, 0);
@@ -52,7 +52,7 @@ class TrimPointTest {
   }
 
   @Test
-  void byTimeGoesWhatIsOlderThanTheLimit() {
+  void timeRetentionTrimsOlderEvents() {
     fill(40);
     long start = 1_000_000;
     assertThat(point(HOUR_MS, -1, start + HOUR_MS)).isZero();
@@ -63,7 +63,7 @@ class TrimPointTest {
   }
 
   @Test
-  void byTimeEverythingGoesOnceTheLastEventIsOld() {
+  void timeRetentionTrimsEverythingOnceTheLastEventIsOld() {
     fill(7);
     long last = machine.timeMs - 60_000;
     assertThat(point(HOUR_MS, -1, last + HOUR_MS)).isLessThan(7);
@@ -71,7 +71,7 @@ class TrimPointTest {
   }
 
   @Test
-  void anEventDatedInTheFutureGoesWithThoseThatCameWithIt() {
+  void anEventDatedInTheFutureIsTrimmedByItsAppendTime() {
     fill(10);
     machine.append(P0, large(machine.timeMs + 1000 * HOUR_MS));
     fill(20);
@@ -79,7 +79,7 @@ class TrimPointTest {
   }
 
   @Test
-  void afterAClockThatWasAheadEventsGoWhenTheyAreOldAgain() {
+  void eventsAppendedWhileAClockWasAheadAreTrimmedOnceTheyAreOld() {
     fill(10);
     long right = machine.timeMs;
     machine.timeMs += 9_600 * HOUR_MS;
@@ -87,7 +87,7 @@ class TrimPointTest {
     machine.timeMs = right;
     machine.takeBackTo(P0, right);
 
-    // Nobody knows when they came, but no later than now.
+    // Their real append time is unknown, but it is no later than now.
     assertThat(point(HOUR_MS, -1, right + HOUR_MS)).isLessThanOrEqualTo(10);
     assertThat(point(HOUR_MS, -1, right + HOUR_MS + 1)).isEqualTo(20);
 
@@ -107,7 +107,7 @@ class TrimPointTest {
   }
 
   @Test
-  void whatIsTooYoungStillGoesBySize() {
+  void sizeRetentionAlsoTrimsRecentEvents() {
     fill(30);
     assertThat(point(HOUR_MS, 2 * MIB, machine.timeMs)).isGreaterThan(15);
   }

@@ -75,7 +75,7 @@ class AccessCommandsTest {
   }
 
   @Test
-  void whatNoRuleAllowsIsDeniedAndARuleThatDeniesWins() {
+  void theDefaultIsDenyAndADenyRuleWins() {
     done(create("anna", allow(OPERATION_READ, RESOURCE_TOPIC, "orders-*")));
     assertThat(may("anna", OPERATION_READ, RESOURCE_TOPIC, "orders-7")).isTrue();
     assertThat(may("anna", OPERATION_READ, RESOURCE_TOPIC, "orders")).isFalse();
@@ -118,7 +118,7 @@ class AccessCommandsTest {
   }
 
   @Test
-  void aPatternIsAllowedWhereAllThatItMatchesIs() {
+  void aPatternIsAllowedIfEverythingItMatchesIsAllowed() {
     done(
         create(
             "anna",
@@ -133,7 +133,7 @@ class AccessCommandsTest {
   }
 
   @Test
-  void aUserIsCreatedOnceAndGoesWithAllThatItHad() {
+  void aUserIsCreatedOnceAndDeletedWithAllItsData() {
     done(create("anna", allow(OPERATION_READ, RESOURCE_TOPIC, "t")));
     long revision = metadata.image().revision();
     done(create("anna", allow(OPERATION_READ, RESOURCE_TOPIC, "t")));
@@ -152,7 +152,7 @@ class AccessCommandsTest {
   }
 
   @Test
-  void whatCannotBeIsRefusedAndChangesNothing() {
+  void invalidCommandsAreRefusedAndChangeNothing() {
     done(create("anna"));
     MetadataImage before = metadata.image();
     AccessRule[] many =

@@ -50,7 +50,7 @@ public final class Metadata {
   private MetadataMachine machine = new MetadataMachine(store, heard::add);
   private long index;
 
-  /** Forgets all that is only in memory. */
+  /** Discards all in-memory state. */
   void reopen() {
     machine = new MetadataMachine(store, heard::add);
   }
@@ -71,7 +71,7 @@ public final class Metadata {
     }
   }
 
-  /** The outcome of a command for one topic is that topic's. */
+  /** For a command with one topic, returns the outcome of that topic. */
   public static MetadataOutcome flat(MetadataOutcome outcome) {
     if (outcome.getTopicsCount() != 1) {
       return outcome;
@@ -143,7 +143,7 @@ public final class Metadata {
     return newTopics(groups, topic);
   }
 
-  /** Topics that choose among groups that there are and these. */
+  /** Topics that choose among the existing groups and these new ones. */
   public static MetadataCommand.Builder newTopics(
       List<ReplicaSet> groups, CreateTopic.Builder... topics) {
     CreateTopics.Builder create = CreateTopics.newBuilder().addAllRaftGroups(groups);
@@ -151,7 +151,7 @@ public final class Metadata {
     return MetadataCommand.newBuilder().setCreateTopics(create);
   }
 
-  /** A topic in groups that there are. */
+  /** A topic in existing groups. */
   public static CreateTopic.Builder joining(String name, int partitions, long... groups) {
     CreateTopic.Builder topic =
         CreateTopic.newBuilder().setName(name).setReplicationFactor(3).setPartitions(partitions);
@@ -177,7 +177,7 @@ public final class Metadata {
             AlterTopic.newBuilder().setName(name).setSet(set).addAllReset(List.of(reset)));
   }
 
-  /** More partitions, carried by a group that there is, or with 0 by a new one. */
+  /** Adds partitions to an existing group, or to a new group if the id is 0. */
   public static MetadataCommand.Builder grow(String name, int partitions, long... groups) {
     AlterTopic.Builder alter = AlterTopic.newBuilder().setName(name).setPartitions(partitions);
     LongStream.of(groups)

@@ -69,7 +69,7 @@ class MetadataMachineTest {
   }
 
   @Test
-  void whoIsAskedForIsWantedUntilItLeads() {
+  void aRequestedLeaderStaysWantedUntilItLeads() {
     done(newTopic("orders", 1, "r"));
     long number = Objects.requireNonNull(metadata.image().topics().get("orders")).groups().get(0);
     done(leads(1, number, 1));
@@ -91,7 +91,7 @@ class MetadataMachineTest {
   }
 
   @Test
-  void whoIsPreferredComesFirstAndTheFoundersStay() {
+  void thePreferredLeaderComesFirstAndTheFoundersAreUnchanged() {
     done(newTopic("orders", 2, "r"));
     long number = Objects.requireNonNull(metadata.image().topics().get("orders")).groups().get(1);
     done(prefer("orders", 1, 3));
@@ -177,7 +177,7 @@ class MetadataMachineTest {
   }
 
   @Test
-  void aRecoveredGroupGoesOnWithItsOnlyCopyFirst() {
+  void aRecoveredGroupContinuesWithItsOnlyCopyFirst() {
     done(newTopic("orders", 1, "r"));
     long number = Objects.requireNonNull(metadata.image().topics().get("orders")).groups().get(0);
     done(leads(1, number, 1));
@@ -223,7 +223,7 @@ class MetadataMachineTest {
   }
 
   @Test
-  void aTopicThatMustNotBeIsRefusedOnApplyToo() {
+  void anInvalidTopicIsAlsoRefusedOnApply() {
     refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, newTopic("__a", 1, ""));
     refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, newTopic("a", 0, ""));
     refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, newTopic("a", 5_001, ""));
@@ -261,7 +261,7 @@ class MetadataMachineTest {
   }
 
   @Test
-  void aReportWithoutNewsIsNoNewRevision() {
+  void anUnchangedReportCreatesNoRevision() {
     done(newTopic("a", 1, ""));
     done(leads(2, 1000, 5));
     done(leads(2, 1000, 5));
@@ -296,7 +296,7 @@ class MetadataMachineTest {
   }
 
   @Test
-  void beyondTheMaximumNoNewProducerNameIsTakenButKnownOnesGoOn() {
+  void beyondTheMaximumNewProducerNamesAreRefusedButKnownOnesWork() {
     WriteBatch batch = metadata.store.newBatch();
     for (int i = 0; i < MetadataLimits.PRODUCER_NAMES_MAX; i++) {
       NamedProducerState row =

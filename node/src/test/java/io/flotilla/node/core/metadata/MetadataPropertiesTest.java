@@ -69,7 +69,7 @@ class MetadataPropertiesTest {
   }
 
   @Test
-  void twinsAreEqualByteForByte() {
+  void replicasAreEqualByteForByte() {
     Seeds.some(5)
         .forEach(
             seed -> {
@@ -105,9 +105,9 @@ class MetadataPropertiesTest {
             });
   }
 
-  /** Names are unique, numbers grow, and every partition has one group that says so. */
+  /** Names are unique, ids increase, and every partition is listed by exactly one group. */
   @Test
-  void topicsAreAsAModelOfNamesSays() {
+  void topicsMatchAModelOfNames() {
     Seeds.some(5).forEach(MetadataPropertiesTest::asAModelOfNamesSays);
   }
 

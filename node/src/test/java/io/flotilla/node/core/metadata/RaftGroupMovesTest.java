@@ -63,7 +63,7 @@ class RaftGroupMovesTest {
   }
 
   @Test
-  void aMoveThatIsTakenBackEndsOnlyWhenTheLeaderHasTheOldMembers() {
+  void aRevertedMoveEndsOnlyWhenTheLeaderHasTheOldMembers() {
     metadata.done(move(GROUP, "4.d", "2.b", "3.c"));
     metadata.done(move(GROUP, "1.a", "2.b", "3.c"));
     assertThat(group().moves()).as("node 4 may have been let in already").isTrue();
@@ -74,7 +74,7 @@ class RaftGroupMovesTest {
   }
 
   @Test
-  void aNodeWithANewDiskGoesByItsNewNameInMovesToo() {
+  void aNodeWithANewDiskUsesItsNewNameInMovesToo() {
     metadata.done(move(GROUP, "4.d", "2.b", "3.c"));
     metadata.done(register(4, "new"));
     metadata.done(register(2, "new"));
@@ -85,7 +85,7 @@ class RaftGroupMovesTest {
   }
 
   @Test
-  void aGroupThatMovesCanGoOnFromTheCopyOfANewMember() {
+  void aMovingGroupCanBeRecoveredFromANewMembersCopy() {
     metadata.done(move(GROUP, "4.d", "2.b", "3.c"));
     metadata.done(recover(GROUP, "4.d", 1));
     assertThat(group().peers()).containsExactly("4.d", "2.b", "3.c");
@@ -95,7 +95,7 @@ class RaftGroupMovesTest {
 
   /** Recovered metadata may be older than a move. */
   @Test
-  void aGroupCanGoOnFromTheCopyOfANodeThatIsNotKnownToHaveOne() {
+  void aGroupCanBeRecoveredFromACopyThatTheMetadataDoesNotList() {
     metadata.refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, recover(GROUP, "5.e", 1));
     metadata.refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, recover(GROUP, "4.old", 1));
     metadata.done(recover(GROUP, "4.d", 1));
@@ -104,7 +104,7 @@ class RaftGroupMovesTest {
   }
 
   @Test
-  void onlyNodesThatThereAreCanBeMovedToOrDrained() {
+  void onlyExistingNodesCanBeMoveTargetsOrBeDrained() {
     ErrorReason invalid = ErrorReason.ERROR_REASON_INVALID_ARGUMENT;
     metadata.refused(invalid, move(GROUP, "5.e", "2.b", "3.c"));
     metadata.refused(invalid, move(GROUP, "4.old", "2.b", "3.c"));

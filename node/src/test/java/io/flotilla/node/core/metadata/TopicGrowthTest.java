@@ -36,7 +36,7 @@ class TopicGrowthTest {
   }
 
   @Test
-  void newPartitionsAreCarriedByGroupsThatThereAreAndNewOnesInTurns() {
+  void newPartitionsAreSpreadOverExistingAndNewGroupsInTurn() {
     metadata.done(newTopic("a", 2, ""));
     metadata.done(newTopics(List.of(), joining("b", 1, 1000)));
 
@@ -55,7 +55,7 @@ class TopicGrowthTest {
   }
 
   @Test
-  void asManyAsThereAreIsNoChangeAndOtherNumbersAreRefused() {
+  void theSameCountIsNoChangeAndInvalidCountsAreRefused() {
     metadata.done(newTopic("a", 2, ""));
     long revision = metadata.image().revision();
     metadata.done(grow("a", 2, 1000));
@@ -68,7 +68,7 @@ class TopicGrowthTest {
   }
 
   @Test
-  void groupsOfATopicsOwnStayItsOwn() {
+  void dedicatedGroupsStayDedicated() {
     metadata.done(newTopics(List.of(replicas("1.a")), joining("a", 1, 0).setOwnRaftGroups(true)));
     metadata.done(newTopic("b", 1, ""));
     metadata.refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, grow("a", 2, 1001));
@@ -94,7 +94,7 @@ class TopicGrowthTest {
   }
 
   @Test
-  void aProducerKeepsToThePartitionsThatThereWereWhenItWasOpened() {
+  void aProducerKeepsThePartitionCountFromWhenItWasOpened() {
     metadata.done(newTopic("a", 2, ""));
     long first = metadata.done(allocate(10)).getProducerId();
     metadata.done(grow("a", 3, 1000));

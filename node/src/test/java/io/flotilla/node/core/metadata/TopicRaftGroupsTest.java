@@ -109,7 +109,7 @@ class TopicRaftGroupsTest {
   }
 
   @Test
-  void groupsOfATopicsOwnTakeNoOtherAndGoWithIt() {
+  void dedicatedGroupsTakeNoOtherTopicAndAreDeletedWithTheirs() {
     metadata.done(newTopics(List.of(replicas("1.a")), joining("a", 2, 0).setOwnRaftGroups(true)));
     metadata.refused(
         ErrorReason.ERROR_REASON_INVALID_ARGUMENT, newTopics(List.of(), joining("b", 1, 1000)));

@@ -64,7 +64,7 @@ class TopicSettingsTest {
   }
 
   @Test
-  void changingNothingIsNoNewRevision() {
+  void changingNothingCreatesNoRevision() {
     metadata.apply(newTopic("a", 1, ""));
     metadata.apply(alter("a", settings(1_000, -1)));
     long revision = metadata.image().revision();
@@ -81,7 +81,7 @@ class TopicSettingsTest {
   }
 
   @Test
-  void whatMustNotBeIsRefusedByTheNameOfTheField() {
+  void invalidSettingsAreRefusedWithTheFieldName() {
     metadata.apply(newTopic("a", 1, ""));
     ErrorReason invalid = ErrorReason.ERROR_REASON_INVALID_ARGUMENT;
     for (long ms : new long[] {-2, 0, 999, 3_155_760_000_001L, Long.MAX_VALUE, Long.MIN_VALUE}) {

@@ -59,7 +59,7 @@ class VotersTest {
   }
 
   @Test
-  void aVoteChangesHandsOnlyFromAVoterToAnObserver() {
+  void aVoteMovesOnlyFromAVoterToAnObserver() {
     metadata.done(drain(2));
     metadata.done(change(7, 2));
     assertThat(voters()).containsExactly(1, 3, 4, 5, 7);

@@ -31,14 +31,14 @@ class DamagedLogTest {
   private static final int SOME = 40;
   private static final int ZERO_BYTES = 20;
 
-  /** Something done to a file. */
+  /** A change to a file. */
   private interface Damage {
     void to(Path file) throws IOException;
   }
 
   @TempDir Path folder;
 
-  /** The last file of a log that was closed cleanly, with its entries flushed and written down. */
+  /** The last file of a cleanly closed log, with its entries flushed and their index recorded. */
   private List<DamagedReplica> after(boolean meta, Damage damage) throws Exception {
     try (RaftNodes nodes = new RaftNodes(folder, 1)) {
       for (int i = 0; i < SOME; i++) {
@@ -112,22 +112,22 @@ class DamagedLogTest {
   }
 
   @Test
-  void aWholeLogIsNotDamaged() throws Exception {
+  void anIntactLogIsNotDamaged() throws Exception {
     assertThat(after(false, file -> {})).isEmpty();
   }
 
   @Test
-  void aLogThatIsCutWithinItsLastEntryIsFoundAndUsedToLoseThatEntry() throws Exception {
+  void aLogTruncatedWithinItsLastEntryIsDetectedInsteadOfLosingThatEntry() throws Exception {
     found(after(false, file -> cut(file, written(file) - 3)), "ends within an entry");
   }
 
   @Test
-  void aLogThatIsCutToHalfIsFoundAndUsedToLoseHalf() throws Exception {
+  void aLogTruncatedToHalfIsDetectedInsteadOfLosingHalf() throws Exception {
     found(after(false, file -> cut(file, written(file) / 2)), "ends at entry");
   }
 
   @Test
-  void aLogWhoseSecondHalfIsZeroedIsFoundAndUsedToKeepTheNodeDown() throws Exception {
+  void aHalfZeroedLogIsDetectedInsteadOfKeepingTheNodeDown() throws Exception {
     found(
         after(
             false,
@@ -139,41 +139,41 @@ class DamagedLogTest {
   }
 
   @Test
-  void aLogWhoseFileIsDeletedIsFoundAndUsedToLoseEverything() throws Exception {
+  void aDeletedLogFileIsDetectedInsteadOfLosingEverything() throws Exception {
     found(after(false, Files::delete), "ends at entry -1");
   }
 
   @Test
-  void aFlippedBitIsFoundAndUsedToKeepTheNodeDown() throws Exception {
+  void aFlippedBitIsDetectedInsteadOfKeepingTheNodeDown() throws Exception {
     found(after(false, file -> flip(file, written(file) / 2)), "an entry");
   }
 
   @Test
-  void anEmptiedVoteIsFoundAndUsedToKeepTheNodeDown() throws Exception {
+  void anEmptiedVoteFileIsDetectedInsteadOfKeepingTheNodeDown() throws Exception {
     found(after(true, file -> cut(file, 0)), "raft-meta has no term and vote");
   }
 
   @Test
-  void aDeletedVoteIsFoundAndUsedToKeepTheNodeDown() throws Exception {
+  void aDeletedVoteFileIsDetectedInsteadOfKeepingTheNodeDown() throws Exception {
     found(after(true, Files::delete), "raft-meta is missing");
   }
 
   @Test
-  void anOlderVoteIsFoundAndUsedToBeTakenForTheLast() throws Exception {
+  void anOlderVoteIsDetectedInsteadOfBeingTakenAsTheLatest() throws Exception {
     found(
         after(true, file -> Files.writeString(file, "term=0\nvotedFor=1.aa\n")),
         "raft-meta has term 0, expected");
   }
 
   @Test
-  void aDeletedFolderIsFoundAndUsedToBeAFreshVoter() throws Exception {
+  void aDeletedFolderIsDetectedInsteadOfCreatingAFreshVoter() throws Exception {
     found(
         after(false, file -> RaftGroupFolders.delete(current().resolve("..").normalize())),
         "current is missing");
   }
 
   @Test
-  void aLossThatNothingIsWrittenDownOfIsFoundBecauseThatIsMissing() throws Exception {
+  void aMissingDurableIndexFileIsDetected() throws Exception {
     List<DamagedReplica> damaged =
         after(false, file -> Files.delete(folder.resolve("node-1/raft/durable-index")));
 
@@ -183,7 +183,7 @@ class DamagedLogTest {
   }
 
   @Test
-  void aDamagedGroupIsPutAsideAndCountsAsDamagedUntilThatIsWrittenDown() throws Exception {
+  void aDamagedGroupIsMovedAsideAndCountsAsDamagedUntilThatIsRecorded() throws Exception {
     try (RaftNodes nodes = new RaftNodes(folder, 1)) {
       nodes.count();
       nodes.close(1);
@@ -191,7 +191,7 @@ class DamagedLogTest {
       RaftGroupFolders folders = new RaftGroupFolders(nodes.dir(1).resolve("raft"));
       Path aside = folder.resolve("damaged");
 
-      // As after a crash between each two steps: everything is done again.
+      // Simulates a crash between any two steps: everything is repeated.
       folders.setAside(RaftNodes.GROUP, aside);
       found(damaged(nodes), "current is missing");
       folders.setAside(RaftNodes.GROUP, aside);
@@ -210,7 +210,7 @@ class DamagedLogTest {
         nodes.count();
       }
       nodes.close(1);
-      // Written after the last word on how far the log was, and not to its end: never confirmed.
+      // A partial write after the last recorded durable index. It was never acknowledged.
       Path file = lastFile();
       new RaftGroupFolders(nodes.dir(1).resolve("raft")).forget(List.of(RaftNodes.GROUP));
       overwrite(file, written(file) - ZERO_BYTES, new byte[ZERO_BYTES]);
@@ -225,7 +225,7 @@ class DamagedLogTest {
   }
 
   @Test
-  void anIdleGroupThatIsStartedAgainAndAgainStaysWhole() throws Exception {
+  void anIdleGroupStaysIntactAcrossManyRestarts() throws Exception {
     try (RaftNodes nodes = new RaftNodes(folder, 1)) {
       for (int i = 0; i < 4; i++) {
         assertThat(nodes.leader()).isEqualTo(1);
@@ -242,7 +242,7 @@ class DamagedLogTest {
   }
 
   @Test
-  void howFarALogIsIsWrittenDownWhileTheNodeRuns() throws Exception {
+  void theDurableIndexIsRecordedWhileTheNodeRuns() throws Exception {
     try (RaftNodes nodes = new RaftNodes(folder, 1)) {
       nodes.count();
       await()

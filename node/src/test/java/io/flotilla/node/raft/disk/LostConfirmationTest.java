@@ -20,8 +20,8 @@ class LostConfirmationTest {
   @TempDir Path folder;
 
   /**
-   * A follower is believed once it had confirmed an entry: to what it answers to heartbeats Ratis
-   * does not listen then, and an idle leader has nothing else to send.
+   * Once a follower has acknowledged an entry, Ratis ignores its heartbeat responses. An idle
+   * leader has nothing else to send.
    */
   @Test
   void aFollowerThatLostItsLastEntryUnnoticedIsSentItAgain() throws Exception {

@@ -20,9 +20,9 @@ class PurgedLogTest {
   @TempDir Path folder;
 
   /**
-   * The follower is complete but for what the leader's log still has, all of it. Yet the leader can
-   * send nothing: it no longer knows the term of the entry before its first one, which the follower
-   * compares. Ratis asked the follower for ever whether it has that entry, and it has.
+   * The follower lacks exactly the entries that the leader's log still has. But the leader cannot
+   * send them: it no longer knows the term of the entry before its first one, which the follower
+   * checks. Ratis used to ask the follower forever whether it has that entry, although it does.
    */
   @Test
   void aFollowerThatStoppedWhereTheLeadersLogBeginsCatchesUp() throws Exception {
@@ -35,7 +35,8 @@ class PurgedLogTest {
       int other = away % 3 + 1;
       await().atMost(RaftNodes.SOON).until(() -> nodes.node(away).counted() == SOME);
       nodes.close(away);
-      // A new term begins a new file; the one before it is purged by both, and so is its last term.
+      // A new term starts a new file. Both nodes purge the previous file, and with it its last
+      // term.
       Replica replica = Objects.requireNonNull(nodes.node(leader).host.replica(RaftNodes.GROUP));
       assertThat(
               replica

@@ -35,7 +35,7 @@ class SingleCopyRecoveryTest {
 
       assertThat(nodes.count()).isEqualTo(counted + 1);
       assertThat(nodes.members()).containsExactly(RaftNodes.peer(1, "aa"));
-      nodes.node(1).host.recover(RaftNodes.GROUP, 1); // Asked again, it changes nothing.
+      nodes.node(1).host.recover(RaftNodes.GROUP, 1); // Repeating the request changes nothing.
       assertThat(nodes.count()).isEqualTo(counted + 2);
 
       nodes.wipe(2);
@@ -93,7 +93,7 @@ class SingleCopyRecoveryTest {
     }
   }
 
-  /** Counts on, and waits until all three have it. */
+  /** Increments the count and waits until all three nodes have it. */
   private static long countOnAll(RaftNodes nodes) throws Exception {
     for (int i = 1; i < COUNTED; i++) {
       countOn(nodes);
@@ -105,7 +105,7 @@ class SingleCopyRecoveryTest {
     return counted;
   }
 
-  /** A leader that steps down meanwhile does not say whether it counted; then it is tried again. */
+  /** If the leader steps down meanwhile, the outcome is unknown, so the increment is retried. */
   private static long countOn(RaftNodes nodes) throws Exception {
     while (true) {
       try {

@@ -58,7 +58,7 @@ class FirstElectionTest {
   }
 
   @Test
-  void theOnlyMemberOfAGroupWaitsForNobodyNewOrStartedAgain() throws Exception {
+  void theOnlyMemberOfANewOrRestartedGroupDoesNotWait() throws Exception {
     try (RaftNodes nodes = new RaftNodes(folder, 1)) {
       nodes.leader();
       long before = unwaited();
@@ -92,7 +92,7 @@ class FirstElectionTest {
             id -> id != 0);
   }
 
-  /** Elections so far that did not come after a timeout; on a busy machine many others do. */
+  /** Elections so far that no timeout started. On a busy machine, timeouts start many others. */
   private long unwaited() {
     return counted("election_count") - counted("timeout_count");
   }

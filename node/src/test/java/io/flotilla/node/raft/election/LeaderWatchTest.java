@@ -13,12 +13,12 @@ import org.junit.jupiter.api.Test;
 class LeaderWatchTest {
 
   @Test
-  void aConnectionThatEndsAfterTheWatchHasEndedIsTakenQuietly() {
+  void aConnectionThatClosesAfterTheWatchHasEndedIsIgnored() {
     LeaderWatch watch = new LeaderWatch(new AddressBook(List.of()));
     watch.start(unused());
     watch.close();
 
-    // Were this to throw, gRPC would never count the connection as closed, nor its server.
+    // If this threw, gRPC would never consider the connection or its server closed.
     assertThatCode(() -> watch.filter().transportTerminated(Attributes.EMPTY))
         .doesNotThrowAnyException();
   }

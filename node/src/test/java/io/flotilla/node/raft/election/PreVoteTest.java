@@ -33,7 +33,7 @@ class PreVoteTest {
 
   @BeforeEach
   void start(@TempDir Path folder) throws Exception {
-    // Nobody may stand by itself meanwhile.
+    // No node may start an election by itself meanwhile.
     nodes = RaftNodes.withHeartbeat(folder, NODES, Duration.ofSeconds(4));
     long count = nodes.count();
     await()
@@ -71,7 +71,7 @@ class PreVoteTest {
   }
 
   @Test
-  void oneOfTwoWithEqualLogsStands() throws Exception {
+  void oneOfTwoNodesWithEqualLogsBecomesACandidate() throws Exception {
     RaftServer second = server(nodes.node(other).host);
     var its = second.getDivision(division.getGroup().getGroupId());
     await()
@@ -81,18 +81,18 @@ class PreVoteTest {
   }
 
   @Test
-  void whoHasTheLongerLogStands() {
+  void theNodeWithTheLongerLogBecomesACandidate() {
     TermIndex longer = TermIndex.valueOf(last().getTerm(), last().getIndex() + 1);
     await().atMost(RaftNodes.SOON).until(() -> isFirst(longer));
   }
 
   @Test
-  void whoLacksTheLastEntryLeavesItToTheOther() {
+  void aNodeThatLacksTheLastEntryYieldsToTheOther() {
     assertThat(isFirst(TermIndex.valueOf(last().getTerm(), last().getIndex() - 1))).isFalse();
   }
 
   @Test
-  void askingMovesNoTermAndUnseatsNobody() {
+  void aPreVoteChangesNeitherTermNorLeader() {
     long term = division.getInfo().getCurrentTerm();
     isFirst(last());
     assertThat(nodes.leaderNow()).isEqualTo(nodes.leader());
@@ -101,7 +101,7 @@ class PreVoteTest {
   }
 
   @Test
-  void nobodyStandsWithoutAMajority() {
+  void noNodeBecomesACandidateWithoutAMajority() {
     nodes.close(other);
     assertThat(isFirst(TermIndex.valueOf(last().getTerm(), last().getIndex() + 1))).isFalse();
   }

@@ -22,10 +22,10 @@ import org.junit.jupiter.api.io.TempDir;
 class ReconnectTest {
   private static final int ELECTIONS = 6;
 
-  /** Far below gRPC's pause, and above any connecting. */
+  /** Much shorter than gRPC's backoff, and longer than it takes to connect. */
   private static final Duration AT_ONCE = Duration.ofMillis(1_500);
 
-  /** The election timeout is 1.6 s at most, and the first to ask may be the one who cannot win. */
+  /** The election timeout is at most 1.6 s, and the first candidate may be unable to win. */
   private static final Duration ELECTED = Duration.ofSeconds(5);
 
   private RaftNodes nodes;
@@ -50,14 +50,14 @@ class ReconnectTest {
   }
 
   @Test
-  void isElectedByTheOneThatIsBack() {
+  void theNodeIsElectedByAPeerThatReturns() {
     nodes.open(2, "aa");
     await().pollDelay(Duration.ZERO).atMost(ELECTED).until(nodes::leaderNow, leader -> leader == 1);
   }
 
   @Test
   @Tag("campaign")
-  void hearsFromTheNewLeaderWhatIsCommitted() {
+  void theNodeLearnsTheCommitIndexFromTheNewLeader() {
     nodes.open(2, "aa");
     nodes.open(3, "aa");
     Replica replica = Objects.requireNonNull(nodes.node(1).host.replica(RaftNodes.GROUP));

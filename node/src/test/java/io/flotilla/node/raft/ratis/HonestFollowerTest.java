@@ -65,8 +65,8 @@ class HonestFollowerTest {
   private ManagedChannel channel;
 
   /**
-   * Open, for a refusal by a long exception breaks the connection, and whose port is closed then is
-   * a leader that is gone: the follower would stand for election.
+   * Kept open. A refusal with a long exception breaks the connection. If the leader's port were
+   * closed then, the follower would consider the leader lost and start an election.
    */
   private ServerSocket leaderPort;
 
@@ -103,7 +103,7 @@ class HonestFollowerTest {
   }
 
   @Test
-  void whatAFollowerConfirmedItHas() throws InterruptedException {
+  void aFollowerHasEveryEntryThatItAcknowledged() throws InterruptedException {
     assertThat(has(-1)).as("it follows").isTrue();
     long next = 0;
     for (int round = 0; round < ROUNDS; round++) {
@@ -123,7 +123,7 @@ class HonestFollowerTest {
   }
 
   @Test
-  void anAnswerForEntriesThatAreNotYetOnDiskLeavesAsARequestForThem() {
+  void aReplyForUnflushedEntriesBecomesARequestToResendThem() {
     FlushedReplyInterceptor replies = new FlushedReplyInterceptor(group -> 41);
     AppendEntriesReplyProto early =
         AppendEntriesReplyProto.newBuilder()
@@ -142,8 +142,8 @@ class HonestFollowerTest {
   }
 
   /**
-   * Whether a leader's heartbeat after this entry is welcome. A follower whose threads have not
-   * quite done with the entries refuses it with an exception, which denies nothing: asked again.
+   * Whether the follower accepts a heartbeat after this entry. A follower that is still processing
+   * the entries throws an exception. That is not a rejection, so the heartbeat is retried.
    */
   private boolean has(long index) throws InterruptedException {
     long until = System.nanoTime() + PATIENCE.toNanos();

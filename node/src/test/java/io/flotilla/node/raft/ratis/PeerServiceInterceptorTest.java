@@ -22,7 +22,7 @@ class PeerServiceInterceptorTest {
   @TempDir Path folder;
 
   @Test
-  void aStrangerCanNeitherListNorWriteNorDeleteGroups() throws Exception {
+  void anUnauthorisedCallerCannotListWriteOrDeleteGroups() throws Exception {
     try (RaftNodes nodes = new RaftNodes(folder, 1)) {
       long before = nodes.count();
       RaftPeer peer = PeerNameResolver.peer(RaftNodes.peer(1, "aa"));

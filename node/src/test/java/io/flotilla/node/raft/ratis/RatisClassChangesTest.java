@@ -40,7 +40,7 @@ class RatisClassChangesTest {
     "server.raftlog.segmented.SegmentedRaftLog, bbb7a595",
     "util.PureJavaCrc32C, 708702ce",
   })
-  void theClassIsTheOneThatWasRead(String name, String expected) throws IOException {
+  void theClassIsUnchangedSinceItWasReviewed(String name, String expected) throws IOException {
     List<String> sections = sections(name.substring(name.lastIndexOf('.') + 1));
     assertThat(sections).as("sections of docs/ratis.md that say to read %s", name).isNotEmpty();
 

@@ -24,7 +24,7 @@ class RatisMetricsTest {
   }
 
   @Test
-  void ratisUsesTheseAndNoOthers() {
+  void ratisUsesOnlyOurMetricRegistries() {
     assertThat(registries).isInstanceOf(RatisMetrics.class);
   }
 

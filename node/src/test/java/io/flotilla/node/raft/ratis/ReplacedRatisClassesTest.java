@@ -58,7 +58,7 @@ class ReplacedRatisClassesTest {
   }
 
   @Test
-  void theFoldersOfANewGroupAreKnownToTheirs() throws Exception {
+  void theFoldersOfANewGroupAreSyncedWithTheirParents() throws Exception {
     Path current = Files.createDirectories(folder.resolve("groups/one/current"));
 
     assertThat(forced(() -> save(ours(), current.resolve("raft-meta"))))
@@ -69,7 +69,7 @@ class ReplacedRatisClassesTest {
   }
 
   @Test
-  void aNewLogFileIsKnownToItsFolderBeforeEntriesAreInIt() throws Exception {
+  void theFolderOfANewLogFileIsSyncedBeforeEntriesAreWritten() throws Exception {
     assertThat(forced(() -> create(ours(), folder.resolve("log_inprogress_0"))))
         .containsExactly(folder.toString(), folder.resolve("log_inprogress_0").toString());
 
@@ -97,7 +97,10 @@ class ReplacedRatisClassesTest {
     }
   }
 
-  /** Of what stands behind {@code from}: of the array, and of a buffer that is not moved. */
+  /**
+   * Checksums of the bytes from index {@code from}: as an array, and as a buffer whose position
+   * stays unchanged.
+   */
   private static List<Long> checksum(ClassLoader loader, byte[] bytes, int from) throws Exception {
     Object checksum = Class.forName(CRC, true, loader).getConstructor().newInstance();
     Checksum one = (Checksum) checksum;

@@ -12,7 +12,7 @@ class WakeupSignalTest {
   private final AtomicLong leftMs = new AtomicLong(FOR_EVER);
 
   @Test
-  void whatCameBeforeTheWaitIsNotWaitedFor() throws Exception {
+  void aSignalBeforeTheWaitEndsItAtOnce() throws Exception {
     WakeupSignal wake = new WakeupSignal("a test", leftMs::get);
     leftMs.set(0);
     wake.signal();
@@ -21,7 +21,7 @@ class WakeupSignalTest {
   }
 
   @Test
-  void whatComesBehindTheLastLookIsNotWaitedFor() throws Exception {
+  void aSignalAfterTheLastCheckEndsTheWaitAtOnce() throws Exception {
     AtomicLong looks = new AtomicLong();
     WakeupSignal[] wakes = new WakeupSignal[1];
     wakes[0] =
@@ -38,7 +38,7 @@ class WakeupSignalTest {
   }
 
   @Test
-  void aCallThatHasBeenServedEndsNoWait() throws Exception {
+  void aSignalThatWasAlreadyHandledDoesNotEndAWait() throws Exception {
     WakeupSignal wake = new WakeupSignal("a test", leftMs::get);
     wake.signal();
 
@@ -46,7 +46,7 @@ class WakeupSignalTest {
   }
 
   @Test
-  void whatIsDueSoonerEndsTheWait() throws Exception {
+  void anEarlierDeadlineEndsTheWait() throws Exception {
     WakeupSignal wake = new WakeupSignal("a test", leftMs::get);
     leftMs.set(1);
 
@@ -54,7 +54,7 @@ class WakeupSignalTest {
   }
 
   @Test
-  void noTimeIsNoWait() throws Exception {
+  void aZeroOrNegativeTimeoutDoesNotWait() throws Exception {
     WakeupSignal wake = new WakeupSignal("a test", leftMs::get);
 
     assertThat(wake.await(0, TimeUnit.DAYS)).isFalse();

@@ -16,7 +16,7 @@ class BlobFileTest {
   }
 
   @Test
-  void aFileIsFoundWhateverDigitsTheLanguageOfTheProcessHas() {
+  void aFileIsFoundRegardlessOfTheLocalesDigits() {
     Locale.setDefault(Locale.forLanguageTag("ar-EG"));
 
     assertThat(new BlobFile(42, 0, 0).name()).isEqualTo("000042.blob");

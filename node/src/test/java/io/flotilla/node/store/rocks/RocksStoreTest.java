@@ -49,7 +49,7 @@ class RocksStoreTest extends StoreContractTest {
   }
 
   @Test
-  void whetherFilesCanBeWrittenPastThePageCacheIsTriedAndLeavesNothing() throws IOException {
+  void theDirectIoProbeLeavesNoFiles() throws IOException {
     DirectWrites.possibleIn(directory);
     try (Stream<Path> files = Files.list(directory)) {
       assertThat(files.map(file -> file.getFileName().toString()))
@@ -146,7 +146,7 @@ class RocksStoreTest extends StoreContractTest {
   }
 
   @Test
-  void spaceThatNobodyAskedForBeforeARestartReturns() {
+  void spaceNotReclaimedBeforeARestartIsReclaimedAfterIt() {
     byte[] value = new byte[100_000];
     for (int i = 0; i < 200; i++) {
       put(i, value);
@@ -173,7 +173,7 @@ class RocksStoreTest extends StoreContractTest {
     }
   }
 
-  /** Files may go while they are counted. */
+  /** Files may be deleted while they are counted. */
   private long bytesOnDisk() {
     File[] files = directory.resolve("not/yet/there").toFile().listFiles();
     return files == null ? 0 : Stream.of(files).mapToLong(File::length).sum();
@@ -215,7 +215,7 @@ class RocksStoreTest extends StoreContractTest {
   }
 
   @Test
-  void aStoreWhoseCompactionMeetsDamageIsGivenUpAndNotOpenedAgain() throws Exception {
+  void aStoreWhoseCompactionFindsDamageIsAbandonedAndNotReopened() throws Exception {
     for (int round = 0; round < 3; round++) {
       WriteBatch batch = store.newBatch();
       for (int i = 0; i < 2_000; i++) {
@@ -266,7 +266,7 @@ class RocksStoreTest extends StoreContractTest {
   }
 
   @Test
-  void aStoreThatLacksItsListOfFilesIsNotBegunAnew() throws Exception {
+  void aStoreThatLacksItsListOfFilesIsNotRecreated() throws Exception {
     WriteBatch batch = store.newBatch();
     batch.put(Table.RAFT, Keys.of(1), new byte[1]);
     store.commit(batch);

@@ -35,7 +35,7 @@ class BatchCodecTest {
     return BatchCodec.encode(List.of(event("a", 30), event("b", 10)), Compression.COMPRESSION_NONE);
   }
 
-  /** A batch whose checksum is right, so that something else must catch it. */
+  /** A batch with a correct checksum, so that another check must reject it. */
   private static EventBatch sealed(EventBatch.Builder batch) {
     return batch.setCrc32C(BatchChecksum.of(batch)).build();
   }
@@ -68,7 +68,7 @@ class BatchCodecTest {
 
   @ParameterizedTest
   @EnumSource(names = {"COMPRESSION_NONE", "COMPRESSION_ZSTD", "COMPRESSION_LZ4"})
-  void whatIsEncodedIsDecoded(Compression compression) {
+  void encodedEventsAreDecodedUnchanged(Compression compression) {
     List<Event> events = IntStream.range(0, 1000).mapToObj(i -> event("value " + i, i)).toList();
     EventBatch batch = BatchCodec.encode(events, compression);
     BatchCodec.check(batch, LIMITS);
@@ -134,7 +134,7 @@ class BatchCodecTest {
   }
 
   @Test
-  void aPayloadThatIsNoEventListIsRefused() {
+  void aPayloadThatIsNotAnEventListIsRefused() {
     byte[][] payloads = {{0x12, 0x00}, {0x0a, 0x7f}, {0x08, 0x01}, {0x0a, 0x02, 0x0a, 0x05}};
     for (byte[] payload : payloads) {
       assertRefused(
@@ -163,7 +163,7 @@ class BatchCodecTest {
   }
 
   @Test
-  void aDeclaredSizeThatIsNotTheSizeIsRefused() {
+  void aWrongDeclaredSizeIsRefused() {
     for (int declared : new int[] {-5, 0, 3, 100}) {
       assertRefused(
           ErrorReason.ERROR_REASON_CORRUPT_BATCH,
@@ -173,7 +173,7 @@ class BatchCodecTest {
 
   @ParameterizedTest
   @EnumSource(names = {"COMPRESSION_ZSTD", "COMPRESSION_LZ4"})
-  void aBombEndsAtItsDeclaredSize(Compression compression) {
+  void aDecompressionBombStopsAtItsDeclaredSize(Compression compression) {
     byte[] bomb = compress(compression, new byte[200 << 20]);
     assertThat(bomb.length).isLessThan(LIMITS.batchBytesMax());
     for (int declared : new int[] {100, 16 << 20}) {
@@ -199,9 +199,7 @@ class BatchCodecTest {
     }
   }
 
-  /**
-   * Two bytes make an empty event or header: millions would fit into the bytes that are allowed.
-   */
+  /** An empty event or header takes two bytes, so millions fit within the size limit. */
   @Test
   void manyTinyEventsOrHeadersEndAtTheDeclaredCount() {
     byte[] events = new byte[8 << 20];
@@ -223,10 +221,10 @@ class BatchCodecTest {
     }
   }
 
-  /** What no compression may hide, since every reader is sent events one by one. */
+  /** Compression must not hide invalid events, because readers receive events one by one. */
   @ParameterizedTest
   @EnumSource(names = {"COMPRESSION_NONE", "COMPRESSION_ZSTD", "COMPRESSION_LZ4"})
-  void whatAnEventMustNotBeIsRefusedHoweverItIsPacked(Compression compression) {
+  void invalidEventsAreRefusedWithAnyCompression(Compression compression) {
     Event.Builder large = event("x".repeat(1 << 20), 1).toBuilder();
     Event.Builder key = Event.newBuilder().setKey(ByteString.copyFrom(new byte[(64 << 10) + 1]));
     Event.Builder nameless = Event.newBuilder().addHeaders(Header.getDefaultInstance());
@@ -243,7 +241,7 @@ class BatchCodecTest {
 
   /** Parsers of other languages refuse a string that is not UTF-8, some with the whole answer. */
   @Test
-  void whatAParserWouldNotTakeIsRefused() {
+  void eventsThatAParserWouldRejectAreRefused() {
     byte[] name = {0x0a, 0x05, 0x1a, 0x03, 0x0a, 0x01, (byte) 0xff};
     byte[] group = {0x0a, 0x02, 0x7b, 0x7c};
     byte[] beyond = {0x0a, 0x02, 0x12, 0x05};
@@ -255,7 +253,7 @@ class BatchCodecTest {
     }
   }
 
-  /** Readers look events up by time through it. */
+  /** Readers use the largest timestamp to look up events by time. */
   @Test
   void aLargestTimestampThatNoEventHasIsRefused() {
     for (long timestamp : new long[] {0, 29, 31}) {
@@ -265,7 +263,7 @@ class BatchCodecTest {
   }
 
   @Test
-  void whatWasPublishedUnderAHigherLimitIsStillRead() {
+  void eventsPublishedUnderAHigherLimitAreStillRead() {
     EventBatch batch =
         BatchCodec.encode(List.of(event("x".repeat(2 << 20), 1)), Compression.COMPRESSION_NONE);
     BatchCodec.check(batch, LIMITS.withBatchBytesMax(3 << 20));

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class Murmur2Test {
 
-  /** The vectors with which clients of Kafka in all languages check themselves. */
+  /** The test vectors that Kafka clients use in all languages. */
   private static final Map<String, Integer> OF_KAFKA =
       Map.of(
           "21", -973932308,

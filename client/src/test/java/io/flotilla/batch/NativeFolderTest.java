@@ -15,7 +15,7 @@ class NativeFolderTest {
   @TempDir Path folder;
 
   @Test
-  void aFolderThatCannotBeUsedIsPassedOver() throws IOException {
+  void anUnusableFolderIsSkipped() throws IOException {
     Path file = Files.createFile(folder.resolve("file"));
     Path good = folder.resolve("new").resolve("folder");
     assertThat(NativeFolder.firstOf(List.of(file.resolve("below"), good))).isEqualTo(good);
@@ -23,7 +23,7 @@ class NativeFolderTest {
   }
 
   @Test
-  void whereThereIsNoneTheRefusalNamesThemAndWhatMayBeWrong() throws IOException {
+  void withoutAUsableFolderTheErrorNamesTheFoldersAndLikelyCauses() throws IOException {
     Path file = Files.createFile(folder.resolve("file"));
     assertThatThrownBy(() -> NativeFolder.firstOf(List.of(file)))
         .hasMessageContaining(file.toString())

@@ -79,7 +79,7 @@ class UnreadableBatchTest {
 
   @ParameterizedTest
   @MethodSource("unreadable")
-  void aSubscriberGetsTheEventsAroundItAndIsTold(EventBatch bad) {
+  void aSubscriberGetsTheEventsAroundItAndIsNotified(EventBatch bad) {
     cluster.change("t", 0, 1, stored -> bad);
     cluster.change("t", 0, 4, stored -> bad);
     List<String> values = new ArrayList<>();

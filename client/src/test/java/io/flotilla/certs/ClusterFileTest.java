@@ -70,7 +70,7 @@ class ClusterFileTest {
   }
 
   @Test
-  void whatIsNoClusterFileIsRefusedInWords() throws Exception {
+  void anInvalidClusterFileIsRefusedWithAClearMessage() throws Exception {
     Path file = folder.resolve("some.pem");
     ClusterFile one = ClusterFile.create(Instant.now());
     ClusterFile other = ClusterFile.create(Instant.now());
@@ -114,7 +114,7 @@ class ClusterFileTest {
   }
 
   @Test
-  void certificatesNameAllThatANodeIsCalledBy() throws Exception {
+  void certificatesContainAllNamesOfANode() throws Exception {
     X509Certificate[] chain =
         chain(ClusterFile.create(Instant.now()), "a.example", "10.0.0.1", "fe80::1", "localhost");
 

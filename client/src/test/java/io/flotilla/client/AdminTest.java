@@ -36,7 +36,7 @@ class AdminTest {
   }
 
   @Test
-  void topicsComeAndGo() {
+  void topicsAreCreatedAndDeleted() {
     Admin admin = client.admin();
     TopicDescription made = admin.createTopic(NewTopic.of("orders", 3));
     assertThat(made.partitions()).hasSize(3);
@@ -55,7 +55,7 @@ class AdminTest {
   }
 
   @Test
-  void aVerificationTellsItsProgressAndItsVerdicts() {
+  void aVerificationReportsItsProgressAndItsVerdicts() {
     List<Long> reached = new ArrayList<>();
     PartitionVerification found =
         client
@@ -74,7 +74,7 @@ class AdminTest {
   }
 
   @Test
-  void settingsAndTrimsTravelBothWays() {
+  void settingsAndTrimsAreSentAndReadBack() {
     TopicSettings wanted =
         TopicSettings.NONE
             .withRetentionTime(Duration.ofHours(5))
@@ -92,7 +92,7 @@ class AdminTest {
   }
 
   @Test
-  void manyTopicsAreCreatedAndDeletedEachForItself() {
+  void eachTopicOfABulkCreateOrDeleteHasItsOwnResult() {
     Admin admin = client.admin();
     admin.createTopic(NewTopic.of("b", 1));
     List<NewTopic> wanted = List.of(NewTopic.of("a", 2), NewTopic.of("b", 1));
@@ -111,7 +111,7 @@ class AdminTest {
   }
 
   @Test
-  void movesOfLeadersTravelBothWays() {
+  void leaderMovesAreSentAndReadBack() {
     assertThat(client.admin().moveLeader("orders", 1, 2, false))
         .isEqualTo(new LeaderMove(true, List.of(1, 7), 3));
     assertThat(client.admin().moveLeader("orders", 1, 2, true).leads()).isFalse();
@@ -134,7 +134,7 @@ class AdminTest {
   }
 
   @Test
-  void saysHowFarItCame() throws IOException {
+  void aConnectionFailureReportsTheFailedStep() throws IOException {
     cluster.node(1).stop();
     cluster.node(2).stop();
     try (FlotillaClient lost =

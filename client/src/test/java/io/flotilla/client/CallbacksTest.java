@@ -31,7 +31,7 @@ class CallbacksTest {
     cluster.close();
   }
 
-  /** What a callback that waits is told. */
+  /** Returns the message of the error that the callback throws, or "nothing". */
   private String told(Consumer<Position> callback) {
     Throwable thrown =
         producer
@@ -87,7 +87,7 @@ class CallbacksTest {
   }
 
   @Test
-  void othersThanTheProducerMayBeWaitedForInACallback() {
+  void aCallbackMayWaitForCallsOutsideTheProducer() {
     assertThat(told(a -> client.admin().describeTopic("t"))).isEqualTo("nothing");
   }
 }

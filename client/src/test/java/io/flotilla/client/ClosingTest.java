@@ -57,7 +57,7 @@ class ClosingTest {
     assertThat(sent).allMatch(CompletableFuture::isCompletedExceptionally);
   }
 
-  /** As where a shutdown hook closes the producer, and the end of main the client. */
+  /** For example, a shutdown hook closes the producer while main closes the client. */
   @Test
   void aClientThatIsClosedMeanwhileWaitsUntilItsProducerHasSentEverything() throws Exception {
     FlotillaClient client = FlotillaClient.connect(cluster.servers());
@@ -87,7 +87,7 @@ class ClosingTest {
     }
   }
 
-  /** What the process says on standard error. */
+  /** Returns the process's standard error. */
   private String careless(String closeTimeout) throws IOException, InterruptedException {
     Process process =
         new ProcessBuilder(

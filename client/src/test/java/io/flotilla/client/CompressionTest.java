@@ -111,7 +111,7 @@ class CompressionTest {
     ProducerOptions options = ProducerOptions.builder().batchBytes(BATCH_BYTES).build();
     List<CompletableFuture<Position>> sent = new ArrayList<>();
     try (Producer producer = client.producer(options)) {
-      producer.publish("t", text(0)).join(); // From now on it knows what the server takes.
+      producer.publish("t", text(0)).join(); // Now the producer knows the server's limits.
       cluster.answerDelayMs = 20;
       for (int i = 0; i < 20_000; i++) {
         sent.add(producer.publish("t", text(i)));
@@ -123,7 +123,7 @@ class CompressionTest {
     assertThat(sent).allMatch(future -> !future.isCompletedExceptionally());
   }
 
-  /** A program where native code cannot be loaded: there is no folder to unpack it to. */
+  /** A program that cannot load native code, because it has no folder to unpack it to. */
   static final class Application {
     private Application() {}
 

@@ -47,7 +47,7 @@ class GroupAdminTest {
   }
 
   @Test
-  void offsetsAreCommittedWithoutMembersAndToldAgain() {
+  void offsetsAreCommittedWithoutMembersAndReadBack() {
     admin.commitOffsets("g", Map.of(T0, 4L));
     List<CommittedOffset> offsets = admin.committedOffsets("g", "t");
     assertThat(offsets).extracting(CommittedOffset::offset).containsExactly(4L, null);
@@ -77,7 +77,7 @@ class GroupAdminTest {
   }
 
   @Test
-  void groupsAreMovedAndDeletedWhileNobodyIsIn() {
+  void emptyGroupsCanBeResetAndDeleted() {
     admin.commitOffsets("g", Map.of(T0, 4L));
     GroupReset planned = admin.resetGroup("g", "t", List.of(), StartPosition.latest(), true).get(0);
     assertThat(planned).isEqualTo(new GroupReset(0, 4L, 10));

@@ -79,7 +79,7 @@ class GroupConsumerTest {
     };
   }
 
-  /** Polls until the condition holds; what came. */
+  /** Polls until the condition holds. Returns the received events. */
   private static List<ReceivedEvent> pollUntil(GroupConsumer consumer, BooleanSupplier condition) {
     List<ReceivedEvent> events = new ArrayList<>();
     long deadline = System.nanoTime() + LONG.toNanos();
@@ -106,7 +106,7 @@ class GroupConsumerTest {
   }
 
   @Test
-  void readsAllPartitionsAndGoesOnAtWhatWasCommitted() {
+  void readsAllPartitionsAndResumesAtTheCommittedOffsets() {
     publish(0, 0, 50);
     publish(1, 0, 50);
     try (GroupConsumer consumer = client.join(options().build())) {
@@ -147,7 +147,7 @@ class GroupConsumerTest {
   }
 
   @Test
-  void aSecondMemberGetsAPartWhenTheFirstHasLetGo() {
+  void aSecondMemberGetsPartitionsAfterTheFirstReleasesThem() {
     publish(0, 0, 10);
     publish(1, 0, 10);
     GroupOptions.Builder base = options().commitOnNextPoll(true);
@@ -167,7 +167,7 @@ class GroupConsumerTest {
   }
 
   @Test
-  void whatListenersCommitOnRevocationIsTaken() {
+  void aListenersCommitOnRevocationIsAccepted() {
     publish(1, 0, 10);
     GroupConsumer[] self = new GroupConsumer[1];
     GroupListener committing =
@@ -188,7 +188,7 @@ class GroupConsumerTest {
   }
 
   @Test
-  void whoDoesNotPollInTimeLosesAndIsToldAndRefused() {
+  void aMemberThatPollsTooLateLosesItsPartitionsAndCannotCommit() {
     publish(1, 0, 10);
     GroupOptions.Builder slow = options().revokeTimeout(Duration.ofMillis(100));
     try (GroupConsumer first = client.join(slow.listener(listener("a")).build());
@@ -210,7 +210,7 @@ class GroupConsumerTest {
   }
 
   @Test
-  void anIdleMemberLetsGoWithoutPolling() {
+  void anIdleMemberReleasesPartitionsWithoutPolling() {
     try (GroupConsumer first = client.join(options().build())) {
       pollUntil(first, () -> first.assignment().size() == 2);
       try (GroupConsumer second = client.join(options().build())) {
@@ -245,7 +245,7 @@ class GroupConsumerTest {
   }
 
   @Test
-  void aServerThatLeavesIsLeftForAnother() {
+  void aConsumerSwitchesServersWhenItsServerLeaves() {
     publish(0, 0, 10);
     try (GroupConsumer consumer = client.join(options().listener(listener("a")).build())) {
       read(consumer, 10);
@@ -262,7 +262,7 @@ class GroupConsumerTest {
   }
 
   @Test
-  void anExpelledMemberLosesEverythingAndJoinsAnew() {
+  void anExpelledMemberLosesEverythingAndRejoins() {
     publish(0, 0, 10);
     try (GroupConsumer consumer = client.join(options().listener(listener("a")).build())) {
       read(consumer, 10);
@@ -277,7 +277,7 @@ class GroupConsumerTest {
   }
 
   @Test
-  void whoseInstanceIdIsTakenEnds() {
+  void aMemberEndsWhenAnotherTakesItsInstanceId() {
     GroupOptions.Builder named = options().instanceId("one");
     try (GroupConsumer first = client.join(named.listener(listener("a")).build())) {
       pollUntil(first, () -> first.assignment().size() == 2);
@@ -292,7 +292,7 @@ class GroupConsumerTest {
   }
 
   @Test
-  void pausedPartitionsRestAndSeekMoves() {
+  void pausedPartitionsDeliverNothingAndSeekChangesThePosition() {
     publish(0, 0, 10);
     publish(1, 0, 10);
     try (GroupConsumer consumer = client.join(options().build())) {
@@ -310,7 +310,7 @@ class GroupConsumerTest {
   }
 
   @Test
-  void runCommitsWhatItProcessedAndHandsOutAgainWhatFailed() {
+  void runCommitsProcessedEventsAndRedeliversFailedOnes() {
     publish(0, 0, 20);
     List<Long> seen = new ArrayList<>();
     try (GroupConsumer consumer = client.join(options().build())) {
@@ -364,7 +364,7 @@ class GroupConsumerTest {
   }
 
   @Test
-  void damageIsToldUntilItIsSoughtOver() {
+  void damageIsReportedUntilTheConsumerSeeksPastIt() {
     publish(0, 0, 10);
     cluster.damage("t", 0, 0);
     try (GroupConsumer consumer = client.join(options().build())) {

@@ -54,7 +54,7 @@ class MovedNodeTest {
     }
   }
 
-  /** In the place of DNS: answers only when it is asked. */
+  /** A fake DNS resolver. It answers only when it is asked. */
   private final class Names extends NameResolverProvider {
     @Override
     protected boolean isAvailable() {

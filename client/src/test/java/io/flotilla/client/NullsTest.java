@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class NullsTest {
 
-  /** Something valid for every type of the API's parameters. */
+  /** A valid value for every parameter type of the API. */
   private static final List<Object> VALID =
       List.of(
           "t",
@@ -61,7 +61,7 @@ class NullsTest {
   }
 
   @Test
-  void whatIsNeededIsNamedWhereItIsMissing() throws Exception {
+  void aMissingRequiredArgumentIsNamed() throws Exception {
     List<String> silent = new ArrayList<>();
     try (ToyCluster cluster = new ToyCluster(1);
         FlotillaClient client = FlotillaClient.connect(cluster.servers())) {

@@ -69,7 +69,7 @@ class OlderLibrariesTest {
     }
   }
 
-  /** This test's own, with the oldest libraries in the place of ours. */
+  /** This test's class path, with the oldest libraries instead of ours. */
   private static String classpath() throws IOException {
     try (Stream<Path> oldest = Files.list(OLDEST)) {
       Stream<String> ours =

@@ -80,7 +80,7 @@ class ProducerTest {
   }
 
   @Test
-  void publishesAndSaysWhere() {
+  void publishingReturnsThePosition() {
     try (Producer producer = client.producer()) {
       Position first = get(producer.publish("t", 1, Event.of("a")));
       Position second = get(producer.publish("t", 1, Event.of("b")));
@@ -91,7 +91,7 @@ class ProducerTest {
   }
 
   @Test
-  void gathersWhileABatchIsUnderWay() {
+  void collectsEventsWhileABatchIsInFlight() {
     cluster.answerDelayMs = 50;
     try (Producer producer = client.producer()) {
       List<CompletableFuture<Position>> sent = new ArrayList<>();
@@ -106,7 +106,7 @@ class ProducerTest {
   }
 
   @Test
-  void eventsWithoutAKeyMostlyPassByAPartitionWhoseBatchesWait() {
+  void eventsWithoutAKeyMostlyAvoidAPartitionWhoseBatchesWait() {
     cluster.create("wide", 6);
     cluster.leaderless = 0;
     ProducerOptions options = ProducerOptions.builder().batchBytes(1).build();
@@ -136,7 +136,7 @@ class ProducerTest {
   }
 
   @Test
-  void anAckLostIsNotWrittenTwice() {
+  void aLostAckCausesNoDuplicate() {
     try (Producer producer = client.producer()) {
       get(producer.publish("t", 0, Event.of("before")));
       cluster.next(new Fault.WriteAndCut());
@@ -193,7 +193,7 @@ class ProducerTest {
   }
 
   @Test
-  void anUnknownOutcomeIsSaidAndWhatFollowsHasAFreshIdentity() {
+  void anUnknownOutcomeIsReportedAndLaterEventsUseANewIdentity() {
     ProducerOptions hasty =
         ProducerOptions.builder().deliveryTimeout(Duration.ofMillis(400)).build();
     try (Producer producer = client.producer(hasty)) {
@@ -209,14 +209,14 @@ class ProducerTest {
   }
 
   @Test
-  void nobodyThereIsSaidToBeUnreachable() {
+  void aClusterThatIsDownIsReportedAsUnreachable() {
     ProducerOptions hasty =
         ProducerOptions.builder().deliveryTimeout(Duration.ofMillis(600)).build();
     try (Producer producer = client.producer(hasty)) {
       get(producer.publish("t", 0, Event.of("a")));
       cluster.node(1).stop();
       cluster.node(2).stop();
-      // This one may still go onto the connection that is about to be noticed as lost.
+      // This event may still use the lost connection, before the client notices the loss.
       failure(producer.publish("t", 0, Event.of("b")));
       FlotillaClientException lost = failure(producer.publish("t", 0, Event.of("c")));
       assertThat(lost.kind()).isIn(Kind.UNREACHABLE, Kind.RETRY);
@@ -242,7 +242,7 @@ class ProducerTest {
   }
 
   @Test
-  void aFullBufferBlocksAndThenSaysSo() {
+  void aFullBufferBlocksAndThenFails() {
     cluster.answerDelayMs = 5_000;
     ProducerOptions tight =
         ProducerOptions.builder().bufferBytes(300).maxBlock(Duration.ofMillis(50)).build();
@@ -301,7 +301,7 @@ class ProducerTest {
   }
 
   @Test
-  void goesElsewhereWhenAsked() {
+  void switchesServersWhenAsked() {
     try (Producer producer = client.producer()) {
       get(producer.publish("t", 0, Event.of("a")));
       cluster.node(1).sayGoAway();
@@ -351,7 +351,10 @@ class ProducerTest {
     }
   }
 
-  /** Acknowledged: once, at its offset. Refused: nowhere. Unknown: at most once. Order as sent. */
+  /**
+   * Acknowledged events are stored once, at their offset. Refused events are not stored. Events
+   * with an unknown outcome are stored at most once. All are in the order sent.
+   */
   private void judge(
       List<String> order, Map<String, CompletableFuture<Position>> sent, List<String> log) {
     assertThat(log).doesNotHaveDuplicates();

@@ -120,7 +120,7 @@ class ServersTest {
     return cluster.forwardedBatches.get() > before;
   }
 
-  /** The offset of the last event that comes. */
+  /** Returns the offset of the last received event. */
   private static long read(Subscriber subscriber) {
     long last = 0;
     while (last < 2) {
@@ -131,7 +131,7 @@ class ServersTest {
     return last;
   }
 
-  /** With a thread of its own: the common pool may have but one, which the first call holds. */
+  /** Uses its own thread. The common pool may have only one, which the first call blocks. */
   private static <T> CompletableFuture<T> inParallel(Supplier<T> call) {
     return CompletableFuture.supplyAsync(call, ServersTest::start);
   }
@@ -158,7 +158,7 @@ class ServersTest {
   }
 
   @Test
-  void whoeverHasNoPatienceIsToldSoonAndMayTryAgain() {
+  void aShortConnectTimeoutFailsFastAndAllowsARetry() {
     cluster.node(1).stop();
     try (FlotillaClient client =
             FlotillaClient.builder(first()).connectTimeout(Duration.ofSeconds(1)).build();

@@ -52,7 +52,7 @@ class SubscriberTest {
         FlotillaClientException.class,
         () -> {
           while (!subscriber.poll(LONG).isEmpty()) {
-            // up to the failure
+            // Read until the failure.
           }
         });
   }
@@ -129,7 +129,7 @@ class SubscriberTest {
   }
 
   @Test
-  void creditComesBackInPiecesNotForEachBatch() {
+  void creditIsReturnedInChunksNotForEachBatch() {
     publish(0, 0, 2_000);
     int batches = cluster.stored("t", 0).size();
     assertThat(batches).isGreaterThan(400);
@@ -143,7 +143,7 @@ class SubscriberTest {
   }
 
   @Test
-  void aRestartedNodeIsReadOn() {
+  void readingContinuesAfterANodeRestarts() {
     publish(0, 0, 10);
     try (Subscriber subscriber = client.subscribe(earliest().partitions(0).build())) {
       int read = 0;
@@ -169,7 +169,7 @@ class SubscriberTest {
   }
 
   @Test
-  void whatNoRetryHealsSurfaces() {
+  void nonRetriableErrorsAreThrown() {
     publish(0, 0, 100);
     cluster.trim("t", 0, 50);
     SubscribeOptions old =
@@ -186,7 +186,7 @@ class SubscriberTest {
   }
 
   @Test
-  void aTopicMadeAgainIsNotTakenForTheOldOne() {
+  void aRecreatedTopicIsNotMistakenForTheOldOne() {
     publish(0, 0, 5);
     try (Subscriber subscriber = client.subscribe(earliest().partitions(0).build())) {
       assertThat(subscriber.poll(LONG)).isNotEmpty();
@@ -198,7 +198,7 @@ class SubscriberTest {
   }
 
   @Test
-  void positionsOfATopicThatWasMadeAgainAreRefused() {
+  void oldPositionsOfARecreatedTopicAreRefused() {
     publish(0, 0, 5);
     Positions saved;
     try (Subscriber subscriber = client.subscribe(earliest().untilEnd(true).build())) {
@@ -222,7 +222,7 @@ class SubscriberTest {
   }
 
   @Test
-  void aWaitMayBeForEver() {
+  void aWaitMayBeUnlimited() {
     publish(0, 0, 1);
     try (Subscriber subscriber = client.subscribe(earliest().build());
         GroupConsumer member =
@@ -246,7 +246,7 @@ class SubscriberTest {
     }
     TopicSettings kept = TopicSettings.NONE.withRetentionTime(ever);
     assertThat(client.admin().alterTopic(TopicChange.of("t", kept)).settings().retentionTime())
-        .isEqualTo(Duration.ofMillis(Long.MAX_VALUE)); // for the cluster to judge
+        .isEqualTo(Duration.ofMillis(Long.MAX_VALUE)); // the cluster validates it
   }
 
   @Test

@@ -38,7 +38,7 @@ final class AllCommandsTest {
   }
 
   @Test
-  void thereAreTheVerbsOfTheFirstRelease() {
+  void theCommandsOfTheFirstReleaseExist() {
     assertThat(all().map(command -> command.getCommandSpec().qualifiedName()))
         .contains(
             "flotilla demo",

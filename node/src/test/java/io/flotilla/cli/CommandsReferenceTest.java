@@ -44,7 +44,7 @@ final class CommandsReferenceTest {
     ReferencePage.check("docs/reference/commands.md", "Commands", getClass(), common() + commands);
   }
 
-  /** Of a command that has everything. */
+  /** The shared sections, taken from a command that has all of them. */
   private static String common() {
     String help = help("flotilla topic create");
     List<String> sections = new ArrayList<>();

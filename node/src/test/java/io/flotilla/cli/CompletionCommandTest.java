@@ -56,7 +56,7 @@ final class CompletionCommandTest {
   }
 
   @Test
-  void twoQuestionsWithinTwoSecondsAreOneToTheCluster(@TempDir Path folder) throws Exception {
+  void twoCompletionsWithinTwoSecondsQueryTheClusterOnce(@TempDir Path folder) throws Exception {
     Path script = folder.resolve("completion");
     Files.writeString(script, CommandLineRun.of("completion", "bash").out());
     String twice =
@@ -91,7 +91,7 @@ final class CompletionCommandTest {
     return run("bash", "-c", ask);
   }
 
-  /** In words that bash and zsh understand. */
+  /** A fake cluster, in syntax that both bash and zsh understand. */
   private static final String CLUSTER =
       """
       case "$*" in
@@ -122,7 +122,7 @@ final class CompletionCommandTest {
     assumeTrue(installed, shell + " is not installed");
   }
 
-  /** Keys are typed into a real zsh; what it completes is run, and says what it was given. */
+  /** Types keys into a real zsh. The completed command runs and prints its arguments. */
   @Test
   void zshCompletesWhatIsTyped(@TempDir Path folder) throws Exception {
     assumeInstalled("zsh");
@@ -138,7 +138,7 @@ final class CompletionCommandTest {
     assertThat(zsh(folder, "explain partition us")).isEqualTo("explain partition users-");
   }
 
-  /** What is run after Tab and Enter. */
+  /** Returns the command line that runs after Tab and Enter. */
   private static String zsh(Path folder, String typed) throws Exception {
     String ask =
         """
@@ -176,7 +176,7 @@ final class CompletionCommandTest {
     assertThat(fish(folder, "explain partition us")).containsExactly("users-");
   }
 
-  /** What fish offers, without its sentences. */
+  /** The completions that fish offers, without their descriptions. */
   private static List<String> fish(Path folder, String typed) throws Exception {
     String ask =
         """
@@ -217,14 +217,14 @@ final class CompletionCommandTest {
   }
 
   @Test
-  void zshIsToldHowToUseIt() {
+  void theZshScriptExplainsHowToUseIt() {
     assertThat(CommandLineRun.of("completion", "zsh").out())
         .startsWith("# put this line into ~/.zshrc, after compinit: source <(")
         .contains("bashcompinit");
   }
 
   @Test
-  void fishKnowsWhatBelongsWhere() {
+  void theFishScriptMapsOptionsToTheirCommands() {
     assertThat(CommandLineRun.of("completion", "fish").out())
         .contains(
             "complete -c flotilla -n '__fish_seen_subcommand_from topic; and "

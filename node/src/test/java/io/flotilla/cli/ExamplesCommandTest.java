@@ -19,7 +19,7 @@ final class ExamplesCommandTest {
   }
 
   @Test
-  void examplesOfOneCommandAreThoseOfItAndBelow() {
+  void examplesOfOneCommandIncludeItsSubcommands() {
     assertThat(CommandLineRun.of("examples", "topic").out())
         .contains("flotilla topic create", "flotilla topic delete")
         .doesNotContain("flotilla group");

@@ -20,7 +20,9 @@ final class FastStartTest {
 
   private static final Pattern LOADED = Pattern.compile("\\[class,load\\] (\\S+) source:");
 
-  /** With the class-data archive about 0.2 ms each, without it several times that. */
+  /**
+   * A class loads in about 0.2 ms with the class-data archive, and several times slower without.
+   */
   private static final int CLASSES_MAX = 1_700;
 
   private static final List<String> HEAVY =

@@ -19,7 +19,7 @@ final class MainTest {
   private static final String NOBODY = "127.0.0.1:1";
 
   @Test
-  void aloneItShowsTenLines() {
+  void withoutArgumentsItShowsTenLines() {
     CommandLineRun run = CommandLineRun.of();
     assertThat(run.exitCode()).isZero();
     assertThat(run.out().lines()).hasSize(10).allMatch(line -> line.length() <= 100);
@@ -34,7 +34,7 @@ final class MainTest {
   }
 
   @Test
-  void theWordsOfOtherToolsNameOurs() {
+  void commandsOfOtherToolsSuggestOurs() {
     assertThat(CommandLineRun.of("consume", "t").err())
         .contains("did you mean: flotilla subscribe");
     assertThat(CommandLineRun.of("produce", "t").err()).contains("did you mean: flotilla publish");
@@ -92,7 +92,7 @@ final class MainTest {
   }
 
   @Test
-  void anUnreachableServerExitsWith4AndSaysHowFarItCame() {
+  void anUnreachableServerExitsWith4AndReportsTheFailedStep() {
     CommandLineRun run = CommandLineRun.of("topic", "list", "-s", NOBODY, "--timeout", "500ms");
     assertThat(run.exitCode()).as(run.err()).isEqualTo(4);
     assertThat(run.out()).isEmpty();
@@ -113,7 +113,7 @@ final class MainTest {
   }
 
   @Test
-  void blanksAroundServersMeanNothing() {
+  void spacesAroundServersAreIgnored() {
     Map<String, String> environment = Map.of("FLOTILLA_SERVER", "127.0.0.1:2, " + NOBODY + "\n");
     CommandLineRun run = CommandLineRun.with(environment, "", "topic", "list", "--timeout", "2s");
     assertThat(run.exitCode()).as(run.err()).isEqualTo(4);
@@ -121,7 +121,7 @@ final class MainTest {
   }
 
   @Test
-  void thePortOfAConsoleIsToldFromThatOfANode() throws Exception {
+  void aConsolePortIsReportedAsNotGrpc() throws Exception {
     HttpServer console =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     console.start();
@@ -171,7 +171,7 @@ final class MainTest {
   }
 
   @Test
-  void versionSpeaksJson() throws Exception {
+  void versionSupportsJsonOutput() throws Exception {
     JsonNode version =
         new ObjectMapper().readTree(CommandLineRun.of("version", "-o", "json").out());
     assertThat(version.get("version").asText()).isNotEmpty();

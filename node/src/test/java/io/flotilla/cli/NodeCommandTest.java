@@ -56,7 +56,7 @@ final class NodeCommandTest {
   }
 
   @Test
-  void programsReadTheSameAsJson() throws IOException {
+  void theSameResultIsAvailableAsJson() throws IOException {
     CommandLineRun run =
         check(
             Map.of("FLOTILLA_NODE_ID", "2", "FLOTILLA_NODE_RACK", "zone-a"),
@@ -84,7 +84,7 @@ final class NodeCommandTest {
   }
 
   @Test
-  void everyFaultIsToldWithItsPlaceAndNothingIsStarted() throws IOException {
+  void everyErrorIsReportedWithItsLocationAndNothingIsStarted() throws IOException {
     CommandLineRun run =
         check(
             Map.of("FLOTILLA_NODE_ID", "2"), THREE.formatted("d") + "topics.retention-byts: 1GiB");
@@ -112,7 +112,7 @@ final class NodeCommandTest {
   }
 
   @Test
-  void aFileThatIsNotThereIsAMistakeOfTheCommandLine() {
+  void aMissingFileIsAUsageError() {
     CommandLineRun run =
         CommandLineRun.of("node", "--config", folder.resolve("no.yaml").toString(), "--check");
     assertThat(run.exitCode()).isEqualTo(2);

@@ -52,7 +52,7 @@ final class ProfileCommandTest {
   }
 
   @Test
-  void whatALaterVersionWroteIsPassedOverAndKept() throws Exception {
+  void entriesOfALaterVersionAreIgnoredAndKept() throws Exception {
     run("profile", "set", "staging", "server=127.0.0.1:2");
     Path file = config.resolve("flotilla/profiles.json");
     String later =
@@ -112,7 +112,7 @@ final class ProfileCommandTest {
   }
 
   @Test
-  void whatMakesNoSenseIsRefusedAndNothingIsWritten() throws Exception {
+  void invalidInputIsRefusedAndNothingIsWritten() throws Exception {
     assertThat(run("profile", "set", "p", "server=nowhere").err()).contains("HOST:PORT");
     assertThat(run("profile", "set", "p", "timeout=soon").err()).contains("500ms");
     assertThat(run("profile", "set", "p", "output=yaml").err()).contains("ndjson");

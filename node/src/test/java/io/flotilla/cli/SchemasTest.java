@@ -27,7 +27,7 @@ final class SchemasTest {
 
   @ParameterizedTest
   @MethodSource("io.flotilla.cli.AllCommandsTest#actions")
-  void answersOnlyGrow(CommandLine command) throws IOException {
+  void outputFieldsAreOnlyAdded(CommandLine command) throws IOException {
     String name = command.getCommandSpec().qualifiedName();
     JsonNode now = schema(command);
     Path file = KEPT.resolve(name.replace("flotilla ", "").replace(' ', '-') + ".json");
@@ -44,7 +44,7 @@ final class SchemasTest {
     assertThat(now).as(name + ": keep it, with -Dflotilla.schemas.renew=true").isEqualTo(kept);
   }
 
-  /** Everything that was promised is there, with the same type. */
+  /** Checks that every stored field still exists, with the same type. */
   private static void demandAll(String at, JsonNode kept, JsonNode now) {
     assertThat(now.path("type")).as(at + ": type").isEqualTo(kept.path("type"));
     if (kept.has("items")) {
@@ -60,7 +60,7 @@ final class SchemasTest {
             });
   }
 
-  /** Without its sentences, which may become better. */
+  /** The schema without its descriptions, which may change. */
   private static JsonNode schema(CommandLine command) throws IOException {
     List<String> words = new ArrayList<>(List.of(Words.of(HelpLayout.examplesOf(command).get(0))));
     words.addAll(List.of("--output", "schema"));

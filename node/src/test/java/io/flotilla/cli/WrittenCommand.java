@@ -21,7 +21,7 @@ import picocli.CommandLine.ParseResult;
  */
 public final class WrittenCommand {
 
-  /** Behind a pipe or variables, by name or a path upwards; or what a container is to run. */
+  /** Matches the program after a pipe or variables, by name or relative path, or in docker run. */
   private static final Pattern PROGRAM =
       Pattern.compile(
           "^(?:.*\\| +)?(?:[A-Z_]+=\\S+ +)*"
@@ -44,10 +44,10 @@ public final class WrittenCommand {
   private WrittenCommand() {}
 
   /**
-   * What is wrong with a line of a document.
+   * Returns the error in a line of a document.
    *
-   * @param complete a line to copy, not a mention
-   * @return empty: it parses, or is no command of ours
+   * @param complete true for a line to copy, false for a mention
+   * @return empty if the line parses or is not a Flotilla command
    */
   public static Optional<String> fault(String line, boolean complete) {
     if (!isOurs(line)) {
@@ -72,7 +72,7 @@ public final class WrittenCommand {
     return fault;
   }
 
-  /** It is a command line of this program. */
+  /** Whether the line is a Flotilla command. */
   public static boolean isOurs(String line) {
     return PROGRAM.matcher(line.strip()).matches();
   }
@@ -105,7 +105,7 @@ public final class WrittenCommand {
     return longer;
   }
 
-  /** With the first sample in each placeholder's place that suits; what is wrong if none does. */
+  /** Fills each placeholder with the first sample that parses. Returns the error if none does. */
   private static Optional<String> faultOfReading(List<String> words, boolean whole) {
     for (int i = 0; i < words.size(); i++) {
       if (PLACEHOLDER.matcher(words.get(i)).matches()) {

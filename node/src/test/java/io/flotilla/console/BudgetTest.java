@@ -21,7 +21,7 @@ class BudgetTest {
   private static final int ALL_BYTES_MAX = 140 * 1024;
   private static final int FIRST_BYTES_MAX = 80 * 1024;
 
-  /** With the first page's data, the browser's fifth request. */
+  /** With the request for the first page's data, the browser makes five requests. */
   private static final int FILES_MAX = 4;
 
   private static final int PACKAGES_MAX = 5;
@@ -79,7 +79,7 @@ class BudgetTest {
     long run =
         locked.path("packages").properties().stream()
             .filter(each -> each.getKey().startsWith("node_modules/"))
-            .filter(each -> !each.getValue().path("dev").asBoolean()) // it only builds
+            .filter(each -> !each.getValue().path("dev").asBoolean()) // used only for the build
             .count();
     assertThat(run).as("with those that packages bring").isBetween(1L, (long) PACKAGES_MAX);
   }

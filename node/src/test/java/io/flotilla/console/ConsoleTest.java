@@ -43,7 +43,7 @@ class ConsoleTest {
     port = serve(true);
   }
 
-  /** A console of a node that nobody can reach; answers where it listens. */
+  /** Starts a console whose node is unreachable. Returns the console's port. */
   private int serve(boolean actions) throws Exception {
     int nobody = FreePorts.take();
     return serve(actions, nobody);
@@ -98,7 +98,7 @@ class ConsoleTest {
         BodyHandlers.ofString());
   }
 
-  /** The first line of what is answered to a host of that name, which a client cannot choose. */
+  /** Returns the status line for this Host header, which an HTTP client does not let us set. */
   private String status(String host) throws Exception {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       OutputStream out = socket.getOutputStream();
@@ -114,7 +114,7 @@ class ConsoleTest {
   }
 
   @Test
-  void everyAnswerKeepsStrangeSitesOut() throws Exception {
+  void everyResponseHasSecurityHeaders() throws Exception {
     for (String path : List.of("/", "/nothing.js", "/api/nothing")) {
       var headers = get(path).headers();
       assertThat(headers.firstValue("Content-Security-Policy").orElseThrow())
@@ -125,7 +125,7 @@ class ConsoleTest {
   }
 
   @Test
-  void aNameThatIsPointedHereIsRefused() throws Exception {
+  void aForeignHostNameIsRefused() throws Exception {
     assertThat(status("evil.example")).contains(" 421 ");
     assertThat(status("127.0.0.1.evil.example:9096")).contains(" 421 ");
     assertThat(status("")).contains(" 421 ");
@@ -136,7 +136,7 @@ class ConsoleTest {
   }
 
   @Test
-  void anotherSiteGetsNothingDone() throws Exception {
+  void crossSiteRequestsAreRefused() throws Exception {
     String action = "/api/actions/create-topic";
     String topic = "{\"name\":\"orders\"}";
     assertThat(post(action, "text/plain", topic).statusCode()).isEqualTo(415);
@@ -150,13 +150,13 @@ class ConsoleTest {
     assertThat(get("/api/pages/overview", "Sec-Fetch-Site", "same-site").statusCode())
         .isEqualTo(403);
     assertThat(get(action).statusCode()).isEqualTo(405);
-    // What the console itself sends comes through, here to a node that is not there.
+    // The console's own requests are accepted. Here they go to a node that does not exist.
     var own = post(action, JSON, topic, "Origin", "http://127.0.0.1:" + port);
     assertThat(own.statusCode()).isEqualTo(503);
   }
 
   @Test
-  void whereOtherMachinesReachItNothingIsChanged() throws Exception {
+  void actionsAreRefusedWhenOtherMachinesCanReachTheConsole() throws Exception {
     port = serve(false);
     var refused = post("/api/actions/create-topic", JSON, "{\"name\":\"orders\"}");
     assertThat(refused.statusCode()).isEqualTo(403);
@@ -164,7 +164,7 @@ class ConsoleTest {
   }
 
   @Test
-  void whatIsRefusedIsReadToItsEndSoThatTheAnswerArrives() throws Exception {
+  void aRefusedRequestIsReadToItsEndSoThatTheResponseArrives() throws Exception {
     String body = "\"" + "x".repeat(20 << 20);
     for (int each = 0; each < 20; each++) {
       assertThat(post("/api/actions/publish", JSON, body).body()).contains("more than 2097152");
@@ -174,7 +174,7 @@ class ConsoleTest {
   }
 
   @Test
-  void nonsenseIsRefusedInWords() throws Exception {
+  void invalidRequestsAreRefusedWithAClearMessage() throws Exception {
     assertThat(post("/api/actions/create-topic", JSON, "[]").body()).contains("JSON object");
     assertThat(post("/api/actions/create-topic", JSON, "{").statusCode()).isEqualTo(400);
     assertThat(post("/api/actions/create-topic", JSON, "{\"name\":\"a\",\"partitions\":0}").body())
@@ -202,14 +202,14 @@ class ConsoleTest {
   }
 
   @Test
-  void aClusterThatDoesNotAnswerIsSaid() throws Exception {
+  void anUnresponsiveClusterIsReported() throws Exception {
     assertThat(get("/api/pages/overview").statusCode()).isEqualTo(503);
   }
 
   @Test
-  void followersAreBounded() throws Exception {
+  void theNumberOfLiveEventStreamsIsLimited() throws Exception {
     List<Socket> followers = new ArrayList<>();
-    // Whoever connects there waits for an answer that never comes.
+    // This socket accepts connections but never answers.
     try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = serve(true, silent.getLocalPort());
       String last = "";
@@ -236,7 +236,7 @@ class ConsoleTest {
   }
 
   @Test
-  void filesAreAskedForAgainOnlyByTheirTag() throws Exception {
+  void filesAreRevalidatedByTheirETag() throws Exception {
     HttpResponse<String> page = get("/");
     if (page.statusCode() == 404) {
       assertThat(page.body()).contains("built without its console");

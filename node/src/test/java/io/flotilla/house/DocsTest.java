@@ -32,7 +32,7 @@ class DocsTest {
   private static final Path NOTES = ROOT.resolve("helm/flotilla/templates/NOTES.txt");
   private static final Set<String> NOT_WRITTEN_HERE = Set.of("target", "node_modules");
 
-  /** Copies for the chart, which is packed without the rest; they are read where they come from. */
+  /** Copies for the Helm chart, which is packaged alone. Only their originals are checked. */
   private static final Path COPIES = ROOT.resolve("helm/flotilla/files");
 
   private static final Pattern ELSEWHERE = Pattern.compile("[a-z][a-z0-9+.-]*:.*");
@@ -96,7 +96,7 @@ class DocsTest {
     return documents;
   }
 
-  /** All that is wrong with a document that has this text. */
+  /** Returns all errors in a document with this text. */
   private static List<String> faults(Path document, String text) {
     Markdown read = Markdown.of(text);
     List<String> faults = new ArrayList<>();
@@ -194,7 +194,7 @@ class DocsTest {
         "docker run --rm -p 9095:9095 flotilla/flotilla:0.1.0 up --dev",
         "helm install prod helm/flotilla --set a=b",
       })
-  void whatMayBeWritten(String line) {
+  void validCommandsAreAccepted(String line) {
     assertThat(WrittenCommand.fault(line, true)).isEmpty();
   }
 
@@ -209,7 +209,7 @@ class DocsTest {
         "echo a | flotilla publsh orders",
         "docker run --rm flotilla/flotilla upp",
       })
-  void whatMustNotBeWrittenEvenInASentence(String line) {
+  void invalidCommandsAreRejectedEvenInASentence(String line) {
     assertThat(WrittenCommand.fault(line, false)).isPresent();
   }
 

@@ -47,7 +47,7 @@ import java.util.concurrent.ScheduledExecutorService;
     importOptions = {ImportOption.DoNotIncludeTests.class, HouseTest.NotGenerated.class})
 class HouseTest {
 
-  /** Rules name the classes of protobuf, but none looks into them. They are most of all code. */
+  /** Skips the protobuf classes. They are most of the code, and no rule inspects them. */
   static final class NotGenerated implements ImportOption {
     @Override
     public boolean includes(Location location) {

@@ -76,7 +76,7 @@ record Markdown(List<Found> links, Set<String> anchors, List<Found> mentions, Li
         .replace(' ', '-');
   }
 
-  /** Blanks take the place of code, so that lines keep their numbers. */
+  /** Replaces code with spaces, so that line numbers stay the same. */
   private static String withoutSpans(String text, List<Found> spans) {
     return SPAN.matcher(text)
         .replaceAll(

@@ -26,7 +26,7 @@ class TidyTest {
   private static final int LINE_CHARS_MAX = 100;
   private static final int RAFT_CLASSES_MAX = 19;
 
-  /** What must not stand in a source file, and what to write instead. */
+  /** A forbidden pattern in source files, and what to write instead. */
   private static final Map<Pattern, String> BANNED =
       Map.of(
           Pattern.compile("\\bclass \\w*(Util|Utils|Manager|Impl|Helper)\\b"),

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 final class ClusterSampleTest {
 
   @Test
-  void ratesAreOverTheTimeBetween() {
+  void ratesUseTheTimeBetweenSamples() {
     ClusterSample first = sample(null, 10, replicas(100, 2, 0), 0, 1, 1);
     ClusterSample second = sample(first, 12, replicas(150, 2, 0), 0, 1, 1);
     assertThat(first.perSecond()).isZero();
@@ -22,13 +22,13 @@ final class ClusterSampleTest {
   }
 
   @Test
-  void aTopicThatTookTheNameBeginsAnew() {
+  void aRecreatedTopicStartsAfresh() {
     ClusterSample first = sample(null, 10, replicas(0, 2, 0), 0, 1, 1);
     assertThat(sample(first, 12, replicas(150, 2, 0), 0, 1, 2).perSecond()).isZero();
   }
 
   @Test
-  void anEndThatNobodyKnewIsNoRate() {
+  void anUnknownEndOffsetGivesNoRate() {
     ClusterSample dark = sample(null, 10, List.of(replica(0, 3, Role.UNKNOWN, 0)), 3, 1, 1);
     assertThat(sample(dark, 12, replicas(150, 2, 0), 0, 1, 1).perSecond()).isZero();
   }

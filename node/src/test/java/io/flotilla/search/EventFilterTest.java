@@ -77,7 +77,7 @@ final class EventFilterTest {
   }
 
   @Test
-  void whatIsNotJsonHasNoFieldsAndATombstoneHasNothing() {
+  void aNonJsonValueHasNoFieldsAndATombstoneHasNothing() {
     assertThat(holds(".id=17", "no json {")).isFalse();
     assertThat(holds(".id!=17", "no json {")).isFalse();
     assertThat(holds("value~json", "no json {")).isTrue();
@@ -86,7 +86,7 @@ final class EventFilterTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"id=17", ".=3", ".a>b", ".a > 3", ".a b=3", "abc==", ""})
-  void whatIsNoConditionIsRefusedWithTheForms(String text) {
+  void anInvalidConditionIsRefusedWithTheValidForms(String text) {
     assertThatThrownBy(() -> Condition.parse(text)).isInstanceOf(IllegalArgumentException.class);
   }
 
@@ -99,7 +99,7 @@ final class EventFilterTest {
   }
 
   @Test
-  void keyAndHeadersMustAllFit() {
+  void keyAndHeadersMustAllMatch() {
     ReceivedEvent event = event("customer-7", ORDER);
     assertThat(filter("trace", "trace: t-1").test(event)).isTrue();
     assertThat(filter("trace:t-2").test(event)).isFalse();

@@ -11,7 +11,7 @@ class SimilarTest {
   private static final List<String> NAMES = List.of("orders", "payments", "a", "billing.eu");
 
   @Test
-  void aSlipOrTwoIsRecognised() {
+  void oneOrTwoTyposAreRecognised() {
     assertThat(Similar.to("ordres", NAMES)).isEqualTo("orders");
     assertThat(Similar.to("order", NAMES)).isEqualTo("orders");
     assertThat(Similar.to("Orders", NAMES)).isEqualTo("orders");
@@ -19,7 +19,7 @@ class SimilarTest {
   }
 
   @Test
-  void anotherNameIsNone() {
+  void aDifferentNameIsNotATypo() {
     assertThat(Similar.to("b", NAMES)).isNull();
     assertThat(Similar.to("returns", NAMES)).isNull();
     assertThat(Similar.to("orders", List.of())).isNull();

@@ -3,7 +3,7 @@ package io.flotilla.work;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Timers by a clock that goes on when a test says so. For one thread. */
+/** Timers on a clock that the test advances. Not thread-safe. */
 public final class ManualTimers {
 
   private record Timer(long dueMs, Runnable task) {}
@@ -11,14 +11,14 @@ public final class ManualTimers {
   private final List<Timer> timers = new ArrayList<>();
   private long nowMs;
 
-  /** Runs the task after a while; what is returned cancels it. */
+  /** Runs the task after a delay. The returned handle cancels it. */
   public Runnable after(long ms, Runnable task) {
     Timer timer = new Timer(nowMs + ms, task);
     timers.add(timer);
     return () -> timers.remove(timer);
   }
 
-  /** Runs what is due by then. */
+  /** Advances the clock and runs the tasks that are due. */
   public void pass(long ms) {
     nowMs += ms;
     for (Timer timer : List.copyOf(timers)) {

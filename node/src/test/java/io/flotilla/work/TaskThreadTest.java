@@ -49,7 +49,7 @@ class TaskThreadTest {
   }
 
   @Test
-  void itLooksAgainAndAgainAndTellsOnceWhatFailsInARow() {
+  void aPeriodicTaskRepeatsAndConsecutiveFailuresAreLoggedOnce() {
     AtomicBoolean broken = new AtomicBoolean(true);
     thread.repeat(
         Duration.ZERO,
@@ -71,7 +71,7 @@ class TaskThreadTest {
   }
 
   @Test
-  void whoeverHasNewsNeedNotWaitForTheNextLook() {
+  void oneOffTasksDoNotWaitForThePeriodicTask() {
     thread.repeat(NEVER, NEVER, looks::incrementAndGet);
     thread.execute(looks::incrementAndGet);
     thread.after(OFTEN, looks::incrementAndGet);
@@ -99,7 +99,7 @@ class TaskThreadTest {
   }
 
   @Test
-  void closingInterruptsALookAndReturnsWhenItHasEnded() throws Exception {
+  void closingInterruptsATaskAndReturnsWhenItHasEnded() throws Exception {
     CountDownLatch begun = new CountDownLatch(1);
     AtomicBoolean ended = new AtomicBoolean();
     thread.execute(
@@ -124,7 +124,7 @@ class TaskThreadTest {
   }
 
   @Test
-  void finishingInterruptsNothingAndDoesWhatWasAskedForBefore() throws Exception {
+  void finishingInterruptsNothingAndRunsTasksSubmittedBefore() throws Exception {
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch goOn = new CountDownLatch(1);
     thread.execute(
@@ -146,7 +146,7 @@ class TaskThreadTest {
   }
 
   @Test
-  void aLookMayEndItsOwnThread() {
+  void aTaskMayEndItsOwnThread() {
     thread.repeat(
         Duration.ZERO,
         OFTEN,

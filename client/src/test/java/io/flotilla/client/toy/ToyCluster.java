@@ -33,7 +33,8 @@ public final class ToyCluster implements AutoCloseable {
     record Refuse(ErrorReason reason) implements Fault {}
 
     /**
-     * Written, and refused with a reason that admits it, or the connection cut instead of an Ack.
+     * Written. Then refused with a reason that allows a write, or the connection is cut before the
+     * Ack.
      */
     record WriteAndCut() implements Fault {}
 
@@ -46,10 +47,10 @@ public final class ToyCluster implements AutoCloseable {
     record Swallow() implements Fault {}
   }
 
-  /** Answers come this much later, so that several batches are under way. */
+  /** Delays answers by this time, so that several batches are in flight. */
   public volatile long answerDelayMs;
 
-  /** A partition that takes no batches; -1: all do. */
+  /** A partition that accepts no batches, or -1 for none. */
   public volatile int leaderless = -1;
 
   public volatile int batchBytesMax = 1 << 20;
@@ -223,7 +224,7 @@ public final class ToyCluster implements AutoCloseable {
     group(group).remove(member, session -> session.end(ErrorReason.ERROR_REASON_MEMBER_FENCED));
   }
 
-  /** What a group has committed in a partition; null: nothing. */
+  /** A group's committed offset in a partition, or null if there is none. */
   public @Nullable Long committed(String group, String topic, int partition) {
     Topic known = topics.get(topic);
     return known == null

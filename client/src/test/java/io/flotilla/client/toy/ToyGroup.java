@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ToyGroup {
 
-  /** A partition, in order. */
+  /** A partition that can be sorted. */
   record Part(String topic, long topicId, int partition) implements Comparable<Part> {
     static Part of(TopicPartition wire) {
       return new Part(wire.getTopic(), wire.getTopicId(), wire.getPartition());
@@ -94,7 +94,7 @@ final class ToyGroup {
     this.cluster = cluster;
   }
 
-  /** The member's id; null when the token is not known, which ends the session. */
+  /** Returns the member's id. An unknown token ends the session and returns null. */
   synchronized @Nullable String join(JoinGroup join, Session session) {
     Member member = members.get(join.getSessionToken());
     if (member == null && !join.getSessionToken().isEmpty()) {
@@ -201,7 +201,7 @@ final class ToyGroup {
     }
   }
 
-  /** Who has too many is asked to let some go; what is free goes to who has the fewest. */
+  /** Revokes from members with too many partitions. Assigns free ones to those with the fewest. */
   synchronized void balance() {
     if (members.isEmpty()) {
       return;
@@ -264,7 +264,7 @@ final class ToyGroup {
     balance();
   }
 
-  /** Away for good, by its own will or not. */
+  /** Removes a member permanently, whether it left or was expelled. */
   synchronized void remove(String id, Consumer<Session> farewell) {
     Member member = members.remove(id);
     if (member != null) {
@@ -293,7 +293,7 @@ final class ToyGroup {
     }
   }
 
-  /** The reason why not; null when it is committed. */
+  /** Returns why the commit was refused, or null on success. */
   synchronized @Nullable ErrorReason commit(Part part, long by, long offset) {
     Has has = owners.get(part);
     if (by == 0 && !members.isEmpty()) {

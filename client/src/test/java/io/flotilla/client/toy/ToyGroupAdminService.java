@@ -59,7 +59,7 @@ final class ToyGroupAdminService extends GroupAdminServiceGrpc.GroupAdminService
         .setCoordinatorNode(1);
   }
 
-  /** The group; null when it was refused. */
+  /** Returns the group, or null if the request was refused. */
   private @Nullable ToyGroup find(String name, boolean empty, StreamObserver<?> observer) {
     ToyGroup group = cluster.groups.get(name);
     if (group == null) {

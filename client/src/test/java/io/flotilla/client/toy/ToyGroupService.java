@@ -88,7 +88,7 @@ final class ToyGroupService extends GroupConsumerServiceGrpc.GroupConsumerServic
     observer.onCompleted();
   }
 
-  /** One stream. Guarded by itself, and never calls the group while it is. */
+  /** One stream. Guarded by itself. Never calls the group while it holds its lock. */
   private final class Call implements StreamObserver<ConsumeRequest>, ToyGroup.Session {
     private final ServerCallStreamObserver<ConsumeResponse> observer;
     private final Runnable cutter = this::cut;

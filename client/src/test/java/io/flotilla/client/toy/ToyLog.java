@@ -17,7 +17,7 @@ final class ToyLog {
 
   private static final int KEPT = 5;
 
-  /** What append answers: an offset, or a reason. */
+  /** The result of an append: an offset, or an error reason. */
   record Verdict(long firstOffset, boolean duplicate, @Nullable ErrorReason reason) {}
 
   private record Kept(int first, int last, long offset) {}

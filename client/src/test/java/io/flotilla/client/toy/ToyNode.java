@@ -83,7 +83,7 @@ public final class ToyNode {
     streams.forEach(Runnable::run);
   }
 
-  /** Asks every stream to go elsewhere. */
+  /** Asks every stream to reconnect to another node. */
   public void sayGoAway() {
     leavers.forEach(Runnable::run);
   }

@@ -67,7 +67,7 @@ class EventTracingTest {
   }
 
   @Test
-  void whatIsProcessedBelongsBelowWhatWasSent() {
+  void theProcessSpanIsAChildOfTheSendSpan() {
     try (Producer producer = tracing.sending(client.producer())) {
       producer.publish("t", Event.of("a", "1")).join();
     }
@@ -102,7 +102,7 @@ class EventTracingTest {
   }
 
   @Test
-  void failuresAreTold() {
+  void failuresAreRecorded() {
     try (Producer producer = tracing.sending(client.producer())) {
       assertThatThrownBy(() -> producer.publish("t", 7, Event.of("1")).join()).isNotNull();
       producer.publish("t", Event.of("1")).join();

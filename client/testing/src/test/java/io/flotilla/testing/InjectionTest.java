@@ -49,7 +49,7 @@ class InjectionTest {
   }
 
   @Test
-  void theClientAndItsPartsAreThere(
+  void theClientAndItsPartsAreInjected(
       FlotillaClient client,
       Producer producer,
       Admin admin,
@@ -74,7 +74,7 @@ class InjectionTest {
   }
 
   @Test
-  void groupsHaveNamesOfTheTestsOwn(
+  void eachTestHasItsOwnGroupNames(
       FlotillaClient client, TestNames names, @Topic TopicHandle bills) {
     bills.publish("a bill");
     GroupOptions options =
@@ -91,7 +91,7 @@ class InjectionTest {
   }
 
   @Test
-  void waitingInVainTellsWhatThereIs(@Topic TopicHandle sparse) {
+  void aTimedOutWaitReportsTheCurrentState(@Topic TopicHandle sparse) {
     sparse.publish("only");
     assertThatThrownBy(() -> sparse.awaitEvents(2, Duration.ofSeconds(1)))
         .isInstanceOf(AssertionError.class)

@@ -59,17 +59,17 @@ class KilledNodeTest {
         .hasMessageContaining("has partitions 0 to 0, not 1");
   }
 
-  /** Nobody else has what a lone node forgets. */
+  /** A single node has no replica from which it could recover lost events. */
   @Nested
   @FlotillaTest(fresh = true)
   class Alone {
     @Test
-    void aLoneNodeHasAllThatItAcknowledged(FlotillaCluster cluster, @Topic TopicHandle orders) {
+    void aSingleNodeKeepsAllAcknowledgedEvents(FlotillaCluster cluster, @Topic TopicHandle orders) {
       for (int i = 0; i < 20; i++) {
         orders.publish("event " + i);
       }
       cluster.node(1).kill();
-      cluster.node(1).kill(); // Of what is dead, nothing comes.
+      cluster.node(1).kill(); // Killing a dead node does nothing.
       cluster.node(1).start();
       assertThat(texts(orders.awaitEvents(20, SOON))).isEqualTo(all("event ", 20));
     }

@@ -23,7 +23,7 @@ class ProviderTest {
   @TempDir Path folder;
 
   @Test
-  void withoutAProviderNodesRunInSilenceAndAFailureSaysHowToSeeTheirLog() throws Exception {
+  void withoutAProviderNodesLogNothingAndAFailureExplainsHowToSeeLogs() throws Exception {
     String printed = run(List.of(), RunTest.FirstCase.class);
     assertThat(printed).isEqualTo("passed 1, failed 0\n");
 
@@ -38,7 +38,7 @@ class ProviderTest {
   }
 
   @Test
-  void anotherProviderPrintsWhatNodesLogAndNobodyElsePrints() throws Exception {
+  void allNodeOutputGoesThroughTheOtherProvider() throws Exception {
     Path services = Files.createDirectories(folder.resolve("theirs/META-INF/services"));
     Files.writeString(
         services.resolve("org.slf4j.spi.SLF4JServiceProvider"), TheirLogging.class.getName());
@@ -50,7 +50,7 @@ class ProviderTest {
         .containsExactly("passed 1, failed 0");
   }
 
-  /** What is printed when the class is run on this class path without Logback. */
+  /** Runs the class on this class path without Logback. Returns the output. */
   private String run(List<String> before, Class<?> test) throws Exception {
     List<String> path =
         Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
@@ -76,7 +76,7 @@ class ProviderTest {
     } finally {
       jvm.destroyForcibly();
     }
-    // Java itself warns of native libraries, from 24 on, with an empty line behind.
+    // Since Java 24, the JVM prints a warning about native libraries and an empty line.
     return Files.readString(printed, StandardCharsets.UTF_8)
         .replaceAll("(?m)(^WARNING: .*\\R)+(^\\R)?", "");
   }

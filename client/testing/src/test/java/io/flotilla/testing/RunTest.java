@@ -81,7 +81,7 @@ class RunTest {
   private static Set<String> remaining(Set<String> before) {
     Set<String> now = threads();
     now.removeAll(before);
-    // The waiting itself, and a daemon that Ratis has once in a process.
+    // Ignores Awaitility's threads, and a daemon that Ratis starts once per process.
     now.removeIf(name -> name.startsWith("awaitility") || name.matches("timer\\d+"));
     return now;
   }
@@ -118,7 +118,7 @@ class RunTest {
     }
   }
 
-  /** Shares it, too. */
+  /** Also shares its cluster. */
   @FlotillaTest
   static class SecondCase {
     @Test
@@ -137,7 +137,7 @@ class RunTest {
     }
   }
 
-  /** Is not run after all. */
+  /** Is aborted. */
   @FlotillaTest
   static class AbortedCase {
     @Test

@@ -41,7 +41,7 @@ class SecureTest {
   }
 
   @Test
-  void stubsAreAnAdministrators(ManagedChannel channel) {
+  void stubsAreAuthenticatedAsAnAdministrator(ManagedChannel channel) {
     var me = AccessServiceGrpc.newBlockingStub(channel).whoAmI(WhoAmIRequest.getDefaultInstance());
     assertThat(me.getName()).isEqualTo("file:flotilla-testing");
   }

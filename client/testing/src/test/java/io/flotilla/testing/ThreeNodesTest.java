@@ -18,7 +18,7 @@ class ThreeNodesTest {
 
   @Test
   @Order(1)
-  void aNodeGoesAndWhatItHadIsStillThere(FlotillaCluster cluster, @Topic TopicHandle orders) {
+  void aStoppedNodesEventsAreStillThere(FlotillaCluster cluster, @Topic TopicHandle orders) {
     orders.publish("before");
     cluster.node(2).stop();
     assertThat(cluster.node(2).running()).isFalse();

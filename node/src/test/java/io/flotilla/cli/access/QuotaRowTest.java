@@ -22,7 +22,7 @@ class QuotaRowTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"0", "-1", "10Mbit", "", "999999999999999999GB"})
-  void whatIsNoLimitIsRefusedWithAnExample(String text) {
+  void anInvalidLimitIsRefusedWithAnExample(String text) {
     assertThatThrownBy(() -> size.convert(text)).hasMessageContaining("such as 10MB");
   }
 }

@@ -17,7 +17,7 @@ class EventFlagsTest {
   private final EventFlags flags = new EventFlags();
 
   @Test
-  void ofSkewedEventsSoManyOfAHundredHaveOneKey() {
+  void skewIsThePercentageOfEventsWithOneKey() {
     flags.keys = 1_000;
     flags.skew = 80;
     Payloads payloads = Payloads.of(flags, Terminal.system());

@@ -27,7 +27,7 @@ final class PositionConverterTest {
   }
 
   @Test
-  void aWhileAgoIsATime() {
+  void aRelativeTimeIsAccepted() {
     Instant before = Instant.now();
     StartPosition.AtTime position = (StartPosition.AtTime) converter.convert("-15m");
     Instant expected = before.minus(Duration.ofMinutes(15));
@@ -40,7 +40,7 @@ final class PositionConverterTest {
         "", "first", "offset:", "offset:-1", "offset:x", "offset:99999999999999999999", "time:",
         "time:yesterday", "time:2026-11-22", "time:99999999999999999", "-", "-15", "-15y", "15m"
       })
-  void anythingElseIsRefusedWithTheForms(String text) {
+  void anythingElseIsRefusedWithTheValidForms(String text) {
     assertThatThrownBy(() -> converter.convert(text))
         .isInstanceOf(TypeConversionException.class)
         .hasMessageContaining("earliest, latest, offset:N");

@@ -37,7 +37,7 @@ final class LedgerTest {
   }
 
   @Test
-  void receivedAtAnotherPlaceThanPromisedIsLost() {
+  void receivedAtAnotherPositionThanAcknowledgedIsLost() {
     acknowledge(0, 1, 10);
     receive(0, 1, 11);
     assertThat(ledger.result().lost()).isEqualTo(1);
@@ -71,7 +71,7 @@ final class LedgerTest {
   }
 
   @Test
-  void theStoryBeginsWithEmmaAndBruno() {
+  void theDemoEventsAreDeterministic() {
     Event first = DemoEvents.event(0);
     assertThat(first)
         .isEqualTo(Event.of("1", "Bruno started following you.").withHeader("number", "0"));

@@ -64,7 +64,7 @@ final class ClusterHealthTest {
   private static final NodeDescription ONE = node(1, State.UP, DiskState.NORMAL, 50);
 
   @Test
-  void whatServesWithAllReplicasIsHealthy() {
+  void aClusterThatServesWithAllReplicasIsHealthy() {
     List<NodeDescription> nodes = List.of(ONE, node(2, State.UP, DiskState.WARN, 8));
     Health health = health(nodes, Role.FOLLOWER, null);
     assertThat(health.healthy()).as("clocks and disks that fill are the doctor's").isTrue();
@@ -82,7 +82,7 @@ final class ClusterHealthTest {
   }
 
   @Test
-  void theWorstIsSaidFirst() {
+  void theWorstProblemIsReportedFirst() {
     List<NodeDescription> nodes = List.of(ONE, node(2, State.UNREACHABLE, DiskState.UNKNOWN, 0));
     Health health = health(nodes, Role.UNKNOWN, null);
     assertThat(health.problems())
@@ -94,7 +94,7 @@ final class ClusterHealthTest {
   }
 
   @Test
-  void whatCannotBeReachedIsNotHealthy() {
+  void anUnreachableClusterIsNotHealthy() {
     Health health = health(List.of(), Role.FOLLOWER, "no connection is accepted");
     assertThat(health.healthy()).isFalse();
     assertThat(health.message()).contains("h:9001: no connection is accepted");

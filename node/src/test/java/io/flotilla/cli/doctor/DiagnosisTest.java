@@ -121,7 +121,7 @@ final class DiagnosisTest {
   }
 
   @Test
-  void aClusterThatIsWellIsSaidToBe() {
+  void aHealthyClusterIsReportedAsHealthy() {
     Diagnosis diagnosis = diagnose();
     assertThat(diagnosis.result()).isEqualTo("ok");
     assertThat(diagnosis.checks()).hasSize(Check.values().length);
@@ -130,7 +130,7 @@ final class DiagnosisTest {
   }
 
   @Test
-  void aSilentNodeAndItsReplicasAreTold() {
+  void aSilentNodeAndItsReplicasAreReported() {
     nodes.set(1, node(2, "1", 0, null));
     replicas.set(1, replica(2, Role.UNKNOWN, 0));
     found(Check.NODE_DOWN, Verdict.FAIL, "node 2 at h:9002 does not answer");
@@ -139,13 +139,13 @@ final class DiagnosisTest {
   }
 
   @Test
-  void anAddressThatOnlyNodesReachIsTold() {
+  void anAddressThatOnlyNodesReachIsReported() {
     reached.put("h:9002", "its name cannot be resolved");
     found(Check.NODE_DOWN, Verdict.WARN, "node 2 runs, but is not reachable from this machine");
   }
 
   @Test
-  void missingLeadersAreTold() {
+  void missingLeadersAreReported() {
     metadataLeader = 0;
     replicas.set(0, replica(1, Role.CANDIDATE, 0));
     found(Check.METADATA_LEADERLESS, Verdict.FAIL, "no leader");
@@ -153,7 +153,7 @@ final class DiagnosisTest {
   }
 
   @Test
-  void replicasThatAreNotWellAreTold() {
+  void unhealthyReplicasAreReported() {
     replicas.set(1, replica(2, Role.DAMAGED, 20_000));
     found(Check.REPLICA_DAMAGED, Verdict.FAIL, "orders-0 on node 2 is damaged");
     found(Check.FOLLOWERS_BEHIND, Verdict.WARN, "20,000 events behind");
@@ -162,7 +162,7 @@ final class DiagnosisTest {
   }
 
   @Test
-  void disksThatFillAreTold() {
+  void disksThatFillAreReported() {
     nodes.set(0, node(1, "1", 9, LIGHT));
     found(Check.DISK_FULL_SOON, Verdict.WARN, "node 1 has 9 B free, 9 %");
     nodes.set(1, node(2, "1", 4, LIGHT));
@@ -170,7 +170,7 @@ final class DiagnosisTest {
   }
 
   @Test
-  void clocksThatDifferAreTold() {
+  void clocksThatDifferAreReported() {
     ahead = Duration.ofSeconds(-2);
     found(Check.CLOCK_SKEW, Verdict.WARN, "node 1's clock is 2.0 s behind that of this machine");
     nodes.set(1, node(2, "1", 50, new Load(Duration.ofHours(1), 1, 100, 100, 1, 100, null)));
@@ -178,14 +178,14 @@ final class DiagnosisTest {
   }
 
   @Test
-  void versionsAndLimitsAreTold() {
+  void versionsAndLimitsAreReported() {
     nodes.set(1, node(2, "2", 50, new Load(Duration.ZERO, 100, 100, 5000, 80, 100, null)));
     found(Check.VERSION_MIX, Verdict.WARN, "nodes [2] run 2");
     found(Check.LIMITS_NEAR, Verdict.WARN, "node 2 has 80 of 100 open files");
   }
 
   @Test
-  void aGroupThatDoesNotCatchUpIsTold() {
+  void aGroupThatDoesNotCatchUpIsReported() {
     groups.add(group("billing", Duration.ofSeconds(301), null));
     groups.add(group("hurrying", Duration.ofHours(2), Duration.ofMinutes(1)));
     found(Check.GROUP_LAGGING, Verdict.WARN, "group billing is 301.0 s behind");
@@ -193,7 +193,7 @@ final class DiagnosisTest {
   }
 
   @Test
-  void aGroupWhoseMembersAreAllGoneIsToldSoonIfEventsWait() {
+  void aGroupWhoseMembersAreAllGoneIsReportedSoonIfEventsWait() {
     groups.add(group("billing", 0, Duration.ofSeconds(11), Duration.ofSeconds(1)));
     groups.add(group("restarted", 0, Duration.ofSeconds(9), null));
     groups.add(group("done", 0, Duration.ZERO, null));
@@ -226,7 +226,7 @@ final class DiagnosisTest {
   }
 
   @Test
-  void withoutAServerOnlyTheConnectionIsJudged() {
+  void withoutAServerOnlyTheConnectionIsChecked() {
     Map<String, @Nullable String> servers = new HashMap<>();
     servers.put("h:1", "name resolved, but no connection is accepted");
     Diagnosis diagnosis =
@@ -240,7 +240,7 @@ final class DiagnosisTest {
   }
 
   @Test
-  void checksAndAlertsHaveOneName() throws IOException {
+  void checksAndAlertsUseTheSameNames() throws IOException {
     Path monitoring = Path.of("").toAbsolutePath().resolveSibling("docker/monitoring");
     String rules = Files.readString(monitoring.resolve("alerts.yaml"));
     String runbook = Files.readString(monitoring.resolve("ALERTS.md"));

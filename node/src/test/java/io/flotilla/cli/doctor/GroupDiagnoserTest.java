@@ -47,7 +47,7 @@ final class GroupDiagnoserTest {
     return new Progress(logStart, end, lag, waits, oldest, 5, 5, catchUp, false);
   }
 
-  /** Committed at 10, so long before now. */
+  /** A partition whose offset 10 was committed the given number of seconds ago. */
   private static GroupPartitionDescription at(
       @Nullable Progress progress, String owner, int committedSeconds) {
     return new GroupPartitionDescription(
@@ -86,7 +86,7 @@ final class GroupDiagnoserTest {
   }
 
   @Test
-  void aGroupThatHasCaughtUpIsWellAtOneLook() {
+  void aGroupThatHasCaughtUpIsHealthyAfterOneSample() {
     GroupDescription group = group(List.of(OWNER), at(progress(0, 10, 0, 0, null), "m1", 1));
     assertThat(GroupDiagnoser.needsSecondSample(group)).isFalse();
     GroupCase found = diagnose(null, group);
@@ -136,7 +136,7 @@ final class GroupDiagnoserTest {
   }
 
   @Test
-  void fallingBehindIsToldByTheSlope() {
+  void fallingBehindIsDetectedFromTheLagTrend() {
     GroupDescription first = group(List.of(OWNER), at(progress(0, 90, 80, 60, null), "m1", 1));
     GroupDescription second = group(List.of(OWNER), at(progress(0, 710, 700, 62, null), "m1", 1));
     GroupCase found = diagnose(first, second);
@@ -148,7 +148,7 @@ final class GroupDiagnoserTest {
   }
 
   @Test
-  void catchingUpIsNotWrongAndSaysUntilWhen() {
+  void catchingUpIsNotAProblemAndHasATimeEstimate() {
     GroupDescription first = group(List.of(OWNER), at(progress(0, 910, 900, 60, null), "m1", 1));
     GroupDescription second = group(List.of(OWNER), at(progress(0, 910, 800, 61, null), "m1", 1));
     GroupCase bySlope = diagnose(first, second);
@@ -164,14 +164,14 @@ final class GroupDiagnoserTest {
   }
 
   @Test
-  void whatIsUnderWayIsNotLag() {
+  void eventsInFlightAreNotLag() {
     GroupDescription group = group(List.of(OWNER), at(progress(0, 14, 4, 3, null), "m1", 3));
     assertThat(diagnose(group, group).result()).isEqualTo("ok");
     assertThat(diagnose(group, group).partitions().get(0).standing()).isEqualTo("keeping_up");
   }
 
   @Test
-  void missingOwnersAndLostConnectionsAreTold() {
+  void missingOwnersAndLostConnectionsAreReported() {
     Progress waiting = progress(0, 90, 80, 200, null);
     Reason lost = only(diagnose(null, group(List.of(LOST), at(waiting, "m1", 180))));
     assertThat(lost.because()).contains("m1 at 10.0.0.7 has lost its connection");
@@ -181,7 +181,7 @@ final class GroupDiagnoserTest {
   }
 
   @Test
-  void aSilentLeaderAndDeletedEventsAreTold() {
+  void aSilentLeaderAndDeletedEventsAreReported() {
     Reason unknown = only(diagnose(null, group(List.of(OWNER), at(null, "m1", 1))));
     assertThat(unknown.because()).contains("no leader");
     assertThat(unknown.hint()).isEqualTo("flotilla explain partition orders-4");

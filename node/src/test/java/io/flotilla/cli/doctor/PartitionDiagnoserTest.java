@@ -87,7 +87,7 @@ final class PartitionDiagnoserTest {
   }
 
   @Test
-  void wellIsSaidPlainly() {
+  void aHealthyPartitionIsReportedAsHealthy() {
     PartitionCase well = diagnose();
     assertThat(well.result()).isEqualTo("ok");
     assertThat(well.message())
@@ -100,7 +100,7 @@ final class PartitionDiagnoserTest {
   }
 
   @Test
-  void whatIsWrongElsewhereIsNotThisPartitionsMatter() {
+  void problemsOfOtherPartitionsAreIgnored() {
     nodes.set(3, silent(4, null));
     replicas.add(new ReplicaDescription("users", 0, 4, Role.UNKNOWN, 0, 0, 0, 0, 0));
     assertThat(diagnose().result()).isEqualTo("ok");
@@ -129,7 +129,7 @@ final class PartitionDiagnoserTest {
   }
 
   @Test
-  void withoutAMajorityTheSilentNodesAndTheWayOutAreNamed() {
+  void withoutAMajorityTheSilentNodesAndTheRemedyAreNamed() {
     nodes.set(1, silent(2, Duration.ofMinutes(3)));
     nodes.set(2, silent(3, null));
     noRole(replicas, 2);
@@ -175,7 +175,7 @@ final class PartitionDiagnoserTest {
   }
 
   @Test
-  void replicasThatAreNotWellAreTold() {
+  void unhealthyReplicasAreReported() {
     replicas.set(1, replica(2, Role.DAMAGED, 20_000));
     replicas.set(2, replica(3, Role.JOINING, 0));
     PartitionCase found = diagnose();
@@ -189,7 +189,7 @@ final class PartitionDiagnoserTest {
   }
 
   @Test
-  void whereReplicasAreNotToldNodesSayWhatCanBeSaid() {
+  void withoutReplicaDataTheDiagnosisUsesNodeStates() {
     replicas.clear();
     PartitionCase found = diagnose();
     assertThat(found.result()).isEqualTo("ok");
@@ -201,7 +201,7 @@ final class PartitionDiagnoserTest {
   }
 
   @Test
-  void movesOfItsOwnRaftGroupAreToldAndNoOthers() {
+  void onlyMovesOfItsOwnRaftGroupAreReported() {
     stuck.add("partition users-0 in Raft group 55: it lacks a replica");
     running.add("partition users-1 in Raft group 6: replicas move from nodes [1] to [4]");
     running.add("partition a-0 and 1 more in Raft group 5: replicas move from nodes [3] to [4]");

@@ -68,7 +68,7 @@ final class FailuresTest {
 
   @ParameterizedTest
   @EnumSource(Reached.class)
-  void withoutAReasonTheLadderSaysHowFarItCame(Reached reached) {
+  void withoutAReasonTheFailedConnectionStepIsShown(Reached reached) {
     ServerAttempt attempt = new ServerAttempt("b:2", reached, "it broke");
     ErrorReport report = report(failure(Kind.UNREACHABLE, null, List.of(attempt)));
     assertThat(report.code()).isEqualTo(ExitCode.UNREACHABLE.number());
@@ -81,7 +81,7 @@ final class FailuresTest {
 
   @ParameterizedTest
   @EnumSource(Kind.class)
-  void everyKindWithoutAReasonHasBecauseAndDo(Kind kind) {
+  void everyKindWithoutAReasonHasACauseAndARemedy(Kind kind) {
     ErrorReport report = report(failure(kind, null, List.of()));
     assertThat(report.because()).isNotEmpty();
     assertThat(report.hint()).isNotEmpty();

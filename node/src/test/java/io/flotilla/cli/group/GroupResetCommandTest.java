@@ -31,7 +31,7 @@ final class GroupResetCommandTest {
   }
 
   @Test
-  void whereToIsAnOffsetOrAPosition() {
+  void theTargetIsAnOffsetOrAPosition() {
     ToConverter converter = new ToConverter();
     assertThat(converter.convert("120000")).isEqualTo(StartPosition.offset(120_000));
     assertThat(converter.convert("latest")).isEqualTo(StartPosition.latest());

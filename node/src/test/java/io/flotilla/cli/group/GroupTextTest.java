@@ -93,7 +93,7 @@ final class GroupTextTest {
   }
 
   @Test
-  void spansHaveOneNumber() {
+  void durationsAreRoundedToOneUnit() {
     assertThat(
             List.of(850L, 42_000L, 118_000L, 7_300_000L, 300_000_000L).stream()
                 .map(millis -> GroupText.span(Duration.ofMillis(millis))))

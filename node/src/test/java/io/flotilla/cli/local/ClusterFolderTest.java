@@ -66,7 +66,7 @@ final class ClusterFolderTest {
   }
 
   @Test
-  void anUnknownNodeNamesThoseThereAre() throws Exception {
+  void anUnknownNodeListsTheExistingOnes() throws Exception {
     ClusterFolder folder = ClusterFolder.create(dir, 3, 0);
     assertThatThrownBy(() -> folder.node(4))
         .isInstanceOfSatisfying(
@@ -113,7 +113,7 @@ final class ClusterFolderTest {
         .hasMessageContaining("it runs already");
 
     Files.writeString(folder.pid(node), self.pid() + " " + (started - 5_000) + "\n");
-    NodeProcess.refuseIfRunning(folder, node); // A namesake: the same id, born at another time.
+    NodeProcess.refuseIfRunning(folder, node); // The same process id, but another start time.
     Files.writeString(folder.pid(node), "");
     NodeProcess.refuseIfRunning(folder, node);
   }

@@ -20,17 +20,17 @@ class NodeJvmTest {
   private static final String FILTER = "-Djdk.serialFilter=";
 
   @Test
-  void peersAreBelievedNoObjectsBesideErrorsOfJavaAndRatis() throws Exception {
+  void onlyJavaAndRatisErrorsAreDeserializedFromPeers() throws Exception {
     Exception known = new ReadIndexException("no leader", new IOException("closed"));
     assertThat(received(known)).hasToString(known.toString());
 
-    Object foreign = TestInstance.Lifecycle.PER_CLASS; // Of a library on the class path.
+    Object foreign = TestInstance.Lifecycle.PER_CLASS; // A class from another library.
     assertThatThrownBy(() -> received(foreign))
         .isInstanceOf(InvalidClassException.class)
         .hasMessageContaining("REJECTED");
   }
 
-  /** What a node reads when a peer sends this. */
+  /** Deserializes the object as a node would if a peer sent it. */
   private static Object received(Object sent) throws Exception {
     String filter =
         NodeJvm.flags().stream().filter(f -> f.startsWith(FILTER)).findFirst().orElseThrow();

@@ -16,7 +16,7 @@ final class TableTest {
           .wideText("NOTE", Row::note);
 
   @Test
-  void columnsAreTwoBlanksApartNumbersToTheRightAndNothingTrails() {
+  void columnsAreTwoSpacesApartWithNumbersRightAlignedAndNoTrailingSpace() {
     List<Row> rows = List.of(new Row("orders", 101_229, "x"), new Row("a", 1, "y"));
     assertThat(TABLE.render(rows, false))
         .containsExactly("NAME      COUNT", "orders  101,229", "a             1");
@@ -37,7 +37,7 @@ final class TableTest {
   }
 
   @Test
-  void foreignTextCannotMoveTheCursorOrFakeARow() {
+  void untrustedTextCannotMoveTheCursorOrFakeARow() {
     String evil = "a\u001b[2Jb\nc";
     assertThat(TABLE.render(List.of(new Row(evil, 1, "")), false).get(1))
         .startsWith("a\\u001b[2Jb\\nc");

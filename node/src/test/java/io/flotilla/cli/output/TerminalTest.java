@@ -39,7 +39,7 @@ final class TerminalTest {
   }
 
   @Test
-  void aReaderThatLeftIsToldApartFromAFailure() {
+  void aBrokenPipeIsDistinguishedFromOtherFailures() {
     OutputStream closed =
         new OutputStream() {
           @Override

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 class InputTest {
 
   @Test
-  void whatGzipPackedIsUnpacked(@TempDir Path folder) throws Exception {
+  void gzipInputIsDecompressed(@TempDir Path folder) throws Exception {
     Path file = folder.resolve("events.gz");
     try (OutputStream packed = new GZIPOutputStream(Files.newOutputStream(file))) {
       packed.write("one\ntwo\n".getBytes(StandardCharsets.UTF_8));

@@ -68,7 +68,7 @@ final class NdjsonFormatTest {
   }
 
   @Test
-  void whatSubscribeAddsIsNotNeededAndBase64IsBytes() throws Exception {
+  void fieldsThatSubscribeAddsAreIgnoredAndBase64IsDecoded() throws Exception {
     Event event =
         parse(
             "{\"topic\":\"t\",\"partition\":1,\"offset\":7,\"append_time\":\"x\","

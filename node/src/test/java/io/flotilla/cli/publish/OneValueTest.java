@@ -20,7 +20,7 @@ class OneValueTest {
 
   @ParameterizedTest
   @CsvSource({"hello,hello", "'',''", "@@ada,@ada", "@@@ada,@@ada", "a@b,a@b", "--,--"})
-  void aTextIsItself(String written, String meant) throws IOException {
+  void plainTextIsTheValue(String written, String meant) throws IOException {
     assertThat(OneValue.of(written, InputStream.nullInputStream()))
         .isEqualTo(meant.getBytes(UTF_8));
   }
@@ -38,7 +38,7 @@ class OneValueTest {
   }
 
   @Test
-  void aFileThatIsNotThereIsSaidToBeOne(@TempDir Path folder) {
+  void aMissingFileIsReported(@TempDir Path folder) {
     assertThatThrownBy(() -> OneValue.of("@ada", InputStream.nullInputStream()))
         .isInstanceOf(CliException.class)
         .hasMessageContaining("cannot publish --value @ada");

@@ -18,7 +18,7 @@ final class SearchTextTest {
   private static final List<OffsetRange> TWO = List.of(FIRST, TRIMMED);
 
   @Test
-  void whatIsCompleteSaysSo() {
+  void aCompleteSearchIsReportedAsComplete() {
     assertThat(SearchText.report(new SearchProgress(TWO, Map.of(), 14, null)))
         .containsExactly(
             "14 events found; scanned 1,500 of 1,500 offsets",
@@ -27,7 +27,7 @@ final class SearchTextTest {
   }
 
   @Test
-  void whatWasInterruptedSaysHowFarItCame() {
+  void anInterruptedSearchReportsItsProgress() {
     Map<Integer, OffsetRange> unread = Map.of(0, new OffsetRange(0, 0, 500, 1_000), 1, TRIMMED);
     SearchProgress half = new SearchProgress(TWO, unread, 1, Instant.EPOCH);
     assertThat(SearchText.progress(half, true))

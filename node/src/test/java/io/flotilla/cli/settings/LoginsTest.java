@@ -48,7 +48,7 @@ class LoginsTest {
   }
 
   @Test
-  void whoLogsOutOfALocalClusterIsItsAdministratorAgain() throws IOException {
+  void loggingOutOfALocalClusterRestoresTheAdministrator() throws IOException {
     logins.began(LOCAL, file);
     assertThat(token("localhost:9105")).startsWith(ClusterFile.ADMIN_TOKEN);
 
@@ -94,7 +94,7 @@ class LoginsTest {
     }
   }
 
-  /** Whose cluster file is for another cluster still uses an open one of this machine. */
+  /** A user whose cluster file is for another cluster can still use an open local cluster. */
   @Test
   void nobodyLogsInToAnOpenLocalCluster() throws IOException {
     Map<String, String> environment =
@@ -106,9 +106,9 @@ class LoginsTest {
     assertThat(token("a.example:9095")).startsWith(ClusterFile.ADMIN_TOKEN);
   }
 
-  /** Such as one behind a port that is forwarded now and then. */
+  /** For example, a server behind a port that is sometimes forwarded. */
   @Test
-  void aLoginForAnotherServerAtThisAddressIsThereAgainAfterwards() throws IOException {
+  void aLoginForAnotherServerAtThisAddressIsRestoredAfterwards() throws IOException {
     logins.keep(LOCAL, ca, "flt_anna");
     for (Path began : new Path[] {file, null}) {
       logins.began(LOCAL, began);
@@ -139,7 +139,7 @@ class LoginsTest {
     assertThat(tokens.get()).as("while the cluster gets a new CA").startsWith("flt_anna");
   }
 
-  /** It still has the first cluster's token, and would send that to whomever it trusts. */
+  /** The program still has the first cluster's token, and would send it to any trusted server. */
   @Test
   void aRunningProgramTrustsANewCaOfItsClusterButNoOtherCluster() throws IOException {
     ClusterFile other = ClusterFile.create(Instant.now());
@@ -151,7 +151,7 @@ class LoginsTest {
             ofAdministrator,
             Objects.requireNonNull(logins.find(LOCAL)).trust(),
             Objects.requireNonNull(Credentials.of(saved).trust()));
-    NodeTrust following = NodeTrust.of(saved.ca()); // The last to read the file again.
+    NodeTrust following = NodeTrust.of(saved.ca()); // The last to reload the file.
     var first = following.authorities();
 
     logins.keepCertificate(LOCAL, other.caPem(), file, file);

@@ -22,7 +22,7 @@ final class BeforeConverterTest {
   }
 
   @Test
-  void refusesWhatIsNoPlaceToCut() {
+  void refusesAnInvalidTrimPosition() {
     for (String bad : new String[] {"", "earliest", "yesterday", "99999999999999999999", "-1"}) {
       assertThatThrownBy(() -> converter.convert(bad))
           .as(bad)

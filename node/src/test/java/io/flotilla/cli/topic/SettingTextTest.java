@@ -36,7 +36,7 @@ final class SettingTextTest {
   }
 
   @Test
-  void unitsAreOfTwoAndDaysOfHours() {
+  void bytesAreParsedAnd48HoursAreShownAsTwoDays() {
     TopicSettings settings =
         SettingText.settings(Map.of("retention.time", "48h", "retention.bytes", "2048"));
     assertThat(settings)
@@ -46,7 +46,7 @@ final class SettingTextTest {
   }
 
   @Test
-  void whatIsNoSettingOrNoValueIsAUsageError() {
+  void anUnknownSettingOrInvalidValueIsAUsageError() {
     for (Map<String, String> typed :
         List.of(
             Map.of("retention", "7d"),

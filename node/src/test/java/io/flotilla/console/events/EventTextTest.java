@@ -13,7 +13,7 @@ class EventTextTest {
   }
 
   @Test
-  void textIsTextAndCutBetweenCharacters() {
+  void textIsShownAsTextAndCutBetweenCharacters() {
     assertThat(EventText.line(utf8("Chloé\nliked <b>"))).isEqualTo("Chloé liked <b>");
     assertThat(EventText.line(utf8("é".repeat(1_000)))).isEqualTo("é".repeat(200) + "…");
     assertThat(EventText.line(utf8("a" + "😀".repeat(1_000)))).startsWith("a😀").endsWith("😀…");
@@ -21,7 +21,7 @@ class EventTextTest {
   }
 
   @Test
-  void bytesThatAreNoTextAreInHex() {
+  void binaryDataIsShownInHex() {
     assertThat(EventText.line(new byte[] {0, (byte) 0xff, 16})).isEqualTo("0x00ff10");
     byte[] many = new byte[5_000];
     many[0] = (byte) 0xff;

@@ -20,7 +20,7 @@ class ClusterMonitorTest {
   private static final int LOOKS = 6;
 
   @Test
-  void whatHappenedWhileNobodyLookedIsThereAndWasSeenByFewLooks() throws Exception {
+  void changesWithoutAViewerAreRecordedWithFewPolls() throws Exception {
     AtomicInteger looks = new AtomicInteger();
     CountDownLatch seen = new CountDownLatch(LOOKS);
     Admin admin =
@@ -33,7 +33,7 @@ class ClusterMonitorTest {
                     return List.of();
                   }
                   seen.countDown();
-                  // A node dies after the first look.
+                  // A node dies after the first poll.
                   return Samples.cluster(List.of(), looks.getAndIncrement() == 0 ? 0 : 2, 1);
                 });
     long began = System.nanoTime();

@@ -51,7 +51,7 @@ class PagesTest {
     }
   }
 
-  /** The quickest of a few, for other tests run beside; with its JSON. */
+  /** Times the page with its JSON. Takes the fastest of a few tries, as other tests also run. */
   private static void costs(Pages pages, String name, String query, Duration max)
       throws InterruptedException {
     long best = Long.MAX_VALUE;
@@ -124,7 +124,7 @@ class PagesTest {
   }
 
   @Test
-  void membersOfOneProgramOnOneHostAreToldApart() {
+  void membersOfOneProgramOnOneHostAreDistinguished() {
     List<GroupMemberDescription> members =
         List.of(
             member("mailer-6f9619ff-8b86-3d11-842d-00c04fc964ff", "", "mailer"),
@@ -177,7 +177,7 @@ class PagesTest {
   }
 
   @Test
-  void electionsAreToldByNode() throws Exception {
+  void electionsAreReportedPerNode() throws Exception {
     try (ClusterMonitor monitor = new ClusterMonitor(new Seen(2, 3, 2)::admin)) {
       List<ReplicaSum> sums = ReplicaSum.all(monitor.now());
       assertThat(sums.get(0)).isEqualTo(new ReplicaSum(1, 2, 4, 0, 0, 4, 12L, 7L));
@@ -187,7 +187,7 @@ class PagesTest {
   }
 
   @Test
-  void otherConsolesAreToldOrWhyThereIsNoWayToThem() {
+  void otherConsolesAreListedOrTheReasonWhyTheyAreUnreachable() {
     ServingNode place = new ServingNode(1, "1", true, List.of(), 0);
     ClusterDescription cluster =
         new ClusterDescription(

@@ -41,9 +41,7 @@ final class Seen {
   private final int down;
   private final ClusterDescription cluster;
 
-  /**
-   * @param down a node that does not answer; 0 = all do
-   */
+  /** @param down a node that does not answer, or 0 for none */
   Seen(int topics, int partitions, int down) {
     this.topics = topics;
     this.partitions = partitions;
@@ -158,7 +156,7 @@ final class Seen {
         List.of());
   }
 
-  /** Answers what the console asks; anything else is a fault of the test. */
+  /** Answers the console's calls. Any other call is a bug in the test. */
   Admin admin() {
     return (Admin)
         Proxy.newProxyInstance(

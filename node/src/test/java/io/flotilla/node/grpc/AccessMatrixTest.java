@@ -90,7 +90,7 @@ class AccessMatrixTest {
   private static final MatrixRow WHO_AM_I =
       MatrixRow.of(AccessServiceGrpc.getWhoAmIMethod(), "", "");
 
-  /** Within this a change reaches open streams. */
+  /** The time within which a change reaches open streams. */
   private static final int PROMISED_SECONDS = 5;
 
   private static final Map<String, MethodDescriptor<?, ?>> METHODS = new HashMap<>();
@@ -144,14 +144,14 @@ class AccessMatrixTest {
     return new MatrixCall(nodes.channel(node), row, headers);
   }
 
-  /** How a node answers. */
+  /** Returns the status with which a node answers. */
   private static Status.Code call(int node, MatrixRow row, String header) {
     try (MatrixCall call = open(node, "any", row, header)) {
       return call.outcome.join();
     }
   }
 
-  /** By each node, whether it may forward the call or not. */
+  /** Checks that every node refuses the call, with and without forwarding. */
   private static void assertRefused(MatrixRow row, String header, Status.Code code, Object who) {
     for (int node : NODES) {
       for (String route : List.of("any", "direct")) {
@@ -164,7 +164,7 @@ class AccessMatrixTest {
     }
   }
 
-  /** A node that has asked for newer users within the last second says: later. */
+  /** A node that has refreshed its users within the last second asks the caller to retry. */
   private static void awaitAtAllNodes(String header, Status.Code code) {
     soon().until(() -> NODES.stream().allMatch(node -> call(node, WHO_AM_I, header) == code));
   }
@@ -233,7 +233,7 @@ class AccessMatrixTest {
   }
 
   @Test
-  void whoIsNotKnownGetsNothing() throws Exception {
+  void anUnauthenticatedCallerGetsNothing() throws Exception {
     String foreign = ClusterFile.create(Instant.now()).adminToken("x", Instant.now());
     String expired = nodes.cluster.adminToken("x", Instant.now().minusSeconds(3600));
     String deleted = admin.access().createUser("gone", List.of("admin"), List.of());
@@ -262,13 +262,13 @@ class AccessMatrixTest {
   }
 
   @Test
-  void nodesAloneTalkToTheServicesOfNodes() {
+  void onlyNodesMayCallThePeerServices() {
     String root = "Bearer " + nodes.adminToken();
     rowsOfNodes().forEach(row -> assertRefused(row, root, Status.Code.PERMISSION_DENIED, "admin"));
   }
 
   @Test
-  @Order(Integer.MAX_VALUE) // Last: it uses up the targets.
+  @Order(Integer.MAX_VALUE) // Runs last, because it changes the targets.
   void eachMethodNeedsWhatTheTableSaysAndNoMore() {
     Map<List<AccessRule>, String> callers = new HashMap<>();
     for (MatrixRow row : rows) {
@@ -293,7 +293,7 @@ class AccessMatrixTest {
               .as("%s at node %d with %s", row.name(), node, row.needs())
               .isNotIn(REFUSED);
         }
-        if (changes) { // Or the comparisons after refusals would prove nothing.
+        if (changes) { // Otherwise the checks after refusals would prove nothing.
           soon().alias(row.name()).until(() -> !targets.state().equals(earlier));
         }
       }
@@ -364,7 +364,7 @@ class AccessMatrixTest {
     soon().until(() -> admin.admin().describeGroup("g").members().isEmpty());
   }
 
-  /** A user who is served on a stream at each node, and the change that is to end them. */
+  /** A user with an open stream on each node, and the change that must end these streams. */
   private record Revocation(MatrixRow row, String how, Runnable change, List<MatrixCall> streams) {
     static Revocation of(MatrixRow row, String how, Consumer<String> change) {
       String header = bearer(row.needs());
@@ -387,7 +387,7 @@ class AccessMatrixTest {
       for (MatrixCall stream : streams) {
         var unused = stream.end.orTimeout(PROMISED_SECONDS, TimeUnit.SECONDS);
       }
-      // Who loses only the producer's name may still write to the topic.
+      // A user who loses only the right to the producer name may still write to the topic.
       if (row.name().endsWith("/PublishStream") && !how.contains("PRODUCER")) {
         streams.forEach(MatrixCall::publishInGrace);
       }

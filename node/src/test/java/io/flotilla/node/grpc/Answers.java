@@ -24,7 +24,7 @@ final class Answers<Q, A> implements ClientResponseObserver<Q, A> {
     this(false);
   }
 
-  /** Slow: nothing is taken but what {@link #take} asks for. */
+  /** In slow mode, only the responses that {@link #take} requests are received. */
   Answers(boolean slow) {
     this.slow = slow;
   }

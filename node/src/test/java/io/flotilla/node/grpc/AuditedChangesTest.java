@@ -99,7 +99,7 @@ class AuditedChangesTest {
   void aChangeThatIsTooLongToBeLoggedIsNotMade() {
     root.access().createUser("victim", List.of(), List.of());
     AlterUserRequest.Builder padded = padded("victim", 0).addAddRoles("admin");
-    padded.addRemoveRulesBuilder().setName("\1".repeat(800_000)); // Four characters each, as text.
+    padded.addRemoveRulesBuilder().setName("\1".repeat(800_000)); // Escaped, each is 4 characters.
 
     assertThatThrownBy(() -> users.alterUser(padded.build())).hasMessageContaining("too long");
     assertThat(root.access().listUsers())
@@ -130,7 +130,7 @@ class AuditedChangesTest {
   }
 
   private List<String> lines(String method) {
-    synchronized (log) { // The lock of the appender.
+    synchronized (log) { // The appender uses the same lock.
       return log.list.stream()
           .map(ILoggingEvent::getFormattedMessage)
           .filter(line -> line.contains("\"user\":\"mallory\""))

@@ -180,7 +180,7 @@ class BoundsTest {
   }
 
   @Test
-  void connectionsBeyondTheLimitAreRefusedAndLetInWhenOthersHaveGone() {
+  void connectionsBeyondTheLimitAreRefusedUntilOthersClose() {
     List<ManagedChannel> channels = new ArrayList<>();
     try {
       Status refused = Status.OK;
@@ -211,7 +211,7 @@ class BoundsTest {
   }
 
   @Test
-  void aStreamThatSaysNothingIsClosed() {
+  void aStreamThatSendsNothingIsClosed() {
     Answers<PublishStreamRequest, PublishStreamResponse> answers = new Answers<>();
     var unused = ProducerServiceGrpc.newStub(cluster.channel(1)).publishStream(answers);
 
@@ -247,7 +247,7 @@ class BoundsTest {
   }
 
   @Test
-  void bytesThatAreNoRequestAreRefusedAndTheConnectionLives() {
+  void aMalformedRequestIsRefusedAndTheConnectionStaysOpen() {
     MethodDescriptor<byte[], byte[]> raw =
         MethodDescriptor.newBuilder(new Bytes(), new Bytes())
             .setType(MethodDescriptor.MethodType.UNARY)

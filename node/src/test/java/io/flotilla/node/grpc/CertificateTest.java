@@ -71,7 +71,7 @@ class CertificateTest {
     nodes.close();
   }
 
-  /** What a node answers to the question that nodes ask each other. */
+  /** Returns a node's response to the Hello call that nodes send each other. */
   private static Status hello(int port, ChannelCredentials credentials) {
     ManagedChannel channel = Grpc.newChannelBuilder("127.0.0.1:" + port, credentials).build();
     try {
@@ -101,7 +101,7 @@ class CertificateTest {
     assertThat(hello(port, as(foreign)).getCode()).isEqualTo(Status.Code.UNAVAILABLE);
   }
 
-  /** Two minutes later at each look: a node looks at its names once a minute. */
+  /** Advances two minutes on each read, because a node checks its names once a minute. */
   private static final class Hurrying extends Clock {
     private int looks;
 
@@ -130,9 +130,9 @@ class CertificateTest {
         .isEqualTo(HealthCheckResponse.ServingStatus.SERVING);
   }
 
-  /** For a client that stays, and for those that come anew, while the node gets other names. */
+  /** Tests an existing client and new clients while the node's names change. */
   @Test
-  void nobodyNoticesThatACertificateIsRenewed() throws Exception {
+  void certificateRenewalDoesNotDisturbClients() throws Exception {
     Set<Set<String>> names = ConcurrentHashMap.newKeySet();
     TlsKeys keys =
         NodeTls.issued(
@@ -166,8 +166,8 @@ class CertificateTest {
   }
 
   @Test
-  void whoDoesNotEncryptIsToldWhy() throws Exception {
-    for (int i = 0; i < 20; i++) { // It must not depend on who is faster.
+  void aPlaintextClientGetsAnExplanation() throws Exception {
+    for (int i = 0; i < 20; i++) { // The result must not depend on timing.
       Status plain = hello(nodes.address(1).grpcPort(), InsecureChannelCredentials.create());
       assertThat(plain.getCode()).isEqualTo(Status.Code.UNAUTHENTICATED);
       assertThat(plain.getDescription()).contains("encrypted connections only");
@@ -189,7 +189,7 @@ class CertificateTest {
     }
   }
 
-  /** Whether the Raft port goes on talking to somebody. */
+  /** Whether the Raft port keeps the connection open. */
   private static boolean isLetIn(@Nullable NodeTls node) throws Exception {
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(

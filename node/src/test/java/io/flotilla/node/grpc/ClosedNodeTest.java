@@ -20,11 +20,12 @@ class ClosedNodeTest {
   @TempDir Path folder;
 
   /**
-   * Threads of gRPC and of the JDK, which all nodes and clients of a process share, stay. Those of
-   * the node may still be ending, but run nothing of it: whoever opens its folder is alone there.
+   * The threads of gRPC and the JDK remain, because all nodes and clients of a process share them.
+   * The node's threads may still be ending, but they run no node code. So its folder can be
+   * reopened safely.
    */
   @Test
-  void nothingOfItRunsOn() throws Exception {
+  void noNodeCodeRunsAfterClose() throws Exception {
     Set<Thread> others = Thread.getAllStackTraces().keySet();
     Predicate<Map.Entry<Thread, StackTraceElement[]>> isNew = one -> !others.contains(one.getKey());
     try (LocalCluster cluster =
@@ -43,7 +44,7 @@ class ClosedNodeTest {
         .anyMatch(frame -> frame.getClassName().startsWith("io.flotilla.node."));
   }
 
-  /** The names of the node's own threads of which that holds. */
+  /** The names of the node's own threads that match the condition. */
   private static List<String> named(Predicate<Map.Entry<Thread, StackTraceElement[]>> which) {
     return Thread.getAllStackTraces().entrySet().stream()
         .filter(which)

@@ -50,7 +50,7 @@ abstract class ClusterFixture {
   @BeforeAll
   static void form() throws Exception {
     cluster = LocalCluster.of(3, folder, GrpcConfig.defaults(), PartitionConfig.defaults());
-    for (int node = 1; node <= 3; node++) { // Until then it may ask to be tried again.
+    for (int node = 1; node <= 3; node++) { // Until then, a node may ask for a retry.
       AdminServiceGrpc.AdminServiceBlockingStub admin =
           AdminServiceGrpc.newBlockingStub(cluster.channel(node));
       await()
@@ -130,7 +130,7 @@ abstract class ClusterFixture {
     return Position.newBuilder().setFrom(StartFrom.START_FROM_OFFSET).setOffset(offset).build();
   }
 
-  /** What a call is refused with. */
+  /** Returns the error with which a call is refused. */
   static FlotillaException refusal(Runnable call) {
     try {
       call.run();
@@ -140,7 +140,7 @@ abstract class ClusterFixture {
     throw new AssertionError("the call was not refused");
   }
 
-  /** Waits until each node has the topic's only partition up to there. */
+  /** Waits until each node has the topic's only partition up to the given offset. */
   static void awaitWhole(Topic topic, long end, Duration atMost) {
     for (int node = 1; node <= 3; node++) {
       var peer = PeerServiceGrpc.newBlockingStub(cluster.channel(node));

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Browsers at the console of a secured node, from another address than the node's. */
+/** Tests browsers that use a secured node's console from another address than the node's. */
 class ConsoleLoginTest {
 
   private static final int CONSOLE = FreePorts.take();
@@ -102,7 +102,7 @@ class ConsoleLoginTest {
     }
   }
 
-  /** One that nobody has, with the right checksum. */
+  /** An unknown token with a valid checksum. */
   private static String invented(int number) {
     String token = "flt_%010d_%s".formatted(number, "x".repeat(50));
     CRC32 crc = new CRC32();
@@ -146,7 +146,7 @@ class ConsoleLoginTest {
   }
 
   @Test
-  void strangersWithInventedTokensKeepNobodyOut() throws IOException {
+  void invalidTokensFromOthersDoNotBlockValidLogins() throws IOException {
     List<String> tokens = List.of(user("u0", "viewer"), user("u1", "viewer"), user("u2", "admin"));
     AtomicInteger tried = new AtomicInteger();
     ExecutorService strangers = Executors.newFixedThreadPool(STRANGERS);

@@ -108,7 +108,7 @@ class DrainNodeTest {
     }
     for (int replicas : new int[] {1, 4, 2}) {
       cluster.flotilla(0, "topic", "alter", "orders", "--replicas", String.valueOf(replicas));
-      if (replicas == 4) { // One member comes after the other, which takes seconds.
+      if (replicas == 4) { // Members are added one at a time, which takes seconds.
         await()
             .atMost(SOON)
             .until(() -> !client.admin().describeCluster(true).runningMoves().isEmpty());

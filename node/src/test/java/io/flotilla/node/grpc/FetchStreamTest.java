@@ -84,7 +84,7 @@ class FetchStreamTest extends ClusterFixture {
             .build());
 
     await().atMost(SOON).until(() -> fetched(answers.seen()) >= 2);
-    // Answered after what was sent before it, so nothing more is under way.
+    // This request is answered after all earlier data, so nothing else is in flight.
     stream.onNext(
         FetchStreamRequest.newBuilder()
             .addAdd(FetchPartition.newBuilder().setFetchId(2).setTopic("nowhere"))
@@ -95,11 +95,11 @@ class FetchStreamTest extends ClusterFixture {
   }
 
   @Test
-  void theTopologyIsToldAndThenItsChanges() {
+  void theTopologyIsSentAndThenItsChanges() {
     Answers<WatchTopologyRequest, WatchTopologyResponse> answers = new Answers<>();
     ClusterServiceGrpc.newStub(cluster.channel(3))
         .watchTopology(WatchTopologyRequest.getDefaultInstance(), answers);
-    // The watched node tells its own copy of the metadata, which may be a moment behind.
+    // The watched node sends its own copy of the metadata, which may lag briefly.
     await()
         .atMost(SOON)
         .untilAsserted(

@@ -110,7 +110,7 @@ class HealthTest {
         .build();
   }
 
-  /** What the first node, whose HTTP port is open, says of itself. */
+  /** The health that the first node reports on its HTTP port. */
   private String ready() throws Exception {
     URI uri = URI.create("http://127.0.0.1:" + http + "/ready");
     return HttpClient.newHttpClient()
@@ -177,7 +177,7 @@ class HealthTest {
   }
 
   @Test
-  void nobodyIsToldOfAServiceThatIsNotThere() throws Exception {
+  void anUnknownServiceIsNotFound() throws Exception {
     ManagedChannel channel = channel(1);
     try (FlotillaNode first = node(1)) {
       var unused = start(first);
@@ -216,9 +216,9 @@ class HealthTest {
     }
   }
 
-  /** Several threads may meet the fault; what the last log line says is what to do about it. */
+  /** Several threads may hit the failure. The remedy must remain the last log line. */
   @Test
-  void aNodeThatFailsTwiceSaysNothingOfItAfterwards() {
+  void aSecondFailureLogsNothingMore() {
     List<LogRecord> printed = new CopyOnWriteArrayList<>();
     Handler listener =
         new Handler() {

@@ -182,7 +182,7 @@ class IdentityProviderTest {
   }
 
   @Test
-  void rolesOfTheProviderGiveRightsAndNeverAreThoseOfTheCluster() throws Exception {
+  void providerRolesGrantRightsButAreNeverClusterRoles() throws Exception {
     try (FlotillaClient anna = nodes.client(signed(claims("anna", "ops"), key));
         FlotillaClient bruno = nodes.client(signed(claims("auth0|bruno", "admin"), key))) {
       assertThat(LocalCluster.read(anna, "orders")).isEmpty();
@@ -242,7 +242,7 @@ class IdentityProviderTest {
   }
 
   @Test
-  void keysComeAndGoAndOutliveAnOutageOfTheProvider() throws Exception {
+  void keysRotateAndSurviveAnOutageOfTheProvider() throws Exception {
     RSAKey second = newKey("second");
     RSAKey third = newKey("third");
     String early = signed(claims("anna"), second);
@@ -263,7 +263,7 @@ class IdentityProviderTest {
     assertRefused("its key is gone", early);
   }
 
-  /** Nodes tolerate 60 s, so these tokens have twelve seconds. */
+  /** Nodes tolerate 60 s of clock skew, so these tokens are valid for twelve seconds. */
   @Test
   void streamsGoOnWithNewTokensAndEndWithTheLastOne() throws Exception {
     AtomicReference<@Nullable String> last = new AtomicReference<>();

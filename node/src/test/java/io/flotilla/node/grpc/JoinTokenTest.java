@@ -77,7 +77,7 @@ class JoinTokenTest {
     nodes.close();
   }
 
-  /** What a node's process does first. */
+  /** Runs the first step of a node's process: fetching the cluster file. */
   private NodeConfig fetch(String data, String server, Map<String, String> given) throws Exception {
     Map<String, String> environment = new HashMap<>(given);
     environment.put("FLOTILLA_CLUSTER_JOIN", server);
@@ -182,7 +182,7 @@ class JoinTokenTest {
   }
 
   @Test
-  void mangledAndInventedTokensAreRefusedInWords() throws Exception {
+  void corruptAndForgedTokensAreRefusedWithAClearMessage() throws Exception {
     String token = admin.access().createJoinToken();
     String body = token.substring(0, token.lastIndexOf('_') + 1) + "0".repeat(64);
     for (String mangled : List.of(token.substring(0, 80), body + token.substring(body.length()))) {
@@ -196,7 +196,7 @@ class JoinTokenTest {
   }
 
   @Test
-  void noRuleAllowsToMakeOneAndNoOtherTokenGetsTheFile() throws Exception {
+  void noRuleAllowsCreatingAJoinTokenAndNoOtherTokenGetsTheFile() throws Exception {
     AccessRule all = new AccessRule(Operation.OPERATION_ALL, Resource.RESOURCE_CLUSTER, "", false);
     try (FlotillaClient ops =
         nodes.client(admin.access().createUser("ops", List.of("viewer"), List.of(all)))) {

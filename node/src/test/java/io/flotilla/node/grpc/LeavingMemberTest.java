@@ -23,7 +23,7 @@ class LeavingMemberTest extends ClusterFixture {
   private static final Duration SOON = Duration.ofSeconds(20);
 
   @Test
-  void membersAreToldToGoElsewhereAndNotCutOff() {
+  void membersAreAskedToReconnectAndNotCutOff() {
     Topic topic = topic();
     Answers<ConsumeRequest, ConsumeResponse> silent = new Answers<>();
     join(topic, silent);

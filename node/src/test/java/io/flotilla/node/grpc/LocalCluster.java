@@ -171,7 +171,7 @@ final class LocalCluster implements AutoCloseable {
     return channel;
   }
 
-  /** The command line with these servers; returns what it said. */
+  /** Runs the command line against these servers. Returns its output. */
   String flotilla(int exitCode, String... words) {
     ByteArrayOutputStream said = new ByteArrayOutputStream();
     List<String> all = new ArrayList<>(List.of(words));
@@ -214,7 +214,7 @@ final class LocalCluster implements AutoCloseable {
     return read;
   }
 
-  /** It was started, and neither stopped nor removed. */
+  /** Whether the node was started, and neither stopped nor removed. */
   boolean runs(int id) {
     return nodes.containsKey(id);
   }
@@ -241,7 +241,7 @@ final class LocalCluster implements AutoCloseable {
       throw new IllegalStateException(e);
     }
     nodes.put(id, again);
-    again.whenRemoved(() -> new Thread(() -> stop(id)).start()); // As a process ends by itself.
+    again.whenRemoved(() -> new Thread(() -> stop(id)).start()); // As a real process would exit.
     return begin(again);
   }
 
@@ -249,7 +249,7 @@ final class LocalCluster implements AutoCloseable {
     return CompletableFuture.runAsync(() -> start(node), task -> new Thread(task).start());
   }
 
-  /** Adds a node that joins, with an empty folder; answers its id when it serves. */
+  /** Adds a joining node with an empty folder. Returns its id once it serves. */
   int join(Path dir) throws Exception {
     NodeConfig like = Objects.requireNonNull(configs.get(1));
     ClusterNode free = addresses(1).get(0);
@@ -281,7 +281,7 @@ final class LocalCluster implements AutoCloseable {
     return config.id();
   }
 
-  /** The same, for another thread. */
+  /** The same, without checked exceptions, for use in another thread. */
   int joined(Path dir) {
     try {
       return join(dir);
@@ -290,7 +290,7 @@ final class LocalCluster implements AutoCloseable {
     }
   }
 
-  /** Another node with all that a node has, which was stopped, but at other ports; not started. */
+  /** A copy of a stopped node and its data, on other ports. It is not started. */
   FlotillaNode copy(int id) throws IOException {
     NodeConfig original = Objects.requireNonNull(configs.get(id));
     Path dir = original.dir().resolveSibling("copy-of-" + id);
@@ -314,7 +314,7 @@ final class LocalCluster implements AutoCloseable {
     }
   }
 
-  /** Stops nodes, and starts them at other ports, of which nobody else is told. */
+  /** Restarts nodes on other ports, without telling the other nodes. */
   void move(List<Integer> ids) throws Exception {
     ids.forEach(this::stop);
     List<ClusterNode> free = addresses(configs.size());

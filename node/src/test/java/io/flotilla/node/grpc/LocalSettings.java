@@ -22,7 +22,7 @@ final class LocalSettings {
         1 << 20);
   }
 
-  /** The defaults, but nodes are given up, and made equal, after so long. */
+  /** The defaults, with these delays before nodes are replaced and balanced. */
   static PartitionConfig moving(Duration replaceAfter, Duration balanceAfter) {
     PartitionConfig d = PartitionConfig.defaults();
     return new PartitionConfig(
@@ -39,7 +39,7 @@ final class LocalSettings {
         balanceAfter);
   }
 
-  /** Nodes stop whoever else is missing: tests take away a majority on purpose. */
+  /** Nodes stop without waiting for missing nodes, because tests remove majorities on purpose. */
   static RaftConfig hasty() {
     RaftConfig d = RaftConfig.defaults();
     return new RaftConfig(

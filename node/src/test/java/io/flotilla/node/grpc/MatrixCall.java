@@ -19,7 +19,7 @@ final class MatrixCall extends ClientCall.Listener<Message> implements AutoClose
 
   static final int SECONDS_MAX = 60;
 
-  /** The first answer that tells. Some streams refuse one request, and go on. */
+  /** The first conclusive response. Some streams refuse one request and stay open. */
   final CompletableFuture<Status.Code> outcome = new CompletableFuture<>();
 
   final CompletableFuture<StatusRuntimeException> end = new CompletableFuture<>();
@@ -68,7 +68,7 @@ final class MatrixCall extends ClientCall.Listener<Message> implements AutoClose
     end.complete(status.asRuntimeException(trailers));
   }
 
-  /** Waits until this PublishStream is told to go away, and sends one more batch all the same. */
+  /** Waits until this PublishStream is asked to reconnect, then sends one more batch anyway. */
   void publishInGrace() {
     if (toldToGo.join()) {
       var next = ((PublishStreamRequest) row.requests().get(1)).toBuilder();

@@ -75,7 +75,7 @@ record MatrixRow(
     return method.getFullMethodName();
   }
 
-  /** Sets of rules that are not enough: a need is missing, denied, or allowed for another name. */
+  /** Insufficient rule sets: a required permission is missing, denied, or for another name. */
   List<List<AccessRule>> notEnough() {
     List<List<AccessRule>> sets = new ArrayList<>();
     for (AccessRule need : needs) {
@@ -97,7 +97,7 @@ record MatrixRow(
         .toList();
   }
 
-  /** Every single permission that does not include the need. */
+  /** Every single permission that does not include the required one. */
   private static List<AccessRule> allBut(AccessRule need) {
     return Stream.of("read", "write", "create", "delete", "alter", "describe", "configure")
         .flatMap(

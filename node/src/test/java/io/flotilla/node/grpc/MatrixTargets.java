@@ -60,7 +60,7 @@ record MatrixTargets(FlotillaClient client) {
     return client.admin().listOffsets("t", StartPosition.latest()).toString();
   }
 
-  /** What any call could have changed. */
+  /** A snapshot of everything that a call could change. */
   String state() {
     Admin admin = client.admin();
     return admin.listTopics()

@@ -33,7 +33,7 @@ class MoveLeaderTest extends ClusterFixture {
         .getTopic();
   }
 
-  /** A new topic, once its leaders are where they were placed: until then they may be moving. */
+  /** Creates a topic and waits until its leaders are on their assigned nodes. */
   private static Topic settled() {
     Topic topic = create(3, 3).getTopic();
     await()
@@ -46,7 +46,7 @@ class MoveLeaderTest extends ClusterFixture {
   }
 
   @Test
-  void aLeaderGoesWhereItIsToldToAndWritingGoesOn() {
+  void aLeaderMovesToTheRequestedNodeAndWritingContinues() {
     Topic topic = settled();
     long offset = 0;
     for (int step = 1; step <= 6; step++) {
@@ -60,7 +60,7 @@ class MoveLeaderTest extends ClusterFixture {
           .atMost(Duration.ofSeconds(20))
           .untilAsserted(
               () -> {
-                // Node 1 may hear of it later; and who is elected meanwhile goes home after 10 s.
+                // Node 1 may learn of it later. A leader elected meanwhile hands over after 10 s.
                 Topic seen = described(topic);
                 assertThat(leader(seen, 1)).isEqualTo(wanted);
                 assertThat(seen.getPartitions(1).getReplicasList().get(0)).isEqualTo(wanted);
@@ -68,16 +68,16 @@ class MoveLeaderTest extends ClusterFixture {
     }
   }
 
-  /** The second wish may come before any node has looked at the first. */
+  /** The second request may arrive before any node has seen the first. */
   @Test
-  void aLeaderThatIsSentAwayAndCalledBackLeadsAgainAtOnce() {
+  void aLeaderThatIsMovedAwayAndBackLeadsAgainAtOnce() {
     Topic topic = settled();
     sendAwayAndCallBack(topic, leader(described(topic), 1));
   }
 
-  /** Nodes that were started together look in step: at the end of each wish, never twice in one. */
+  /** Nodes started together check in sync: once, at the end of each requested move. */
   @Test
-  void alsoByNodesThatWereStartedOneAfterTheOther() {
+  void aLeaderAlsoMovesBackAtOnceWhenNodesStartedAtDifferentTimes() {
     Topic topic = settled();
     int home = leader(described(topic), 1);
     cluster.restart(home);
@@ -85,7 +85,7 @@ class MoveLeaderTest extends ClusterFixture {
     sendAwayAndCallBack(topic, home);
   }
 
-  /** A node waits for half of the time that a call has; whoever is passed over leads after 10 s. */
+  /** A node waits for half of the call's deadline. A missed move takes effect only after 10 s. */
   private static void sendAwayAndCallBack(Topic topic, int home) {
     for (int round = 1; round <= 4; round++) {
       for (int wanted : List.of(home % 3 + 1, home)) {
@@ -96,7 +96,7 @@ class MoveLeaderTest extends ClusterFixture {
   }
 
   @Test
-  void whoLeadsAlreadyAnswersAtOnceAndATrialChangesNothing() {
+  void theCurrentLeaderAnswersAtOnceAndADryRunChangesNothing() {
     Topic topic = settled();
     int leader = leader(described(topic), 1);
     assertThat(admin(2).moveLeader(move(topic, leader).build()).getLeads()).isTrue();
@@ -110,7 +110,7 @@ class MoveLeaderTest extends ClusterFixture {
   }
 
   @Test
-  void aMoveThatCannotBeIsRefused() {
+  void anImpossibleMoveIsRefused() {
     Topic topic = topic();
     int stranger = stranger(topic, 1);
     refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, move(topic, stranger), m -> {});

@@ -28,14 +28,14 @@ class MovedNodesTest extends ClusterFixture {
     assertThat(publish(3, topic, 0, "after").getPositions(0).getOffset()).isEqualTo(1);
     awaitWhole(topic, 2, SOON);
 
-    // Node 3 was told of one that moves now, and the others only know where it was before.
+    // Node 3 knew the node that moves now. The others know only node 3's old address.
     cluster.move(List.of(1));
     assertThat(publish(3, topic, 0, "again").getPositions(0).getOffset()).isEqualTo(2);
     awaitWhole(topic, 3, SOON);
   }
 
   @Test
-  void aWholeClusterThatMovedFindsItself() throws Exception {
+  void aClusterReconnectsAfterAllNodesMoved() throws Exception {
     Topic topic = create(1, 3).getTopic();
     assertThat(publish(1, topic, 0, "before").getPositions(0).getOffset()).isZero();
 
@@ -46,7 +46,7 @@ class MovedNodesTest extends ClusterFixture {
   }
 
   @Test
-  void aNodeThatIsNotInTheClusterIsRefusedInWords() {
+  void aNodeThatIsNotInTheClusterIsRefusedWithAClearMessage() {
     var peer = PeerServiceGrpc.newBlockingStub(cluster.channel(1));
     HelloRequest hello = HelloRequest.newBuilder().setNodeId(4).setIncarnation("aa").build();
     RegisterNode node = RegisterNode.newBuilder().setNodeId(4).setIncarnation("aa").build();

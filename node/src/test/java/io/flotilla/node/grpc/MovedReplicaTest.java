@@ -78,8 +78,8 @@ class MovedReplicaTest {
         .atMost(SOON)
         .until(
             () -> {
-              // Again and again: the metadata's leader chooses nodes, too, for another number of
-              // them.
+              // Repeated, because the metadata leader also chooses nodes when the replica count
+              // changes.
               assertThat(moves.propose(group, nodes)).isTrue();
               publish(1);
               return moves.partition(1).getReplicasList();
@@ -100,7 +100,7 @@ class MovedReplicaTest {
   }
 
   @Test
-  void aReplicaMovesAwayAndComesBackAndEachTimeTheOthersAndItAreEqual() {
+  void aReplicaMovesAwayAndBackAndAllReplicasStayEqual() {
     publish(100);
     List<Integer> before = moves.partition(1).getReplicasList();
     int free = 10 - before.stream().mapToInt(n -> n).sum();
@@ -120,7 +120,7 @@ class MovedReplicaTest {
     move(List.of(leader, free, others.get(0), others.get(1)));
     demandWhole(4);
 
-    cluster.restart(leader); // It had left, and is a founder.
+    cluster.restart(leader); // A founding member that had left the group.
     publish(10);
     await().atMost(SOON).untilAsserted(() -> demandWhole(4));
   }

@@ -37,7 +37,7 @@ class MovesUnderFaultsTest {
   }
 
   @Test
-  void nothingIsLostWhoeverIsKilledWhileReplicasMove(@TempDir Path folder) throws Exception {
+  void nothingIsLostWhicheverNodeIsKilledWhileReplicasMove(@TempDir Path folder) throws Exception {
     long seed = Long.getLong("flotilla.seed", System.nanoTime());
     System.out.println("-Dflotilla.seed=" + seed);
     Random random = new Random(seed);
@@ -59,7 +59,7 @@ class MovesUnderFaultsTest {
           System.out.println(
               "round " + round + " to " + target + ", node " + victim + " is killed");
           cluster.kill(victim);
-          if (Math.min(target.size(), before) > 2) { // Fewer need all of them.
+          if (Math.min(target.size(), before) > 2) { // Smaller groups need every replica.
             publisher.awaitMore(20 + random.nextInt(100));
           }
           cluster.begin(victim).get(60, TimeUnit.SECONDS);

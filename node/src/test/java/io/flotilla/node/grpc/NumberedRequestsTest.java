@@ -112,7 +112,7 @@ class NumberedRequestsTest extends ClusterFixture {
   }
 
   @Test
-  void aNumberThatWasPassedIsNotWrittenAnyMore() {
+  void aSkippedNumberCannotBeWrittenLater() {
     Topic topic = create(1, 1).getTopic();
     ProducerSession producer = open();
     producer(1).publish(request(topic, producer, 0));
@@ -123,7 +123,7 @@ class NumberedRequestsTest extends ClusterFixture {
   }
 
   @Test
-  void theAnswerOutlivesTheLeadersThatGaveIt() {
+  void theResponseSurvivesALeaderChange() {
     Topic topic = create(3, 3).getTopic();
     ProducerSession producer = open();
     PublishRequest request = request(topic, producer, 0);
@@ -142,9 +142,9 @@ class NumberedRequestsTest extends ClusterFixture {
     assertThat(producer(asked).publish(request).getPositionsList()).isEqualTo(first);
   }
 
-  /** Long tokens of proxies, deflate of C++ and Python, reflection as Postman asks for it. */
+  /** Tests long proxy tokens, deflate from C++ and Python, and reflection as Postman uses it. */
   @Test
-  void whatOtherStubsProxiesAndToolsSendIsTaken() {
+  void requestsOfOtherStubsProxiesAndToolsAreAccepted() {
     Topic topic = topic();
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of("authorization", ASCII_STRING_MARSHALLER), "x".repeat(40_000));

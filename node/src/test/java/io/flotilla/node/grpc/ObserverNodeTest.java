@@ -164,7 +164,7 @@ class ObserverNodeTest {
     try (Producer producer = client.producer()) {
       producer.publish(TOPIC, Event.of("kept")).join();
     }
-    // Or the replica may be planned for a stopped node first. Node 5 stopped last.
+    // Otherwise the replica may be planned for a stopped node first. Node 5 stopped last.
     await()
         .atMost(SOON)
         .untilAsserted(() -> assertThat(node(5).silent()).isGreaterThan(COUNTS_AS_DOWN));

@@ -43,7 +43,7 @@ final class OtherCa {
     }
   }
 
-  /** Has the root's certificate. */
+  /** The file with the root certificate. */
   final Path file;
 
   private final KeyPair keys = keys("EC");

@@ -166,7 +166,7 @@ class OwnCertificatesTest {
   }
 
   @Test
-  void aNodeIsWhoHasTheRightNameFromTheRightCa() throws Exception {
+  void aNodeNeedsTheRightNameFromTheRightCa() throws Exception {
     int client = nodes.address(1).grpcPort();
     int raft = nodes.address(1).raftPort();
     assertThat(hello(client, company.issue("node", NODE))).isEqualTo(Status.Code.OK);
@@ -192,7 +192,7 @@ class OwnCertificatesTest {
     }
   }
 
-  /** By a stock stub, which checks the host's name. */
+  /** Connects with a standard stub, which verifies the host name. */
   private static Status.Code hello(int port, Issued shown) throws IOException {
     File own = written(shown).toFile();
     ManagedChannel channel =
@@ -293,7 +293,7 @@ class OwnCertificatesTest {
     await().atMost(SOON).until(() -> warnings().isEmpty());
   }
 
-  /** As doctor and console get them. */
+  /** The warnings as doctor and the console get them. */
   private static List<String> warnings() {
     return admin.admin().describeCluster(true).securityWarnings();
   }

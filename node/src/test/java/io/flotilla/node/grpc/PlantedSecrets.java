@@ -82,7 +82,7 @@ final class PlantedSecrets extends AppenderBase<ILoggingEvent> implements AutoCl
     secrets.add(key.get(key.size() - 3));
   }
 
-  /** Tokens begin with what anybody may know, so their ends are searched for. */
+  /** Tokens start with a public part, so the search uses their ends. */
   private String plant(String secret) {
     secrets.add(secret.substring(secret.length() - 32));
     return secret;
@@ -184,7 +184,7 @@ final class PlantedSecrets extends AppenderBase<ILoggingEvent> implements AutoCl
     try (Stream<Path> all = Files.walk(folder)) {
       for (Path file : all.filter(Files::isRegularFile).toList()) {
         if (!file.equals(nodes.file) && !file.toString().contains("native")) {
-          // Most of a young node's files is zeros, which need not be searched for each secret.
+          // A new node's files are mostly zeros, which need not be searched for each secret.
           String text = new String(withoutZeros(Files.readAllBytes(file)), ISO_8859_1);
           assertThat(secrets).as("%s", file).noneMatch(text::contains);
           files++;

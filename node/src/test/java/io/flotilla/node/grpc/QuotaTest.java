@@ -61,7 +61,7 @@ class QuotaTest {
   private static final int EVENTS = 20;
   private static final int EVENT_BYTES = 200_000;
 
-  /** Bytes a second at which one event takes minutes. */
+  /** A rate in bytes per second at which one event takes minutes. */
   private static final long TRICKLE = 1_000;
 
   private static final Position EARLIEST =
@@ -93,7 +93,7 @@ class QuotaTest {
     nodes.close();
   }
 
-  /** One that cannot be compressed. */
+  /** An event that cannot be compressed. */
   private static Event event() {
     byte[] value = new byte[EVENT_BYTES];
     ThreadLocalRandom.current().nextBytes(value);
@@ -120,7 +120,7 @@ class QuotaTest {
   }
 
   @Test
-  void anOpenPublishStreamIsDelayedIsToldSoAndGoesOnWhenTheQuotaIsRemoved() {
+  void aPublishStreamIsThrottledAndNotifiedAndResumesWithoutTheQuota() {
     Answers<PublishStreamRequest, PublishStreamResponse> answers = new Answers<>();
     var stream =
         as(user("billing", Quota.NONE), ProducerServiceGrpc::newStub).publishStream(answers);
@@ -189,7 +189,7 @@ class QuotaTest {
   }
 
   @Test
-  void aUserInDebtStillJoinsItsGroupAndGetsItsPartitions() {
+  void aUserOverItsQuotaStillJoinsItsGroupAndGetsItsPartitions() {
     String token = user("mailer", Quota.NONE.withReadRate(TRICKLE));
     var consumer = as(token, ConsumerServiceGrpc::newBlockingStub);
     FetchRequest fetch = FetchRequest.newBuilder().setTopic("archive").build();
@@ -228,7 +228,7 @@ class QuotaTest {
   }
 
   @Test
-  void callsThatBeginSideBySideDoNotGetAroundARate() {
+  void concurrentCallsCannotBypassARateLimit() {
     admin.admin().createTopic(NewTopic.of("awaited", 1));
     String token = user("greedy", Quota.NONE.withReadRate(TRICKLE));
     FetchRequest fetch = FetchRequest.newBuilder().setTopic("awaited").setMaxWaitMs(25_000).build();
@@ -279,7 +279,7 @@ class QuotaTest {
   }
 
   @Test
-  void limitsChangeOneByOneAndARoleGoesWithItsLast() {
+  void limitsChangeIndividuallyAndARoleIsRemovedWithItsLastLimit() {
     Access access = admin.access();
     access.changeQuota("role:batch", Quota.NONE.withStreams(5).withReadRate(2_000));
     access.changeQuota("role:batch", Quota.NONE.withReadRate(0));

@@ -32,7 +32,7 @@ final class RaftGroupMoves {
   private final String topic;
   private final Map<Integer, String> names = new HashMap<>();
 
-  /** All nodes answer. */
+  /** Requires that all nodes are reachable. */
   RaftGroupMoves(LocalCluster cluster, String topic) {
     this.cluster = cluster;
     this.topic = topic;
@@ -55,7 +55,7 @@ final class RaftGroupMoves {
         .getPartitions(0);
   }
 
-  /** True when a node that leads the metadata took it. The topic wants as many replicas then. */
+  /** Returns true if the metadata leader accepted the move. Also sets the replication factor. */
   boolean propose(long group, List<Integer> nodes) {
     AlterTopic factor =
         AlterTopic.newBuilder().setName(topic).setReplicationFactor(nodes.size()).build();
@@ -85,7 +85,7 @@ final class RaftGroupMoves {
     return taken;
   }
 
-  /** As many replicas, all equal, with so many events. */
+  /** Whether there are this many replicas, all equal and with this many events. */
   boolean isWhole(int asked, int replicas, long events) {
     Iterator<VerifyPartitionResponse> answers =
         AdminServiceGrpc.newBlockingStub(cluster.channel(asked))

@@ -28,7 +28,7 @@ class RecoverClusterTest extends ClusterFixture {
   private static final Duration SOON = Duration.ofSeconds(60);
 
   @Test
-  void whatHasAMajorityIsLeftAlone() {
+  void groupsWithAMajorityAreLeftAlone() {
     create(1, 3);
     assertThat(recover(2, true)).isEqualTo(RecoverClusterResponse.getDefaultInstance());
     assertThat(recover(2, false)).isEqualTo(RecoverClusterResponse.getDefaultInstance());
@@ -75,7 +75,7 @@ class RecoverClusterTest extends ClusterFixture {
   }
 
   @Test
-  void lostNodesThatReturnAfterAllGiveUpWhatTheyHad() throws Exception {
+  void lostNodesThatReturnDiscardTheirOldData() throws Exception {
     Topic topic = create(1, 3).getTopic();
     publish(1, topic, 0, "one");
     awaitWhole(topic, 1, SOON);
@@ -92,7 +92,7 @@ class RecoverClusterTest extends ClusterFixture {
     first.get(SOON.toSeconds(), TimeUnit.SECONDS);
     assertThat(publish(1, topic, 0, "two").getPositions(0).getOffset()).isOne();
 
-    // Together they are a majority of what was.
+    // Together they are a majority of the old membership.
     List<CompletableFuture<Void>> starting = List.of(cluster.begin(2), cluster.begin(3));
     AtomicLong third = new AtomicLong();
     await()
@@ -122,7 +122,7 @@ class RecoverClusterTest extends ClusterFixture {
                 .build());
   }
 
-  /** Or the next test would stop one of two members. */
+  /** Without this wait, the next test would stop one of only two members. */
   private static void awaitMajorities() {
     for (int node = 1; node <= 3; node++) {
       int each = node;

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Of five nodes, two are lost and the metadata stays available, or three are lost and nothing is.
+ * Two of five nodes are lost and the metadata stays available, or three are lost and it does not.
  */
 @Tag("long")
 class RecoverPartitionsTest {
@@ -74,7 +74,7 @@ class RecoverPartitionsTest {
 
   @Test
   @Tag("campaign")
-  void ofTwoSurvivorsTheOneWithMoreGoesOnAndTheOtherJoinsIt() throws Exception {
+  void ofTwoSurvivorsTheOneWithMoreDataContinuesAndTheOtherJoinsIt() throws Exception {
     try (LocalCluster cluster =
         LocalCluster.of(5, folder, GrpcConfig.defaults(), PartitionConfig.defaults())) {
       create(cluster, "orders", 1, 5);

@@ -79,7 +79,7 @@ class RefusalAdviceTest {
     refused(nodes, saved, "not trusted");
   }
 
-  /** Without a FlotillaClient, which would look in the home of this process. */
+  /** Avoids FlotillaClient, which would read this process's home folder. */
   private static void refused(SecuredNodes nodes, SavedLogin saved, String why) {
     var cluster =
         ClusterConnection.open(
@@ -90,7 +90,7 @@ class RefusalAdviceTest {
     }
   }
 
-  /** What the command says once it has suggested these rules in turn, and they were added. */
+  /** Adds each rule after the command suggests it. Returns the command's final output. */
   private String follow(SecuredNodes nodes, String user, String command, String... rules)
       throws IOException {
     Map<String, String> login = logIn(nodes, user);

@@ -45,7 +45,7 @@ class SecureInTurnTest {
       try (SteadyPublisher plain =
           new SteadyPublisher(FlotillaClient.connect(nodes.servers()), "old")) {
         restart(nodes, plain, OBSERVE, 1, 2, 3);
-        restart(nodes, plain, OPEN, 3); // The way back.
+        restart(nodes, plain, OPEN, 3); // Rolling back.
         restart(nodes, plain, OBSERVE, 3);
         assertThat(nodes.flotilla("security", "status", "--since", "1ms"))
             .as("a stream that is open")
@@ -77,7 +77,7 @@ class SecureInTurnTest {
           assertThatThrownBy(() -> plain.admin().listTopics())
               .hasMessageContaining("encrypted connections only");
         }
-        restart(nodes, billing, OBSERVE, 1); // The way back.
+        restart(nodes, billing, OBSERVE, 1); // Rolling back.
       }
     }
   }

@@ -49,10 +49,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests three nodes that authenticate their callers, from a user's point of view. */
 class SecuredClusterTest {
 
-  /** Within which changes reach open streams. */
+  /** The timeout for changes to reach open streams. */
   private static final Duration SOON = Duration.ofSeconds(30);
 
-  /** Within this a change of rules reaches open streams. */
+  /** The guaranteed time within which a rule change reaches open streams. */
   private static final Duration PROMISED = Duration.ofSeconds(5);
 
   private static final int HTTP = FreePorts.take();
@@ -125,7 +125,7 @@ class SecuredClusterTest {
   }
 
   @Test
-  void whoLosesARightStopsReadingAndCanGoOnWhenItIsBack() throws Exception {
+  void aUserWhoLosesARightStopsReadingAndResumesWhenItIsRestored() throws Exception {
     List<AccessRule> rules =
         List.of(
             rule(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, "orders"),
@@ -201,7 +201,7 @@ class SecuredClusterTest {
   }
 
   @Test
-  void aNameThatIsTooLongIsNeitherKeptNorRepeated() throws Exception {
+  void aNameThatIsTooLongIsNeitherStoredNorEchoed() throws Exception {
     try (FlotillaClient admin = nodes.admin()) {
       String token = admin.access().createUser("loud", List.of(), List.of());
       var stub = SecuredNodes.with(token, ConsumerServiceGrpc.newBlockingStub(nodes.channel(1)));

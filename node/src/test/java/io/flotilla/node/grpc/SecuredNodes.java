@@ -57,7 +57,7 @@ final class SecuredNodes implements AutoCloseable {
   }
 
   /**
-   * @param settings of each node, beside the cluster file or instead of it; an empty one is not set
+   * @param settings for each node, with or instead of the cluster file; empty values are not set
    */
   static SecuredNodes of(int size, Path folder, IntFunction<Map<String, String>> settings)
       throws Exception {
@@ -111,8 +111,8 @@ final class SecuredNodes implements AutoCloseable {
   }
 
   /**
-   * The command line, with the cluster file at hand unless the variables say otherwise; returns
-   * what it said.
+   * Runs the command line and returns its output. Uses the cluster file unless the variables
+   * override it.
    */
   String flotilla(int exitCode, Map<String, String> variables, String... words) {
     Map<String, String> environment =
@@ -162,7 +162,7 @@ final class SecuredNodes implements AutoCloseable {
     return cluster.adminToken("tester", Instant.now());
   }
 
-  /** A client that is a user, or with an administrator's token an administrator. */
+  /** A client that authenticates with a user's or an administrator's token. */
   FlotillaClient client(String token) throws IOException {
     return FlotillaClient.builder(servers()).trust(file).token(() -> token).build();
   }

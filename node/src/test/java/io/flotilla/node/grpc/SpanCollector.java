@@ -20,10 +20,10 @@ import org.awaitility.Awaitility;
 final class SpanCollector implements AutoCloseable {
 
   /**
-   * A span, as a node told of it.
+   * A span that a node exported.
    *
    * @param node the node's id
-   * @param parent the span it belongs below
+   * @param parent the parent span
    */
   record Told(
       String node,
@@ -83,7 +83,7 @@ final class SpanCollector implements AutoCloseable {
                         : String.valueOf(pair.getValue().getIntValue())));
   }
 
-  /** The spans of a trace, once there are so many. */
+  /** Waits until a trace has this many spans, and returns them. */
   List<Told> await(String trace, int count) {
     Awaitility.await().atMost(Duration.ofSeconds(20)).until(() -> of(trace).size() >= count);
     return of(trace);

@@ -25,7 +25,7 @@ final class SteadyPublisher implements AutoCloseable {
   private final CompletableFuture<Void> running;
   private volatile boolean ending;
 
-  /** Takes over the client. */
+  /** Takes ownership of the client. */
   SteadyPublisher(FlotillaClient client, String topic) {
     this.client = client;
     this.topic = topic;
@@ -67,8 +67,8 @@ final class SteadyPublisher implements AutoCloseable {
   }
 
   /**
-   * Fails if a publish has failed, or an event is missing, twice or, in one partition, out of
-   * order.
+   * Fails if a publish failed, or if an event is missing, duplicated, or out of order in its
+   * partition.
    */
   @Override
   public void close() {

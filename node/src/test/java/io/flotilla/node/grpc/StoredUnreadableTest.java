@@ -60,7 +60,7 @@ class StoredUnreadableTest {
   @TempDir Path folder;
 
   @Test
-  void allReadersGetTheEventsAroundItAndAreTold() throws Exception {
+  void allReadersGetTheEventsAroundItAndAreNotified() throws Exception {
     try (LocalCluster cluster =
         LocalCluster.of(1, folder, GrpcConfig.defaults(), PartitionConfig.defaults())) {
       PartitionId partition = new PartitionId(publishFive(cluster.channel(1)), 0);
@@ -171,7 +171,7 @@ class StoredUnreadableTest {
     assertThat(passedOver).extracting(SkippedEvents::from).containsExactly(1L, 3L);
   }
 
-  /** What was queued then is read again, and nothing is left out. */
+  /** Events that were queued at the pause are read again, and none is skipped. */
   private static void aConsumerMayPauseWhenItIsTold(String server) {
     List<TopicPartition> all = List.of(new TopicPartition("t", 0));
     AtomicReference<GroupConsumer> told = new AtomicReference<>();

@@ -103,7 +103,7 @@ class StreamEndsTest {
   }
 
   @Test
-  void whoWorksAndAcknowledgesInTurnLosesAndRepeatsNothingThroughOrderlyEnds() throws Exception {
+  void aMemberThatAcksEachEventLosesAndRepeatsNothingOnGracefulEnds() throws Exception {
     create("orders");
     publish("orders", BACKLOG);
     List<Long> processed = new ArrayList<>();
@@ -118,7 +118,7 @@ class StreamEndsTest {
     assertThat(processed).isEqualTo(LongStream.range(0, processed.size()).boxed().toList());
   }
 
-  /** As people write it: an event, its work, its acknowledgement. The work is to publish. */
+  /** A typical member: it receives, processes and acknowledges each event. Processing publishes. */
   private static final class Member implements StreamObserver<ConsumeResponse> {
     private final BlockingQueue<ConsumeResponse> answers = new LinkedBlockingQueue<>();
     private final String topic;
@@ -175,7 +175,7 @@ class StreamEndsTest {
   }
 
   @Test
-  void onEachIdleStreamSomethingIsHeard() {
+  void everyIdleStreamGetsAMessage() {
     create("quiet");
     ManagedChannel young = cluster.newChannel(1);
     var subscriber = new Answers<SubscribeRequest, SubscribeResponse>();

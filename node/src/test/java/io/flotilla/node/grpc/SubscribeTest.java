@@ -111,7 +111,7 @@ class SubscribeTest extends ClusterFixture {
   }
 
   @Test
-  void aReaderThatDoesNotReadIsNotReadFor() {
+  void nothingIsReadForASubscriberThatDoesNotRead() {
     Topic topic = topic();
     String large = "x".repeat(100_000);
     for (int i = 0; i < 100; i++) {
@@ -154,7 +154,7 @@ class SubscribeTest extends ClusterFixture {
   }
 
   @Test
-  void positionsThatMakeNoSenseAreRefused() {
+  void invalidPositionsAreRefused() {
     Topic topic = topic();
     var base = SubscribeRequest.newBuilder().setTopic(topic.getName());
 
@@ -181,7 +181,7 @@ class SubscribeTest extends ClusterFixture {
     assertThat(answers.reason()).isEqualTo(reason);
   }
 
-  /** The Java client compresses by itself; stubs have no code for that, and need none. */
+  /** The Java client compresses automatically. Stubs need no code to decompress. */
   @Test
   void whatTheJavaClientCompressedIsReadByAnyStub() {
     Topic topic = topic();

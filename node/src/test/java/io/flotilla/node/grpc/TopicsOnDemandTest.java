@@ -98,7 +98,7 @@ class TopicsOnDemandTest {
   }
 
   @Test
-  void aDeletedTopicStaysAwayHoweverBusyItsProducersAre() {
+  void aDeletedTopicIsNotRecreatedByBusyProducers() {
     try (FlotillaClient client = FlotillaClient.connect(cluster.channel(1).authority());
         Producer producer = client.producer()) {
       producer.publish("gone", Event.of("k", "v")).join();

@@ -162,7 +162,7 @@ class TracingTest {
   }
 
   @Test
-  void anEncodedBatchSaysWhoIsTraced() {
+  void anEncodedBatchCarriesItsTraceContext() {
     Topic topic = topic();
     Event event =
         ClusterFixture.event("hi").toBuilder()
@@ -206,7 +206,7 @@ class TracingTest {
   }
 
   @Test
-  void whoIsNotRecordedIsNotToldOfButTravels() {
+  void anUnsampledContextIsPropagatedButNotExported() {
     Topic topic = topic();
     String silent = parent.replace("-01", "-00");
     publish(leader(topic), topic, silent, ClusterFixture.event("hi"));
@@ -214,7 +214,7 @@ class TracingTest {
 
     TracingTest other = new TracingTest();
     publish(leader(topic), topic, other.parent, ClusterFixture.event("hi"));
-    collector.await(other.trace, 2); // What was told before has come by now.
+    collector.await(other.trace, 2); // Earlier spans have arrived by now.
     assertThat(collector.of(trace)).isEmpty();
   }
 
@@ -227,7 +227,7 @@ class TracingTest {
   }
 
   @Test
-  void anEventWithoutRoomForItIsTakenAsItIs() {
+  void anEventWithoutRoomForTheContextIsStoredUnchanged() {
     Topic topic = topic();
     List<Header> full = Collections.nCopies(100, header("a", "1"));
     Event many = ClusterFixture.event("hi").toBuilder().addAllHeaders(full).build();

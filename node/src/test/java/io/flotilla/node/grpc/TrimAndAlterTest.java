@@ -89,7 +89,7 @@ class TrimAndAlterTest extends ClusterFixture {
   }
 
   @Test
-  void aTrimThatCannotBeIsRefused() {
+  void anInvalidTrimIsRefused() {
     Topic topic = topic();
     publish(1, topic, 0, "a");
     FlotillaException beyond = refusal(() -> admin(2).trimPartition(trim(topic, 0, 2).build()));
@@ -143,7 +143,7 @@ class TrimAndAlterTest extends ClusterFixture {
   }
 
   @Test
-  void whoResumesTooLateIsToldAndGoesOnWhicheverNodeItAsks() {
+  void aReaderThatResumesTooLateIsNotifiedAndContinuesOnAnyNode() {
     Topic topic = topic();
     publish(1, topic, 0, "a", "b", "c");
     admin(3).trimPartition(trim(topic, 0, 2).build());
@@ -240,7 +240,7 @@ class TrimAndAlterTest extends ClusterFixture {
   }
 
   @Test
-  void aSettingThatMustNotBeIsRefused() {
+  void anInvalidSettingIsRefused() {
     Topic topic = topic();
     AlterTopicRequest bad =
         AlterTopicRequest.newBuilder()

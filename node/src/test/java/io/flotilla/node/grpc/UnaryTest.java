@@ -94,7 +94,7 @@ class UnaryTest extends ClusterFixture {
   }
 
   @Test
-  void aDeletedTopicIsGoneAndItsSuccessorIsAnother() {
+  void aDeletedTopicIsGoneAndARecreatedOneIsDistinct() {
     Topic topic = topic();
     var delete =
         DeleteTopicRequest.newBuilder()
@@ -193,7 +193,7 @@ class UnaryTest extends ClusterFixture {
   }
 
   @Test
-  void aDirectCallToAStrangerNamesTheLeader() {
+  void aDirectCallToANodeWithoutAReplicaNamesTheLeader() {
     Topic topic = topic();
     var request =
         PublishRequest.newBuilder()
@@ -291,7 +291,7 @@ class UnaryTest extends ClusterFixture {
   }
 
   @Test
-  void healthTellsOfEachService() {
+  void healthIsReportedForEachService() {
     var health = HealthGrpc.newBlockingStub(cluster.channel(1));
 
     for (String name :
@@ -304,7 +304,7 @@ class UnaryTest extends ClusterFixture {
   }
 
   @Test
-  void anExpiredDeadlineIsNotWorkedFor() {
+  void aCallWithAnExpiredDeadlineIsNotProcessed() {
     Assertions.assertThatThrownBy(
             () ->
                 producer(1)
@@ -315,9 +315,9 @@ class UnaryTest extends ClusterFixture {
             e -> assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED));
   }
 
-  /** As generated stubs are used: 4 MiB a message, unless somebody knows to raise it. */
+  /** Generated stubs accept 4 MiB per message, unless the user raises the limit. */
   @Test
-  void everythingThatIsAcceptedIsReadByAnUntouchedStub() {
+  void everythingThatIsAcceptedIsReadByADefaultStub() {
     Topic topic = create(1, 1).getTopic();
     List<Integer> sizes = new ArrayList<>();
     for (int i = 0; i < 5; i++) {

@@ -52,7 +52,7 @@ class VerifyPartitionTest extends ClusterFixture {
   }
 
   @Test
-  void aPartitionThatIsElsewhereIsCheckedToo() {
+  void aPartitionOnOtherNodesIsCheckedToo() {
     Topic topic = topic();
     publish(1, topic, 1, "a");
     VerifyPartitionResponse result = result(verify(stranger(topic, 1), topic.getName(), 1));
@@ -62,7 +62,7 @@ class VerifyPartitionTest extends ClusterFixture {
   }
 
   @Test
-  void whatIsNotThereIsRefused() {
+  void aMissingPartitionIsRefused() {
     Topic topic = topic();
     assertThat(refusal(() -> verify(1, "nowhere", 0)).reason())
         .isEqualTo(ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND);
@@ -73,7 +73,7 @@ class VerifyPartitionTest extends ClusterFixture {
   }
 
   @Test
-  void aPeerThatAsksForNonsenseIsRefused() {
+  void anInvalidPeerRequestIsRefused() {
     DigestReplicaRequest sane =
         DigestReplicaRequest.newBuilder()
             .setPartitionId(1L << 32)

@@ -12,7 +12,7 @@ class BackoffTest {
   }
 
   @Test
-  void anOverloadedServerIsAskedEverMoreSeldom() {
+  void anOverloadedServerIsRetriedWithGrowingPauses() {
     CallError overloaded = error(Status.Code.RESOURCE_EXHAUSTED);
 
     assertThat(Backoff.pauseMs(1, overloaded)).isBetween(1L, Backoff.FIRST_MS);
@@ -20,7 +20,7 @@ class BackoffTest {
   }
 
   @Test
-  void aLeaderThatIsBeingElectedIsAskedForSteadilyAndThenSeldom() {
+  void retriesDuringAnElectionAreSteadyAndThenSlowDown() {
     CallError leaderless = error(Status.Code.UNAVAILABLE);
 
     for (int failures = 1; failures <= Backoff.ELECTION_ATTEMPTS; failures++) {

@@ -41,7 +41,7 @@ class ChannelsTest {
 
   @ParameterizedTest(name = "its node has left the cluster: {0}")
   @ValueSource(booleans = {false, true})
-  void aCallbackThatOutlastsItsClientCanUseItsCallAndIsToldThatItEnded(boolean nodeHasLeft) {
+  void aCallbackThatOutlivesItsClientCanUseItsCallAndSeesItEnd(boolean nodeHasLeft) {
     CompletableFuture<Void> running = new CompletableFuture<>();
     CompletableFuture<Void> closed = new CompletableFuture<>();
     CompletableFuture<Status> ended = new CompletableFuture<>();

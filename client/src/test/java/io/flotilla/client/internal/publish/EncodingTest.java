@@ -37,7 +37,7 @@ class EncodingTest {
   }
 
   @Test
-  void whatIsWrittenByHandIsWhatProtobufReads() throws Exception {
+  void handWrittenEncodingIsReadByProtobuf() throws Exception {
     for (Compression kind : Compression.values()) {
       EventBatch encoded = encoded(kind);
       List<io.flotilla.proto.types.v1.Event> events =

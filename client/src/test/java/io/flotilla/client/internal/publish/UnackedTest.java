@@ -28,7 +28,7 @@ class UnackedTest {
   }
 
   @Test
-  void whatFollowsAHoleTakesItsNumbersAndWhatPrecedesKeepsThem() {
+  void onlyBatchesAfterAGapAreRenumbered() {
     send(2);
     Batch refused = send(3);
     Batch later = send(4);
@@ -52,9 +52,9 @@ class UnackedTest {
     assertThat(nextNumber()).isEqualTo(2);
   }
 
-  /** A partition without memory of the producer takes any number, also one after a hole. */
+  /** A partition that does not know the producer accepts any number, even after a gap. */
   @Test
-  void whatIsWrittenSettlesEverythingBeforeIt() {
+  void aWrittenBatchSettlesAllEarlierOnes() {
     Batch unknown = send(1);
     Batch refused = send(1);
     Batch written = send(1);
@@ -66,7 +66,7 @@ class UnackedTest {
   }
 
   @Test
-  void aHoleAfterWhatIsWrittenStays() {
+  void aGapAfterAWrittenBatchRemains() {
     Batch written = send(1);
     Batch refused = send(1);
     unacked.removeUnwritten(refused);

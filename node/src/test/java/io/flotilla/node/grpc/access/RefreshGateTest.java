@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class RefreshGateTest {
 
   @Test
-  void oneCallerASecondPassesAndTheOthersAreToldWhenToComeBack() {
+  void oneCallerPerSecondPassesAndTheOthersAreToldWhenToRetry() {
     ManualTime time = new ManualTime();
     RefreshGate gate = new RefreshGate(time);
     for (int second = 0; second < 2; second++) {

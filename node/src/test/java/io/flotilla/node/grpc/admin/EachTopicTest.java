@@ -26,7 +26,7 @@ class EachTopicTest {
   }
 
   @Test
-  void eachIsDoneOrRefusedForItself() {
+  void eachTopicSucceedsOrFailsIndependently() {
     CompletableFuture<Integer> exists =
         CompletableFuture.failedFuture(FlotillaException.invalid("it exists"));
     List<CompletableFuture<Integer>> ids =
@@ -46,7 +46,7 @@ class EachTopicTest {
   }
 
   @Test
-  void whatAnotherAttemptMayMendFailsThemAll() {
+  void aRetriableErrorFailsAllTopics() {
     CompletableFuture<Integer> deposed =
         CompletableFuture.failedFuture(FlotillaException.notLeader("deposed", null));
     List<CompletableFuture<Integer>> ids =

@@ -10,9 +10,9 @@ import org.junit.jupiter.api.Test;
 
 class CallThreadsTest {
 
-  /** Such as a native library that cannot be loaded: the stream has to end, not to hang. */
+  /** For example, a native library cannot be loaded. The stream must end, not hang. */
   @Test
-  void anErrorIsToldLikeAnyFaultAndTheNextTaskRuns() {
+  void anErrorIsReportedLikeAnyFailureAndTheNextTaskRuns() {
     CallThreads threads = new CallThreads(GrpcConfig.defaults());
     CompletableFuture<Throwable> told = new CompletableFuture<>();
     CompletableFuture<String> next = new CompletableFuture<>();

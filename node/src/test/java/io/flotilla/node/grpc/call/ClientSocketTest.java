@@ -19,7 +19,7 @@ class ClientSocketTest {
 
   private static final String PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
   private static final byte[] EMPTY_SETTINGS = {0, 0, 0, 4, 0, 0, 0, 0, 0};
-  private static final int TYPE = 3; // of a frame's nine bytes, after its length
+  private static final int TYPE = 3; // in the 9-byte frame header, after the length
   private static final int SETTINGS = 4;
   private static final int WINDOW_UPDATE = 8;
 

@@ -53,7 +53,7 @@ class StatusMapperTest {
 
   @ParameterizedTest
   @MethodSource("reasons")
-  void everyReasonSurvivesTheWayThroughAStatus(ErrorReason reason) {
+  void everyReasonSurvivesARoundTripThroughAStatus(ErrorReason reason) {
     StatusRuntimeException status = StatusMapper.toStatus(refusal(reason));
 
     assertThat(status.getStatus().getCode().value())
@@ -63,7 +63,7 @@ class StatusMapperTest {
 
   @ParameterizedTest
   @MethodSource("reasons")
-  void everyReasonSurvivesTheWayThroughAFailure(ErrorReason reason) {
+  void everyReasonSurvivesARoundTripThroughAFailure(ErrorReason reason) {
     Failure failure = StatusMapper.toFailure(refusal(reason));
 
     assertThat(failure.getCode()).isEqualTo(ErrorCatalogue.spec(reason).getCode());
@@ -94,11 +94,11 @@ class StatusMapperTest {
   }
 
   /**
-   * Clients take 8 KiB, in which the text stands with three bytes for each that is not ASCII, and
-   * again.
+   * Clients accept 8 KiB of trailers. These hold the text twice, once with three bytes for each
+   * non-ASCII byte.
    */
   @Test
-  void aLongTextInAnyLanguageFitsIntoWhatClientsTake() {
+  void aLongTextInAnyLanguageFitsTheClientsTrailerLimit() {
     StatusRuntimeException status =
         StatusMapper.toStatus(FlotillaException.invalid("group \"" + "名".repeat(5_000) + "\" no"));
 

@@ -45,7 +45,7 @@ class MemberPartitionsTest {
   private boolean leaderIsSlow;
   private Runnable answer = () -> {};
 
-  /** A member to whom events are delivered, and who may work on them for as long as it likes. */
+  /** A member that gets events pushed to it, and has no time limit to process them. */
   private MemberPartitions member = member(JoinGroup.getDefaultInstance());
 
   @Test
@@ -56,7 +56,7 @@ class MemberPartitionsTest {
   }
 
   @Test
-  void aRevokedPartitionIsLetGoWhenAllThatWasDeliveredIsAcknowledgedAndCommitted() {
+  void aRevokedPartitionIsReleasedWhenAllThatWasDeliveredIsAcknowledgedAndCommitted() {
     memberWorksOnThreeEvents();
     member.assigned(revoked(2));
     sees("member: revoked");
@@ -68,7 +68,7 @@ class MemberPartitionsTest {
   }
 
   @Test
-  void aRevokedPartitionIsNotLetGoWhileACommitIsUnderWay() {
+  void aRevokedPartitionIsNotReleasedWhileACommitIsUnderWay() {
     memberWorksOnThreeEvents();
     leaderIsSlow = true;
     ack(7);
@@ -80,7 +80,7 @@ class MemberPartitionsTest {
   }
 
   @Test
-  void aRevokedPartitionWithoutUnfinishedWorkIsLetGoAtOnce() {
+  void aRevokedPartitionWithoutUnfinishedWorkIsReleasedAtOnce() {
     member.assigned(owned(2));
     told.clear();
     member.assigned(revoked(2));
@@ -89,7 +89,7 @@ class MemberPartitionsTest {
   }
 
   @Test
-  void aMemberThatSetALimitLosesWhatItDoesNotLetGoInTime() {
+  void aMemberWithALimitLosesPartitionsThatItReleasesTooLate() {
     member = member(JoinGroup.newBuilder().setRevokeTimeoutMs(LIMIT_MS).build());
     memberWorksOnThreeEvents();
     member.assigned(revoked(2));
@@ -102,7 +102,7 @@ class MemberPartitionsTest {
   }
 
   @Test
-  void theLimitBeginsAnewWithEachAcknowledgement() {
+  void theLimitRestartsWithEachAcknowledgement() {
     member = member(JoinGroup.newBuilder().setRevokeTimeoutMs(LIMIT_MS).build());
     memberWorksOnThreeEvents();
     member.assigned(revoked(2));
@@ -116,7 +116,7 @@ class MemberPartitionsTest {
   }
 
   @Test
-  void aMemberThatFetchesByItselfSaysWhenItLetsGo() {
+  void aMemberThatFetchesByItselfReleasesExplicitly() {
     member = member(JoinGroup.newBuilder().setAssignmentsOnly(true).build());
     member.assigned(owned(2));
     assertThat(delivered()).isEmpty();

@@ -13,7 +13,7 @@ class MissingTopicsTest {
   private static final Set<String> TOPICS = Set.of("orders", "audit.eu");
 
   @Test
-  void namesAndPatternsWithoutATopicAreToldWithWhatMayBeMeant() {
+  void namesAndPatternsWithoutATopicAreReportedWithSuggestions() {
     assertThat(
             MissingTopics.among(TOPICS, List.of("ordres", "orders", "audit.*", "returns.*"))
                 .getTopicsList())

@@ -33,7 +33,7 @@ class PublishWindowsTest {
   }
 
   @Test
-  void windowsAreHalvedWhenThereIsNotAndOnlyThenAreTheStreamsTold() {
+  void windowsAreHalvedWhenRoomRunsOutAndOnlyThenAreStreamsNotified() {
     open(64);
 
     assertThat(windows.current().getBytes()).isEqualTo(GrpcConfig.PUBLISH_WINDOW_BYTES / 2);

@@ -22,7 +22,7 @@ class LimitTest {
   }
 
   @Test
-  void itsOwnThenTheHighestOfItsRolesThenThatOfEverybody() {
+  void theUsersLimitAppliesThenTheHighestRoleLimitThenTheDefault() {
     assertThat(ofAnna(row("anna", 1), row("role:a", 3), row("*", 9))).isEqualTo(1);
     assertThat(ofAnna(row("anna", 0), row("role:a", 3), row("role:b", 2), row("*", 9)))
         .isEqualTo(3);

@@ -15,7 +15,7 @@ class TokenBucketTest {
   private final TokenBucket bucket = new TokenBucket(time);
 
   @Test
-  void anHourOfRestSavesUpOneSecond() {
+  void anIdleHourSavesUpOnlyOneSecond() {
     time.pass(Duration.ofHours(1));
 
     assertThat(bucket.delayMs(bucket.take(1_000, RATE), RATE)).isZero();
@@ -23,7 +23,7 @@ class TokenBucketTest {
   }
 
   @Test
-  void whoCameFirstDoesNotWaitForLaterDebts() {
+  void anEarlierCallerDoesNotWaitForLaterDebt() {
     long first = bucket.take(2_000, RATE);
     long second = bucket.take(5_000, RATE);
     time.pass(Duration.ofSeconds(1));

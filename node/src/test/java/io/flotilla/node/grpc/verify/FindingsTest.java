@@ -34,14 +34,14 @@ class FindingsTest {
   }
 
   @Test
-  void equalReplicasAreSoundAndThisNodesIsTheBest() {
+  void equalReplicasAreIntactAndTheLocalOneIsPreferred() {
     Findings found = findings(REPLICA_VERDICT_EQUAL, REPLICA_VERDICT_EQUAL, REPLICA_VERDICT_EQUAL);
     assertThat(found.isIntact()).isTrue();
     assertThat(found.right()).containsExactly(2, 1, 3);
   }
 
   @Test
-  void whoIsBehindOrAwayIsNeitherRightNorWrong() {
+  void aLaggingOrUnreachableReplicaIsNeitherCorrectNorDamaged() {
     Findings found =
         findings(REPLICA_VERDICT_BEHIND, REPLICA_VERDICT_EQUAL, REPLICA_VERDICT_UNREACHABLE);
     assertThat(found.isIntact()).isTrue();
@@ -49,7 +49,7 @@ class FindingsTest {
   }
 
   @Test
-  void oneReplicaWhoseChecksumsHoldRepairsAllWhereTheyDoNot() {
+  void oneReplicaWithValidChecksumsRepairsAllCorruptOnes() {
     Findings found =
         findings(REPLICA_VERDICT_CORRUPT, REPLICA_VERDICT_CORRUPT, REPLICA_VERDICT_EQUAL);
     assertThat(nodes(found.repairable())).containsExactly(1, 2);
@@ -66,7 +66,7 @@ class FindingsTest {
   }
 
   @Test
-  void aReplicaThatDiffersIsLeftAloneWhereMostOfAllCouldNotBeAsked() {
+  void aDifferingReplicaIsLeftAloneWithoutAnAgreeingMajority() {
     Findings found =
         findings(
             REPLICA_VERDICT_EQUAL,
@@ -79,7 +79,7 @@ class FindingsTest {
   }
 
   @Test
-  void withoutAnybodyWhoIsRightNothingIsTouched() {
+  void withoutACorrectReplicaNothingIsRepaired() {
     Findings found = findings(REPLICA_VERDICT_DIFFERENT, REPLICA_VERDICT_DIFFERENT);
     assertThat(found.repairable()).isEmpty();
     assertThat(nodes(found.unrepairable())).containsExactly(1, 2);

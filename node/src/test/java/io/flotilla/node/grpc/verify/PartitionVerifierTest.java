@@ -221,7 +221,7 @@ class PartitionVerifierTest {
   }
 
   @Test
-  void aReplicaThatDoesNotGetOnWithCompactionIsBehindAndNotDamaged() {
+  void aReplicaWithStalledCompactionIsBehindAndNotDamaged() {
     replicas(3);
     replica(1).compact();
     replica(3).compact();
@@ -235,7 +235,7 @@ class PartitionVerifierTest {
   }
 
   @Test
-  void theOneThatWasGivenSomethingElseIsNamedWithItsFirstOffset() {
+  void aDivergentReplicaIsNamedWithItsFirstDifferingOffset() {
     for (int node = 1; node <= 3; node++) {
       replicas.put(node, new Replica());
       for (int i = 0; i < BATCHES; i++) {
@@ -254,7 +254,7 @@ class PartitionVerifierTest {
   }
 
   @Test
-  void withoutAMajorityNobodyIsBelieved() {
+  void withoutAMajorityNoReplicaIsTrusted() {
     replicas(2);
     replica(1).append("a");
     replica(2).append("b");
@@ -281,7 +281,7 @@ class PartitionVerifierTest {
   }
 
   @Test
-  void whoDoesNotAnswerIsSaidToBeSo() {
+  void anUnresponsiveReplicaIsReported() {
     replicas(3);
     silent.add(2);
     List<ReplicaVerification> found = verify();
@@ -291,7 +291,7 @@ class PartitionVerifierTest {
   }
 
   @Test
-  void whoHasNotAppliedAllIsBehindButComparedSoFar() {
+  void aLaggingReplicaIsBehindButComparedAsFarAsItHasApplied() {
     replicas(3);
     replica(1).append("one more");
     replica(3).append("one more");

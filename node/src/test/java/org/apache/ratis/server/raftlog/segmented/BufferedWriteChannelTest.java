@@ -20,7 +20,7 @@ class BufferedWriteChannelTest {
   @TempDir Path folder;
 
   @Test
-  void whatIsFlushedIsInTheFileAndTheRestOfItIsCutOff() throws IOException {
+  void flushedDataIsInTheFileAndTheRestIsTruncated() throws IOException {
     Path file = folder.resolve("log_inprogress_0");
     try (BufferedWriteChannel channel = BufferedWriteChannel.open(file.toFile(), false, buffer)) {
       channel.preallocateIfNecessary(8, (to, size) -> (long) to.write(ByteBuffer.allocate(1), 0));
@@ -40,7 +40,7 @@ class BufferedWriteChannelTest {
   }
 
   @Test
-  void roomIsMadeBeforeTheSecondOfSmallWrites() throws IOException {
+  void spaceIsPreallocatedBeforeTheSecondSmallWriteInARow() throws IOException {
     Path file = folder.resolve("log_inprogress_0");
     List<Long> asked = new ArrayList<>();
     try (BufferedWriteChannel channel = BufferedWriteChannel.open(file.toFile(), false, buffer)) {

@@ -51,7 +51,7 @@ public final class KafkaTopics {
     return IntStream.range(0, TOPICS).mapToObj(i -> prefix + "-" + i).toList();
   }
 
-  /** Until each partition has a leader, and all replicas. */
+  /** Waits until each partition has a leader and all its replicas. */
   private static void awaitWhole(Admin admin, List<String> topics) throws Exception {
     boolean whole = false;
     while (!whole) {
@@ -134,7 +134,7 @@ public final class KafkaTopics {
       for (int i = 0; i < gigabytes * 1e9 / EVENT_BYTES; i++) {
         sent.add(producer.send(new ProducerRecord<>("drain", i % DRAINED_PARTITIONS, null, value)));
         if (i < DRAINED_PARTITIONS) {
-          producer.flush(); // Or a batch may overtake one that a new partition refused.
+          producer.flush(); // Otherwise a batch may overtake one that a new partition rejected.
         }
       }
     }

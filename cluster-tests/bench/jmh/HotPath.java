@@ -108,26 +108,26 @@ public class HotPath {
     Files.delete(folder);
   }
 
-  /** Events to a batch: a raw producer's, which the node packs. */
+  /** Packs events into a batch, as the node does for a raw producer. */
   @Benchmark
   public EventBatch encode() {
     return BatchCodec.encode(events, compression);
   }
 
-  /** Header, sizes and checksum of a batch that a client packed. */
+  /** Checks the header, sizes and checksum of a batch that a client packed. */
   @Benchmark
   public EventBatch check() {
     BatchCodec.check(batch, LIMITS);
     return batch;
   }
 
-  /** A batch to events: for a reader that wants events. */
+  /** Unpacks a batch, as for a reader that requests single events. */
   @Benchmark
   public List<Event> decode() {
     return BatchCodec.decode(batch, LIMITS);
   }
 
-  /** A Raft entry to rows in the store, its flushes included. */
+  /** Applies a Raft entry to the store, including flushes. */
   @Benchmark
   public ByteString apply() {
     ByteString outcome;
@@ -139,7 +139,7 @@ public class HotPath {
     return outcome;
   }
 
-  /** The first batches of the log from the store. */
+  /** Reads the first batches of the log from the store. */
   @Benchmark
   public List<StoredBatch> read() {
     LogReader reader = new LogReader(store, PARTITION);

@@ -143,7 +143,7 @@ public final class KafkaLoad {
     return new LoadGenerator(this::producer, plan, this::event).start();
   }
 
-  /** Begins with when it was due, if its delivery is measured. */
+  /** The value starts with its scheduled time, if delivery latency is measured. */
   private Event event(long n, long due) {
     if (!text("mode").equals("end-to-end")) {
       return payloads.event(n);
@@ -272,7 +272,7 @@ public final class KafkaLoad {
         new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer()));
   }
 
-  /** Kafka's producer as the load generator uses one. */
+  /** Adapts Kafka's producer to the load generator. */
   private record Sender(KafkaProducer<byte[], byte[]> kafka) implements Producer {
 
     @Override

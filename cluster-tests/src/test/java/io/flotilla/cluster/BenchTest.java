@@ -32,7 +32,7 @@ class BenchTest {
     assertThat(published).contains("\"cpu_seconds\"").doesNotContain("\"nodes\" : null");
 
     String read = bench("subscribe", "--readers", "2", "--rounds", "1");
-    // Warm-up and what was under way at the end are in the topic, too.
+    // The topic also holds the warm-up events and those in flight at the end.
     assertThat(number(read, "events")).isGreaterThanOrEqualTo(2 * events).isEven();
   }
 
@@ -45,7 +45,7 @@ class BenchTest {
   }
 
   @Test
-  void partitionsComeAndGo() {
+  void partitionsAreCreatedAndDeleted() {
     String figures = bench("partitions", "--count", "3", "--rest", "100ms");
     assertThat(number(figures, "partitions")).isEqualTo(3);
     assertThat(

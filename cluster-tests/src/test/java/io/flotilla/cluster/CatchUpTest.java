@@ -96,7 +96,7 @@ class CatchUpTest {
   }
 
   @Test
-  void aNodeThatDiesInTheMiddleOfItsRebuildOrRightBehindItStartsClean() throws Exception {
+  void aNodeThatDiesDuringOrRightAfterItsRebuildStartsClean() throws Exception {
     cluster.createTopic("orders", 1);
     publish("orders", 200);
     cluster.awaitCaughtUp();
@@ -123,7 +123,7 @@ class CatchUpTest {
     return Seeds.next("CatchUpTest." + topic);
   }
 
-  /** Kills a node that does not lead the topic; answers which. */
+  /** Kills a node that does not lead the topic; returns its id. */
   private static int awayFrom(String topic) {
     int leader = cluster.awaitLeader(topic, 0);
     int away = cluster.ids().filter(node -> node != leader).findFirst().orElseThrow();
@@ -144,7 +144,7 @@ class CatchUpTest {
     }
   }
 
-  /** Each group of the running nodes keeps the tail only. */
+  /** Waits until each Raft group on the running nodes has purged all but its tail. */
   private static void awaitPurged(int away) {
     Await.until(
         "the logs are purged",
@@ -169,7 +169,7 @@ class CatchUpTest {
     Await.until("node " + node + " says \"" + what + "\"", SOON, () -> count(node, what) >= times);
   }
 
-  /** Reads through one node alone; answers how many events came, each behind the last. */
+  /** Reads through one node only and checks the order; returns the number of events. */
   private static CompletableFuture<Long> readAll(int node, String topic, long events) {
     SubscribeRequest.Builder request = SubscribeRequest.newBuilder().setTopic(topic);
     request.getFromBuilder().setFrom(StartFrom.START_FROM_EARLIEST);

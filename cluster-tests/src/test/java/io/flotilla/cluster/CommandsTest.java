@@ -52,7 +52,7 @@ class CommandsTest {
 
   @RegisterExtension static final TestCluster cluster = TestCluster.of(1).withHttp();
 
-  /** An event as it was published, and where it is. */
+  /** A published event and its position. */
   private record Sent(Position position, String key, int amount) {
     String place() {
       return position.partition() + "@" + position.offset();
@@ -87,7 +87,7 @@ class CommandsTest {
   }
 
   @Test
-  void searchFindsWhatAPlainListHas() throws Exception {
+  void searchResultsMatchAPlainList() throws Exception {
     long seed = Long.getLong("flotilla.seed", System.nanoTime());
     System.out.println("replay with -Dflotilla.seed=" + seed);
     Random random = new Random(seed);
@@ -188,7 +188,7 @@ class CommandsTest {
   }
 
   @Test
-  void trimmedEventsAreNamedAsSuch() {
+  void trimmedEventsAreReportedAsTrimmed() {
     List<Sent> sent = publish("trimmed", new Random(1));
     assertThat(flotilla("topic", "trim", "trimmed", "--before", "50", "--yes").exitCode()).isZero();
     Run run = flotilla("search", "trimmed", "-o", "{{offset}}");
@@ -198,7 +198,7 @@ class CommandsTest {
   }
 
   @Test
-  void topTellsRatesTopicsAndGroupsAsTheConsoleDoes() throws Exception {
+  void topShowsTheSameRatesTopicsAndGroupsAsTheConsole() throws Exception {
     publish("busy", new Random(2));
     flotilla("subscribe", "busy", "--group", "slow", "--from", "earliest", "--max", "10");
     List<JsonNode> samples = new ArrayList<>();
@@ -237,7 +237,7 @@ class CommandsTest {
   }
 
   @Test
-  void watchingOnAPipeGivesALineASample(@TempDir Path folder) throws Exception {
+  void watchOnAPipePrintsOneLinePerSample(@TempDir Path folder) throws Exception {
     Path out = folder.resolve("out");
     ProcessBuilder builder =
         new ProcessBuilder("./flotilla", "topic", "list", "--watch", "-s", cluster.servers())
@@ -265,7 +265,7 @@ class CommandsTest {
   }
 
   @Test
-  void aProducerCreatesATopicWhereThatIsSwitchedOnAlone() {
+  void publishDoesNotCreateATopicByDefault() {
     Run refused = flotilla("publish", "nowhere", "--value", "x");
     assertThat(refused.exitCode()).isEqualTo(1);
     assertThat(refused.err()).contains("TOPIC_NOT_FOUND", "flotilla topic create nowhere");

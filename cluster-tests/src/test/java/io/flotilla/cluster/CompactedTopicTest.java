@@ -51,7 +51,7 @@ class CompactedTopicTest {
   static final TestCluster cluster = TestCluster.of(3).with("topics:\n  cleanup-interval: 500ms");
 
   @Test
-  void aHistoryOfFilesCompactsToOneEventAFileThoughALeaderDies() {
+  void fileHistoryCompactsToOneEventPerFileThoughALeaderDies() {
     List<Event> history = FileChanges.load();
     Map<String, String> last = new HashMap<>();
     history.forEach(e -> last.put(FileChanges.text(e.key()), FileChanges.text(e.value())));
@@ -80,7 +80,7 @@ class CompactedTopicTest {
   }
 
   @Test
-  void aTombstoneTakesItsKeyAwayAndThenGoesItselfAndNobodyWaitsForIt() {
+  void aTombstoneDeletesItsKeyThenExpiresAndLeavesNoLag() {
     create("users", 1, COMPACTED.withTombstoneRetention(Duration.ofSeconds(2)));
     publish("users", List.of(Event.of("1", "Emma"), Event.of("2", "Bruno")));
     Script.Result processed =
@@ -95,7 +95,7 @@ class CompactedTopicTest {
     Await.until("nothing waits for the group", SOON, () -> lag("readers") == 0);
   }
 
-  /** What the group has still to process in its only partition. */
+  /** The group's lag in its only partition. */
   private static long lag(String group) {
     return cluster
         .anyWire()
@@ -107,7 +107,7 @@ class CompactedTopicTest {
   }
 
   @Test
-  void eventsWithoutAKeyAreRefusedHoweverTheyCome() {
+  void eventsWithoutAKeyAreRejectedOnEveryPath() {
     create("keyed", 1, COMPACTED);
     PublishRequest keyless =
         PublishRequest.newBuilder()
@@ -131,7 +131,7 @@ class CompactedTopicTest {
   }
 
   @Test
-  void aTopicThatIsOnlyCompactedCannotBeTrimmedAndOneThatIsBothCan() {
+  void aCompactedTopicCanBeTrimmedOnlyIfItAlsoHasRetention() {
     create("kept", 1, COMPACTED);
     publish("kept", List.of(Event.of("1", "Emma")));
     TrimPartitionRequest all =

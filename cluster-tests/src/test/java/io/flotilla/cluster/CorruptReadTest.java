@@ -27,12 +27,12 @@ class CorruptReadTest {
   private static final Duration SOON = Duration.ofSeconds(60);
   private static final int SOME = 500;
 
-  /** Nothing is looked for in the background. */
+  /** Background scrubbing is off. */
   @RegisterExtension
   static final TestCluster cluster = TestCluster.of(3).with("partitions: {scrub-interval: 0s}");
 
   @Test
-  void aReaderHearsOfDataLossAndTheReplicaIsRepaired() throws Exception {
+  void aReaderGetsADataLossErrorAndTheReplicaIsRepaired() throws Exception {
     cluster.createTopic("ledger", 1);
     long seed = Seeds.next("CorruptReadTest");
     try (Workload workload = Workload.start(cluster.servers(), "ledger", 2, seed)) {
@@ -58,7 +58,7 @@ class CorruptReadTest {
     assertThat(readAll(node)).isPositive();
   }
 
-  /** Of one node's replica, from the first event to the last; how many there were. */
+  /** Reads one node's replica from start to end; returns the number of events. */
   private static long readAll(int node) {
     FetchRequest.Builder request = FetchRequest.newBuilder().setTopic("ledger");
     long end = Long.MAX_VALUE;

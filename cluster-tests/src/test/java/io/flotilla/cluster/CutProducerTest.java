@@ -70,7 +70,7 @@ class CutProducerTest {
   }
 
   @Test
-  void rawStreamThatIsResumedGetsTheFirstOffsets() {
+  void aResumedRawStreamGetsTheOriginalOffsets() {
     cluster.createTopic("cut-raw", 1);
     ProducerSession producer;
     int first;
@@ -95,9 +95,8 @@ class CutProducerTest {
   }
 
   /**
-   * Has batches written whose answers do not come; answers the first of them. A leadership that is
-   * handed on meanwhile, as that of a new topic may be, refuses some: they are settled then, and
-   * the next ones sent.
+   * Writes batches whose responses are withheld; returns the first of them. The leader of a new
+   * topic may change meanwhile and reject some. Then these are resolved and the next ones are sent.
    */
   private static int writeUnanswered(FaultProxy proxy, RawStream stream) {
     acknowledged(stream, 0);

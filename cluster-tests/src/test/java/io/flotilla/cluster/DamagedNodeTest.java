@@ -33,10 +33,10 @@ class DamagedNodeTest {
   private static final int SOME = 300;
   private static final long QUIET_MS = 1_000;
 
-  /** Group 1, as Ratis calls its folder. */
+  /** Ratis' folder name for group 1. */
   private static final String METADATA_FOLDER = "666c6f74-696c-6c61-0000-000000000001";
 
-  /** Logs are purged soon, so that more than the logs has to be given to the node. */
+  /** Logs are purged early, so the node needs a rebuild, not only log entries. */
   @RegisterExtension
   static final TestCluster cluster =
       TestCluster.of(3).with("raft: {checkpoint-interval: 1s, log-keep-bytes: 0}");
@@ -66,7 +66,7 @@ class DamagedNodeTest {
           corruption + " rebuilt after " + (System.nanoTime() - begin) / 1_000_000 + " ms");
       assertThat(incarnation(damaged)).isNotEqualTo(before);
       assertThat(log(damaged)).anyMatch(line -> line.contains("damaged"));
-      // It counts in full: without another one, what was acknowledged is still there.
+      // It is a full replica again: no acknowledged event is lost without another node.
       int other = damaged % cluster.size() + 1;
       cluster.kill(other);
       workload.awaitAcknowledged(SOME, SOON);
@@ -74,13 +74,13 @@ class DamagedNodeTest {
       cluster.awaitReady();
       Verdict.sound(cluster, workload);
     }
-    // Or the next node to be damaged would have more and more to be given back.
+    // Otherwise each later rebuild would have more data to copy.
     cluster.anyWire().admin().deleteTopic(DeleteTopicRequest.newBuilder().setTopic(topic).build());
   }
 
   /**
-   * A node writes down how far its logs are every 50 ms, and what is lost before that is nobody's
-   * to know; so the metadata's log, in which little happens, has to have been quiet for longer.
+   * A node records its log positions every 50 ms. It cannot detect the loss of newer entries. So
+   * the rarely written metadata log must have been idle for longer than that.
    */
   private static void awaitWrittenDown(int node) {
     Path log = cluster.node(node).data().resolve("raft/groups/" + METADATA_FOLDER + "/current");

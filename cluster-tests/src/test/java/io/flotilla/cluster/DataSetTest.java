@@ -103,7 +103,7 @@ class DataSetTest {
   }
 
   @Test
-  void timesAreFoundAsByReadingEverything() {
+  void searchByTimeMatchesAFullScan() {
     Random random = new Random(Seeds.next("DataSetTest"));
     List<Instant> times =
         published.stream()
@@ -124,7 +124,7 @@ class DataSetTest {
     }
   }
 
-  /** Per partition the first event that is not before the time, written out as text. */
+  /** The first event at or after the time in each partition, as text. */
   private Map<Integer, String> naive(long time) {
     Map<Integer, String> answer = new TreeMap<>();
     received.forEach(

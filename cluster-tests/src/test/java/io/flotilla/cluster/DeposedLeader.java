@@ -22,7 +22,7 @@ final class DeposedLeader {
   private static final Duration PAUSE_MAX = Duration.ofSeconds(7);
   private static final int PARTITIONS = 3;
 
-  /** The first server given, from which clients hear the news. */
+  /** The first server in the list, from which clients get the topology. */
   private static final int HEARD = 1;
 
   private static final Duration SOON = Duration.ofSeconds(30);
@@ -31,9 +31,9 @@ final class DeposedLeader {
   private DeposedLeader() {}
 
   /**
-   * @param what what is done to it, for people and for the seed
-   * @param hurt does it to a node
-   * @param heal undoes it
+   * @param what the fault's name, for reports and the seed
+   * @param hurt injects the fault into a node
+   * @param heal heals it
    */
   static void isLeft(TestCluster cluster, String what, IntConsumer hurt, IntConsumer heal) {
     cluster.createTopic("orders", PARTITIONS);

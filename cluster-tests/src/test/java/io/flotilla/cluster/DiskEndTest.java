@@ -42,7 +42,7 @@ class DiskEndTest {
           .with("       reserve-bytes: 0}");
 
   @Test
-  void aNodeWithoutASingleByteLeftEndsAndComesBackWhenThereIsRoom() throws IOException {
+  void aNodeWithAFullDiskExitsAndRejoinsWhenThereIsSpace() throws IOException {
     cluster.createTopic("orders", 3);
     long seed = Seeds.next("DiskEndTest");
     try (Workload workload = Workload.start(cluster.servers(), "orders", 2, seed)) {
@@ -69,13 +69,13 @@ class DiskEndTest {
   }
 
   @Test
-  void aNodeWhoseRaftLogCannotBeSyncedEndsAndComesBack() throws IOException {
+  void aNodeWhoseRaftLogCannotBeSyncedExitsAndRejoins() throws IOException {
     endsAfterFailedSync("payments", "raft", "log_inprogress_");
   }
 
   @Test
   @Tag("campaign")
-  void aNodeWhoseStoreCannotBeSyncedEndsAndComesBack() throws IOException {
+  void aNodeWhoseStoreCannotBeSyncedExitsAndRejoins() throws IOException {
     endsAfterFailedSync("refunds", "store", "MANIFEST-");
   }
 
@@ -87,7 +87,7 @@ class DiskEndTest {
     try (Workload workload = Workload.start(cluster.servers(), topic, 2, seed)) {
       workload.awaitAcknowledged(SOME, SOON);
 
-      // A new leader begins another file of the Raft log; the preferred one stays.
+      // A new leader starts a new Raft log file. Wait for the preferred one, which stays.
       Await.until("the preferred leader leads", SOON, () -> cluster.leaderOf(topic, 0) == victim);
       try (SyncFault fault = SyncFault.on(cluster.node(victim), newest(victim, folder, prefix))) {
         assertEndsSaying(victim, "check the disk");
@@ -103,7 +103,7 @@ class DiskEndTest {
   private static void assertEndsSaying(int node, String advice) throws IOException {
     long begin = System.nanoTime();
     assertThat(cluster.node(node).awaitEnd(SOON)).isEqualTo(1);
-    // The log is that of all its lives.
+    // The log contains all runs of the node.
     List<String> log = cluster.node(node).lastLogLines(60);
     String why =
         log.stream()
@@ -114,7 +114,7 @@ class DiskEndTest {
     assertThat(String.join("\n", log)).contains("node ended").contains(advice);
   }
 
-  /** The last file of that kind by its path: groups are numbered, and so are files. */
+  /** The newest file of that kind, by path: groups and files are numbered. */
   private static Path newest(int node, String folder, String prefix) throws IOException {
     List<Path> found = new ArrayList<>();
     Files.walkFileTree(

@@ -96,7 +96,7 @@ class DiskFullTest {
     await(full, DiskState.DISK_STATE_FULL);
     awaitRefused("payments", 0);
 
-    // One of them leads, the others forward. A new leader may not have heard for a moment.
+    // One leads, the others forward. A new leader may briefly not know of the full disk.
     for (int node = 1; node <= 3; node++) {
       Wire wire = cluster.wire(node);
       Await.until("unary publish is refused", SOON, () -> isRefused(wire, "payments", 0));
@@ -133,7 +133,7 @@ class DiskFullTest {
   }
 
   @Test
-  void theReserveIsGivenUpBeforeTheDiskEndsAndKeptAgainAfterwards() {
+  void theReserveIsReleasedBeforeTheDiskIsFullAndRestoredLater() {
     cluster.createTopic("reserve", 1);
     var reserve = cluster.node(3).data().resolve("disk-reserve");
     Await.until("the reserve is complete", SOON, () -> Files.size(reserve) > 20 * MIB);
@@ -170,7 +170,7 @@ class DiskFullTest {
         () -> cluster.describe(node).getDiskState() == state);
   }
 
-  /** Every leader has heard of it: until then a write may get through. */
+  /** Waits until every leader knows of it. Until then a write may succeed. */
   private static void awaitRefused(String topic, int partition) {
     Await.until(
         "writes are refused",

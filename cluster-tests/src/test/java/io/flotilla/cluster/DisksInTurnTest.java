@@ -72,7 +72,7 @@ class DisksInTurnTest {
   }
 
   @Test
-  void aNodeStopsWhenThoseAreWholeThatAreRebuilt() throws Exception {
+  void aNodeStopsOnlyWhenRebuildsOnOtherNodesAreDone() throws Exception {
     cluster.createTopic("orders", 3);
     publish("orders", EVENTS);
     renew(3);
@@ -90,7 +90,7 @@ class DisksInTurnTest {
 
   @Test
   @Tag("campaign")
-  void whereItIsKilledBeforePublishingResumesWithIt() throws Exception {
+  void publishingResumesIfANodeIsKilledDuringAnothersRebuild() throws Exception {
     cluster.createTopic("payments", 3);
     publish("payments", EVENTS);
     renew(3);
@@ -109,7 +109,7 @@ class DisksInTurnTest {
     cluster.start(node);
   }
 
-  /** The node answers, and has not got everything yet. */
+  /** Waits until the node responds but is still being rebuilt. */
   private static void awaitRebuild(int node) {
     Await.until(
         "node " + node + " is being rebuilt",
@@ -130,7 +130,7 @@ class DisksInTurnTest {
     }
   }
 
-  /** What is deleted is not rebuilt for the next test. */
+  /** Deletes the topic, so that the next test does not rebuild it. */
   private static void delete(String topic) {
     cluster.anyWire().admin().deleteTopic(DeleteTopicRequest.newBuilder().setTopic(topic).build());
   }

@@ -31,7 +31,7 @@ class DoctorTest {
     cluster.createTopic("orders", 3);
     cluster.awaitReady();
     cluster.awaitCaughtUp();
-    // Not the disk, which is the machine's; nor, where asking takes seconds, the clocks.
+    // Ignores the disk, which is the machine's, and the clocks if calls take seconds.
     String all =
         "Connection,NodeDown,MetadataLeaderless,PartitionsLeaderless,ReplicaDamaged,"
             + "UnderReplicated,FollowersBehind,VersionMix,LimitsNear,GroupLagging";

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class ExamplesTest {
   private static final String JAVA_EXAMPLES = "client/src/test/java/io/flotilla/client/examples";
 
-  /** What stands before the first import: package and comments. */
+  /** The package and comments before the first import. */
   private static final Pattern HEAD = Pattern.compile("\\A(?s:.*?)^(?=import )", Pattern.MULTILINE);
 
   private static final Duration EXAMPLE_MAX = Duration.ofSeconds(60);
@@ -50,7 +50,7 @@ class ExamplesTest {
     assertThat(run(Orders.class)).contains("customer-7: two books");
   }
 
-  /** Each block of code in another language than the shell is an example that the build runs. */
+  /** Each code block that is not shell is an example that the build runs. */
   @Test
   void codeInTheReadmeIsAWholeExample() throws IOException {
     List<String> examples = new ArrayList<>();

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ExplainTest {
   private static final Duration SOON = Duration.ofSeconds(60);
 
-  /** A proxy that is not there: nodes, and whoever asks them, must not need it. */
+  /** A proxy that does not exist. Nodes and their clients must not use it. */
   private static final List<String> PROXY =
       List.of("-Dhttps.proxyHost=127.0.0.1", "-Dhttps.proxyPort=9", "-Dhttp.nonProxyHosts=nowhere");
 

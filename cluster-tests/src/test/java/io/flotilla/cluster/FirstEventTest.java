@@ -39,12 +39,12 @@ import org.junit.jupiter.api.io.TempDir;
  * nodes the README's other commands run too, except Maven and the demo.
  */
 class FirstEventTest {
-  /** Most takes a second; much more would be somebody's first impression. */
+  /** Most steps take a second. Much longer would give a bad first impression. */
   private static final double READY_SECONDS_MAX = 10;
 
   private static final double WALK_SECONDS_MAX = 20;
 
-  /** A step that takes longer is not waited for; what is between is reported with its figure. */
+  /** Timeout of a step. A slow step below it is reported with its duration. */
   private static final Duration STEP_MAX = Duration.ofSeconds(60);
 
   private static final int COMMAND_CHARS_MAX = 80;
@@ -66,8 +66,8 @@ class FirstEventTest {
   void theFirstEventTakesThreeCommands() throws Exception {
     List<String> commands = quickStart();
     assertThat(commands).hasSize(3).allMatch(each -> each.length() <= COMMAND_CHARS_MAX);
-    Build.prepare(); // No part of the walk: who has downloaded Flotilla has the build.
-    environment.put("PATH", System.getenv("PATH")); // As for a new user, it lacks the script.
+    Build.prepare(); // Not timed: a downloaded release is already built.
+    environment.put("PATH", System.getenv("PATH")); // Lacks the script, as for a new user.
 
     long begin = System.nanoTime();
     Typed up = type(commands.get(0));
@@ -112,7 +112,7 @@ class FirstEventTest {
   void theSameCommandsWorkOnThreeSecuredNodes(@TempDir Path folder) throws Exception {
     Tools.assumeNpm();
     environment.put("XDG_CONFIG_HOME", folder.resolve("settings").toString());
-    environment.put("FLOTILLA_BASE_PORT", "0"); // Any that are free.
+    environment.put("FLOTILLA_BASE_PORT", "0"); // Any free ports.
     try (Typed up = Typed.in(folder, environment, "FLOTILLA_LOG=DEBUG flotilla up --secure")) {
       String[] servers = up.awaitLine("ready: ", STEP_MAX).split(" ", -1)[1].split(",", -1);
       assertThat(servers).hasSize(3);
@@ -138,7 +138,7 @@ class FirstEventTest {
       assertThat(stranger.awaitEnd(STEP_MAX)).isNotZero();
       assertThat(stranger.said()).contains("encrypted connections only");
 
-      // Unlike the logs in SecuredClusterTest, these have the lines of libraries, too.
+      // Unlike the logs in SecuredClusterTest, these include the output of libraries.
       Path data = folder.resolve("flotilla-data");
       List<String> key = Files.readAllLines(data.resolve(ClusterFile.NAME));
       for (int node = 1; node <= 3; node++) {
@@ -163,7 +163,7 @@ class FirstEventTest {
         .contains("hello");
   }
 
-  /** What a command says that must succeed, in a folder of the repository. */
+  /** Runs a command that must succeed in a folder of the repository; returns its output. */
   private String run(String folder, String command) {
     try (Typed typed = Typed.in(NodeProcess.home().resolve(folder), environment, command)) {
       assertThat(typed.awaitEnd(STEP_MAX)).as(typed::said).isZero();
@@ -171,7 +171,7 @@ class FirstEventTest {
     }
   }
 
-  /** The command in the README's text that begins so. */
+  /** The command in the README's text that starts with this prefix. */
   private static String quoted(String start) throws IOException {
     String readme = Files.readString(NodeProcess.home().resolve("README.md"));
     Matcher command = Pattern.compile("`(" + Pattern.quote(start) + "[^`]*)`").matcher(readme);
@@ -194,7 +194,7 @@ class FirstEventTest {
     return typed;
   }
 
-  /** Whether Linux, out of memory, ends this process before any other. */
+  /** Whether the Linux OOM killer would choose this process first. */
   private static boolean killedFirst(Typed command) throws IOException {
     Path score = Path.of("/proc", String.valueOf(command.pid()), "oom_score_adj");
     return Files.readString(score).strip().equals("1000");
@@ -210,7 +210,7 @@ class FirstEventTest {
     return (System.nanoTime() - since) / 1e9;
   }
 
-  /** A client port with free ones behind it, for HTTP and Raft. */
+  /** A free client port, followed by free ports for HTTP and Raft. */
   private static int freePort() {
     for (int port : FreePorts.take(20)) {
       if (Arrays.stream(new int[] {port + 1, port + 2}).allMatch(FirstEventTest::free)) {

@@ -20,7 +20,7 @@ class FollowerReadTest {
   private static final int EVENTS = 20;
   private static final int WAIT_MS = 5_000;
 
-  /** Half of a heartbeat, which followers once waited for. */
+  /** Half the heartbeat interval. Followers used to wait for a heartbeat. */
   private static final Duration SOON = Duration.ofMillis(200);
 
   @RegisterExtension static final TestCluster cluster = TestCluster.shared();

@@ -13,12 +13,12 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class GracefulStopTest {
 
   /**
-   * Docker gives ten seconds. Of them, two are for a hand-over to just the one that hangs, three
-   * for its calls, three for Ratis to give up its connection.
+   * Docker allows ten seconds. In the worst case two go to a leadership transfer to the hung node,
+   * three to its calls, and three until Ratis drops its connection.
    */
   private static final Duration STOP_MAX = Duration.ofMillis(9_500);
 
-  /** It is the stop that is measured, not the wait for others. */
+  /** The wait for other nodes is off, so that only the stop is measured. */
   @RegisterExtension
   static final TestCluster cluster = TestCluster.of(3).with("raft.stop-wait-max: 0s");
 

@@ -37,7 +37,7 @@ class HarnessTest {
     cluster.kill(1);
 
     assertThat(ProcessHandle.of(pid)).isEmpty();
-    // A call that meets the connection while it breaks ends with UNKNOWN; the ones after it do not.
+    // A call sent while the connection breaks fails with UNKNOWN; later calls do not.
     Await.until(
         "calls find nobody", SOON, () -> failure(cluster.wire(1)) == Status.Code.UNAVAILABLE);
     cluster.start(1);
@@ -81,7 +81,7 @@ class HarnessTest {
   }
 
   @Test
-  void corruptedFilesAreOthersThanBefore() throws IOException {
+  void corruptionChangesTheFiles() throws IOException {
     cluster.terminate(1);
     for (Corruption corruption : Corruption.values()) {
       Path copy = cluster.node(1).folder().resolve("copy-" + corruption);
@@ -109,7 +109,7 @@ class HarnessTest {
       assertThat(answers(wire)).isTrue();
 
       proxy.cut();
-      // UNKNOWN: what grpc-java says of a call that was sent while its connection broke.
+      // grpc-java reports UNKNOWN for a call that was sent while its connection broke.
       assertThat(failure(wire)).isIn(Status.Code.UNAVAILABLE, Status.Code.UNKNOWN);
       assertThat(failure(wire)).isEqualTo(Status.Code.UNAVAILABLE);
       proxy.heal();
@@ -137,7 +137,7 @@ class HarnessTest {
   }
 
   @Test
-  void verbsOnAnUnknownNodeAreRefused() {
+  void faultsOnAnUnknownNodeAreRejected() {
     assertThatThrownBy(() -> cluster.kill(2)).hasMessageContaining("no node 2");
   }
 

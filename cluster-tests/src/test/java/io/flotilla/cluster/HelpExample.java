@@ -14,11 +14,11 @@ import java.util.regex.Pattern;
 record HelpExample(String text) {
   /** How an example is run. */
   enum Kind {
-    /** It ends by itself and needs a cluster at most. */
+    /** It exits by itself and needs at most a cluster. */
     ANSWERS,
-    /** It goes on showing something until it is stopped. */
+    /** It prints output until it is stopped. */
     GOES_ON,
-    /** It is a cluster, or a node, until it is stopped. */
+    /** It runs a cluster or a node until it is stopped. */
     NODES,
     /** It is about users, rules and logins, so it needs a cluster that has them. */
     SECURED,
@@ -30,7 +30,7 @@ record HelpExample(String text) {
   private static final Pattern ECHO = Pattern.compile("echo '([^']*)' \\| (.*)");
   private static final String PROGRAM = "flotilla ";
 
-  /** What makes a measurement short; all else of it stays as it is printed. */
+  /** Options that shorten a benchmark. The rest of the example is unchanged. */
   private static final Map<String, Map<String, String>> SHORT =
       Map.of(
           "bench publish", Map.of("--warm-up", "100ms", "--duration", "500ms"),
@@ -62,7 +62,7 @@ record HelpExample(String text) {
     };
   }
 
-  /** When an example that changes nodes is run: a drain is there before it is watched. */
+  /** Sort order of examples that change nodes: a drain starts before it is watched. */
   static int turn(String example) {
     if (example.matches(".*drain[ -]4")) {
       return 0;
@@ -77,7 +77,7 @@ record HelpExample(String text) {
     return words.contains("--max") || words.contains("--until-end");
   }
 
-  /** The words of the command: behind a pipe and behind variables. */
+  /** The words of the command, after any pipe and variable assignments. */
   List<String> words() {
     Matcher echo = ECHO.matcher(text);
     String command = echo.matches() ? echo.group(2) : text;
@@ -96,24 +96,24 @@ record HelpExample(String text) {
     throw new IllegalArgumentException("no word: " + word.group());
   }
 
-  /** Which of these its command begins with. */
+  /** Which of these words its command starts with. */
   String first(List<String> beginnings) {
     String command = String.join(" ", words());
     return beginnings.stream().filter(command::startsWith).findFirst().orElseThrow();
   }
 
-  /** What it pipes into the command, or else this. */
+  /** The input that it pipes into the command, or else the given default. */
   String inputOr(String typed) {
     Matcher echo = ECHO.matcher(text);
     return echo.matches() ? echo.group(1) + "\n" : typed;
   }
 
-  /** The same with something in the place of what it names. */
+  /** A copy with some of its text replaced. */
   HelpExample with(String printed, String real) {
     return new HelpExample(text.replace(printed, real));
   }
 
-  /** A measurement that takes a second; anything else as it is. */
+  /** Shortens a benchmark to one second. Other examples are unchanged. */
   HelpExample shortened() {
     List<String> words = words();
     String command = String.join(" ", words.subList(0, Math.min(2, words.size())));

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("long")
 class HelpExamplesTest {
-  /** Run as it stands by another test. */
+  /** Run unchanged by another test. */
   private static final Map<String, Class<?>> ELSEWHERE =
       Map.of(
           "flotilla demo",
@@ -56,7 +56,7 @@ class HelpExamplesTest {
           CertsSecretTest.EXAMPLE + " -o json",
           CertsSecretTest.class);
 
-  /** May say no: what this machine, or a group that nobody is in, is like is not their fault. */
+  /** These may fail, because they depend on this machine or on a group without members. */
   private static final Set<String> MAY_SAY_NO =
       Set.of(
           "flotilla explain group billing",
@@ -65,22 +65,22 @@ class HelpExamplesTest {
           "flotilla doctor --fail-on warn -o json",
           "flotilla doctor --only DiskFullSoon,ClockSkew");
 
-  /** They change what others look at. */
+  /** These change state that other examples read. */
   private static final Set<String> CHANGING =
       Set.of("create", "alter", "delete", "trim", "reset", "set", "use", "remove");
 
-  /** They have nothing to do in a cluster that is well, new and balanced. */
+  /** These have nothing to do in a healthy, new and balanced cluster. */
   private static final Set<String> IDLE = Set.of("recover", "balance", "upgrade");
 
   private static final int NO = 1;
   private static final int WOULD_CHANGE = 3;
 
-  /** By SIGTERM: in an order of its own, interrupted, or as Java ends then. */
+  /** Exit codes after SIGTERM: clean shutdown, interrupted, or the JVM's default. */
   private static final Set<Integer> STOPPED = Set.of(0, 130, 143);
 
   private static final Duration SOON = Duration.ofSeconds(60);
 
-  /** For commands that start nodes, which themselves wait two minutes for those. */
+  /** For commands that start nodes. They wait up to two minutes themselves. */
   private static final Duration WITHIN = Duration.ofMinutes(4);
 
   @RegisterExtension static final TestCluster cluster = TestCluster.of(3);
@@ -97,7 +97,7 @@ class HelpExamplesTest {
   }
 
   @Test
-  void everyExampleThatAnswersDoes() throws IOException {
+  void everyExampleThatExitsByItselfWorks() throws IOException {
     prepare(List.of("all"));
     List<HelpExample> examples = examples(Kind.ANSWERS);
     assertThat(examples.stream().map(HelpExample::text)).containsAll(MAY_SAY_NO);
@@ -125,12 +125,12 @@ class HelpExamplesTest {
   }
 
   @Test
-  void whatIsWatchedIsShownUntilItIsStopped() throws IOException {
+  void watchExamplesPrintUntilTheyAreStopped() throws IOException {
     prepare(List.of("all"));
     List<HelpExample> examples = examples(Kind.GOES_ON);
     for (HelpExample example : examples) {
       Typed watching = type(placed(example).text());
-      // Only what is published while it reads is shown by a subscriber that begins at the end.
+      // A subscriber that starts at the end shows only events published while it runs.
       Await.until(
           example.text() + " shows something",
           SOON,
@@ -145,7 +145,7 @@ class HelpExamplesTest {
     assertThat(examples).hasSizeGreaterThan(5);
   }
 
-  /** A cluster in a folder, whose nodes end one by one and are started again in all ways. */
+  /** Runs a cluster in a folder. Its nodes are stopped in turn and restarted in every way. */
   @Test
   @Tag("campaign")
   void nodesAreStartedAndSayThatTheyAreReady() throws IOException {
@@ -188,12 +188,12 @@ class HelpExamplesTest {
     assertThat(up.awaitEnd(SOON)).as("up, whose own nodes have all ended").isEqualTo(NO);
   }
 
-  /** A node of its own asks everybody for a token. */
+  /** Uses a separate node that requires a token from every client. */
   @Test
   void usersAreCreatedGetRulesAndLogIn() throws IOException {
     List<HelpExample> examples = new ArrayList<>(examples(Kind.SECURED));
     assertThat(examples).hasSizeGreaterThan(20);
-    // A cluster file comes before what is read from it. Whoever has logged in creates no users.
+    // The cluster file is created before it is read. A logged-in user cannot create users.
     List<String> order =
         List.of("certs init", "certs", "security", "user", "acl", "node", "login", "logout");
     examples.sort(Comparator.comparingInt(each -> order.indexOf(each.first(order))));
@@ -206,7 +206,7 @@ class HelpExamplesTest {
     for (HelpExample example : examples) {
       String first = example.words().get(0);
       if (first.equals("certs")) {
-        if (example.words().contains("rotate")) { // Needs the file of a cluster that runs.
+        if (example.words().contains("rotate")) { // Needs the cluster file of a running cluster.
           for (Path place : List.of(folder, etc)) {
             Files.copy(
                 node.clusterFile(),
@@ -219,7 +219,7 @@ class HelpExamplesTest {
         continue;
       }
       if (!first.startsWith("log")) {
-        flotilla("user", "delete", "billing", "--yes"); // Refused where it is not there.
+        flotilla("user", "delete", "billing", "--yes"); // Fails if it does not exist.
         if (!example.text().contains("user create billing")) {
           Run created = flotilla("user", "create", "billing", "--publish", "orders*", "-o", "json");
           token = new ObjectMapper().readTree(created.out()).path("token").asText();
@@ -243,7 +243,7 @@ class HelpExamplesTest {
 
   @Test
   @Tag("campaign")
-  void throwAwayClustersLoseALeaderAndNothingElse() throws IOException {
+  void temporaryClustersLoseALeaderButNoEvents() throws IOException {
     List<HelpExample> examples = examples(Kind.THROW_AWAY);
     assertThat(examples).hasSizeGreaterThan(2);
     for (HelpExample example : examples) {
@@ -289,7 +289,7 @@ class HelpExamplesTest {
             new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)),
             out,
             err,
-            "0", // Somebody is there to type a name.
+            "0", // Simulates a user who types a name.
             environment());
     int code = Main.run(words.toArray(String[]::new), terminal);
     return new Run(
@@ -305,7 +305,7 @@ class HelpExamplesTest {
         "FLOTILLA_SERVER",
         servers,
         "FLOTILLA_BASE_PORT",
-        "0", // Any that are free.
+        "0", // Any free ports.
         "FLOTILLA_JAVA_OPTS",
         System.getProperty("flotilla.node.java-opts", ""),
         "XDG_CONFIG_HOME",
@@ -316,18 +316,18 @@ class HelpExamplesTest {
     return example
         .with("localhost:9105", cluster.servers())
         .with("events.ndjson.zst", folder.resolve("events.ndjson.zst").toString())
-        .with("120000", "1") // An offset that is there.
+        .with("120000", "1") // An existing offset.
         .with("orders-2", "orders-0");
   }
 
-  /** What examples take for granted, anew before each, for some take it away. */
+  /** What the examples assume. Recreated before each example, because some delete it. */
   private void prepare(List<String> words) throws IOException {
     Files.write(
         folder.resolve("events.ndjson.zst"),
         Zstd.compress("{\"key\":\"1\",\"value\":\"a\"}\n".getBytes(StandardCharsets.UTF_8)));
     String value = "{\"amount\":101,\"currency\":\"EUR\",\"state\":\"refused\"}";
     for (String topic : List.of("orders", "notifications")) {
-      flotilla("topic", "create", topic); // Refused where it is there already.
+      flotilla("topic", "create", topic); // Fails if it already exists.
       done("publish", topic, "--key", "customer-7", "--header", "trace-id:1", "--value", value);
       done("publish", topic, "--partition", "0", "--value", value);
     }
@@ -338,7 +338,7 @@ class HelpExamplesTest {
     }
   }
 
-  /** SIGTERM to a node of the folder's cluster, which is to be started again. */
+  /** Sends SIGTERM to a node of the folder's cluster, so that it can be restarted. */
   private void endNode(int node) throws IOException {
     String pid = Files.readString(folder.resolve("flotilla-data/node-" + node + "/pid"));
     ProcessHandle process =

@@ -26,7 +26,7 @@ class IdempotenceTest {
   @RegisterExtension static final TestCluster cluster = TestCluster.shared();
 
   @Test
-  void repeatedSequenceIsAnsweredWithTheFirstOffsetByTheNextLeader() {
+  void theNextLeaderAnswersARetryWithTheOriginalOffset() {
     cluster.createTopic("repeated", 1);
     ProducerSession producer = openProducer("");
     long first = publish("repeated", producer, 0, "a").getPositions(0).getOffset();
@@ -69,7 +69,7 @@ class IdempotenceTest {
   }
 
   @Test
-  void repetitionBeyondTheFiveRememberedBatchesIsToldAsSuch() {
+  void aRetryOlderThanTheLastFiveBatchesIsReportedAsTooOld() {
     cluster.createTopic("old", 1);
     ProducerSession producer = openProducer("");
     for (int sequence = 0; sequence < 7; sequence++) {

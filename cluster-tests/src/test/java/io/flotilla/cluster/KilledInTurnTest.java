@@ -26,13 +26,13 @@ class KilledInTurnTest {
   private static final int ROUNDS = 2;
   private static final int SOME = 200;
 
-  /** Logs are purged as soon as they may be, those of idle partitions, too. */
+  /** Logs are purged as early as possible, including those of idle partitions. */
   @RegisterExtension
   static final TestCluster cluster =
       TestCluster.of(3).with("raft: {checkpoint-interval: 1s, log-keep-bytes: 0}");
 
   @Test
-  void nodesThatAreKilledInTurnStayMembersUnderTheirNames() {
+  void nodesKilledInTurnStayMembersAndKeepTheirIdentity() {
     cluster.createTopic("idle", 3);
     cluster.createTopic("busy", 3);
     List<String> names = names();
@@ -56,7 +56,7 @@ class KilledInTurnTest {
         .allMatch(replica -> replica.getRole() != ReplicaRole.REPLICA_ROLE_JOINING);
   }
 
-  /** Under load they are never equal; behind by what is written in a moment is near enough. */
+  /** Under load replicas are never equal, so a small lag is accepted. */
   private static boolean allFollow() {
     List<Replica> replicas = cluster.replicas();
     return replicas.size() == 18

@@ -18,7 +18,7 @@ class LeaderLossTest {
   private static final Duration SOON = Duration.ofSeconds(30);
   private static final int SOME = 500;
 
-  /** Nodes that began seconds ago are busy with loading and compiling their own code. */
+  /** Nodes that started seconds ago are busy with class loading and JIT compilation. */
   private static final int WARM = 10_000;
 
   @RegisterExtension static final TestCluster cluster = TestCluster.of(3);

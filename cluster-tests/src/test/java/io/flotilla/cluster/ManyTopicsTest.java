@@ -67,7 +67,7 @@ class ManyTopicsTest {
 
   @Test
   @Tag("long")
-  void topicsThatShareGroupsComeAndGoAndTheOthersStayWhole() {
+  void topicsInSharedGroupsAreCreatedAndDeletedWithoutHarmingOthers() {
     List<String> stay = names("stay", 30);
     List<String> go = names("go", 30);
     try (FlotillaClient client = FlotillaClient.connect(cluster.servers())) {
@@ -83,7 +83,7 @@ class ManyTopicsTest {
       cluster.kill(2);
       assertThat(client.admin().deleteTopics(go)).allMatch(one -> one.refusal() == null);
       publishToEach(client, stay);
-      cluster.start(2); // It hears of the deletion from the metadata or from the groups' logs.
+      cluster.start(2); // It learns of the deletion from the metadata or from the groups' logs.
       cluster.awaitReady();
       cluster.kill(3);
       cluster.wipe(3);
@@ -105,7 +105,7 @@ class ManyTopicsTest {
     }
   }
 
-  /** As many as a small cluster should hold; how fast is in docs/performance.md. */
+  /** As many topics as a small cluster should hold. Timings are in docs/performance.md. */
   @Test
   @Tag("campaign")
   void twoThousandTopicsAreCreatedWrittenToAndDeleted() {

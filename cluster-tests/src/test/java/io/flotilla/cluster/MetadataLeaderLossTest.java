@@ -58,7 +58,7 @@ class MetadataLeaderLossTest {
     acknowledged.keySet().forEach(topic -> cluster.awaitLeader(topic, 0));
   }
 
-  /** Asks until it is answered, always with the same request id, wherever somebody answers. */
+  /** Retries with the same request id until some node responds. */
   private static Topic create(String name) {
     CreateTopicRequest request =
         CreateTopicRequest.newBuilder()
@@ -72,7 +72,7 @@ class MetadataLeaderLossTest {
         () -> Optional.of(cluster.anyWire().admin().createTopic(request).getTopic()));
   }
 
-  /** Names and ids, in small pages, so that paging is walked, too. */
+  /** Lists names and ids in small pages, so that paging is tested too. */
   private static Map<String, Long> listed(int node) {
     List<Topic> topics = new ArrayList<>();
     String token = "";

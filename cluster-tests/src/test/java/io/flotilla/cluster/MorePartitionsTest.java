@@ -59,7 +59,7 @@ class MorePartitionsTest {
     return Script.in(NodeProcess.home()).run(SOON, line.toArray(String[]::new));
   }
 
-  /** So many events, of which none may come twice. */
+  /** Reads this many events and checks that none is a duplicate. */
   private static void demand(int events, Function<Duration, List<ReceivedEvent>> reader) {
     List<String> received = new ArrayList<>();
     Await.until(
@@ -77,7 +77,7 @@ class MorePartitionsTest {
         .withDeadlineAfter(SOON.toSeconds(), TimeUnit.SECONDS);
   }
 
-  /** Reads all that there is, and answers where that ends. */
+  /** Reads all events and returns the end position. */
   private static Positions readOld(FlotillaClient client) {
     SubscribeOptions all =
         SubscribeOptions.builder()
@@ -98,7 +98,7 @@ class MorePartitionsTest {
   }
 
   @Test
-  void whoWritesAndReadsGoesOnWithThemAndNothingIsLostOrComesTwice() {
+  void clientsUseNewPartitionsWithoutLossOrDuplicates() {
     cluster.createTopic(TOPIC, 2);
     SubscribeOptions end =
         SubscribeOptions.builder().topic(TOPIC).from(StartPosition.latest()).build();
@@ -121,7 +121,7 @@ class MorePartitionsTest {
       assertThat(altered.output()).contains("partitions: 2 (topic) -> 6 (topic)");
 
       int rounds = 1;
-      while (!allPartitionsHaveEvents(client)) { // The producer hears of them a moment later.
+      while (!allPartitionsHaveEvents(client)) { // The producer learns of them a moment later.
         publish(producer, "new");
         rounds++;
       }

@@ -30,7 +30,7 @@ class NameMovesTest {
       TestCluster.of(3).withJava(List.of("-Djdk.net.hosts.file=hosts"));
 
   @Test
-  void aNameThatIsGoneAndComesBackWithAnotherAddressIsFollowed() throws IOException {
+  void aHostNameThatReturnsWithANewAddressIsResolvedAgain() throws IOException {
     cluster.createTopic("orders", 1);
     cluster.killAll();
     resolve("127.0.0.2 " + NAME);
@@ -47,7 +47,7 @@ class NameMovesTest {
     cluster.kill(3);
     resolve("");
     cluster.start(3);
-    Await.until( // It says so every 10 s; addresses are cached for 5 s.
+    Await.until( // It logs this every 10 s; addresses are cached for 5 s.
         "node 3 has said twice that it waits for its name",
         SOON,
         () ->

@@ -43,7 +43,7 @@ class NodeStubTest {
   }
 
   @Test
-  void stockStubPublishesAndSubscribesThroughANodeThatHoldsNothing() {
+  void generatedStubPublishesAndSubscribesThroughANodeWithoutReplicas() {
     Topic topic = createUnreplicatedTopic();
     List<Integer> holders =
         topic.getPartitionsList().stream()
@@ -72,7 +72,7 @@ class NodeStubTest {
   }
 
   @Test
-  void refusalReachesTheStockStub() {
+  void errorsReachTheGeneratedStub() {
     Script.Result refused =
         EXAMPLE.run(SCRIPT_MAX, "node", "publish.mjs", cluster.server(1), "nowhere", "1", "Bruno");
 
@@ -81,7 +81,7 @@ class NodeStubTest {
   }
 
   @Test
-  void aSavedLoginWhoseCaFileIsGoneDoesNotGiveWayToPlainText(@TempDir Path home)
+  void aSavedLoginWithoutItsCaFileDoesNotFallBackToPlainText(@TempDir Path home)
       throws IOException {
     String server = cluster.server(1);
     SavedLogin saved = SavedLogin.of(Map.of("XDG_CONFIG_HOME", home.toString()), server);

@@ -23,20 +23,20 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class PipesTest {
   private static final Duration SOON = Duration.ofSeconds(60);
 
-  /** What a process takes to end on a busy machine, beside the fifth of a second that is meant. */
+  /** The target is 200 ms. The rest is time for a process to exit on a busy machine. */
   private static final int MILLIS_AFTER_READER_MAX = 3_000;
 
   @RegisterExtension static final TestCluster cluster = TestCluster.of(1);
 
   @BeforeAll
   static void publish() {
-    // The script may have to build first, which no command is to be measured by.
+    // The script may have to build first. That must not count towards a command's time.
     Script.in(NodeProcess.home()).run(Duration.ofMinutes(5), "./flotilla", "prepare");
     cluster.createTopic("numbers", 1);
     assertThat(shell("seq 1000 | ./flotilla publish numbers")).anyMatch(l -> l.contains("1,000"));
   }
 
-  /** What a line in a shell says; it must end by itself, and well. */
+  /** Runs a shell line, which must exit successfully by itself; returns its output. */
   private static List<String> shell(String line) {
     Script.Result result =
         Script.in(NodeProcess.home())
@@ -64,7 +64,7 @@ class PipesTest {
   }
 
   @Test
-  void ofWhatWaitsInThePipeOfASlowReaderNothingIsCommitted() throws Exception {
+  void eventsStillInThePipeOfASlowReaderAreNotCommitted() throws Exception {
     shell(
         "./flotilla subscribe numbers --group slow -q --from earliest"
             + " | while read -r n; do sleep 0.3; [[ $n == 4 ]] && exit; done; true");
@@ -72,7 +72,7 @@ class PipesTest {
   }
 
   @Test
-  void maxCommitsAsManyAlsoWhenTheReaderLeavesWithTheLast() throws Exception {
+  void maxCommitsAllItsEventsEvenIfTheReaderExitsAfterTheLast() throws Exception {
     String three = "./flotilla subscribe numbers --group three -q --from earliest --max 3";
     assertThat(shell(three + " | head -n 3")).containsExactly("1", "2", "3");
     assertThat(shell(three)).containsExactly("4", "5", "6");
@@ -80,7 +80,7 @@ class PipesTest {
   }
 
   @Test
-  void lettersAndLinesArriveAsTypedWhateverTheLocale() {
+  void nonAsciiTextAndLinesArriveUnchangedInAnyLocale() {
     cluster.createTopic("letters", 1);
     String typed = "--key $'M\\xc3\\xbcller' --value $'Gr\\xc3\\xbc\\xc3\\x9fe'";
     shell("LC_ALL=C ./flotilla publish letters " + typed);
@@ -93,7 +93,7 @@ class PipesTest {
   }
 
   @Test
-  void whereStandardInputIsClosedNothingElseIsTakenForIt() {
+  void closedStandardInputIsNotMistakenForAnotherFile() {
     cluster.createTopic("closed", 1);
     assertThat(shell("! ./flotilla publish closed <&- 2>&1"))
         .anyMatch(line -> line.contains("cannot publish"));
@@ -101,7 +101,7 @@ class PipesTest {
   }
 
   @Test
-  void aMemberForWhomNoPartitionIsLeftSaysSo() {
+  void aMemberWithoutPartitionsSaysSo() {
     try (Typed first = typed("flotilla subscribe numbers --group two --server ")) {
       first.awaitLine("assigned numbers-0", SOON);
       try (Typed second = typed("flotilla subscribe numbers --group two --server ")) {
@@ -113,7 +113,7 @@ class PipesTest {
   }
 
   @Test
-  void anInterruptedPublishSaysHowFarItCameAndWhereToGoOn() {
+  void anInterruptedPublishReportsItsProgressAndWhereToResume() {
     cluster.createTopic("cut", 1);
     try (Typed publish =
         typed("flotilla publish cut --linger 1ms <(seq 5; exec sleep 60) --server ")) {
@@ -129,7 +129,7 @@ class PipesTest {
   }
 
   @Test
-  void whoeverWatchesOutlivesTheRestartOfANode() {
+  void watchSurvivesANodeRestart() {
     try (Typed watch = typed("flotilla topic list --watch --server ")) {
       watch.awaitLine("[", SOON);
       cluster.kill(1);
@@ -141,7 +141,7 @@ class PipesTest {
   }
 
   @Test
-  void aProxyForTheWorldOutsideIsNotAskedForNodes() {
+  void aConfiguredProxyIsNotUsedForNodes() {
     String proxy = "-Dhttps.proxyHost=127.0.0.1 -Dhttps.proxyPort=9 -Dhttp.nonProxyHosts=nowhere";
     assertThat(shell("JAVA_TOOL_OPTIONS='" + proxy + "' ./flotilla topic list"))
         .anyMatch(line -> line.startsWith("numbers "));
@@ -152,7 +152,7 @@ class PipesTest {
   }
 
   @Test
-  void aFullDiskIsAnErrorAndNoReaderThatHasEnough() {
+  void aFullDiskIsAnErrorUnlikeAClosedPipe() {
     String line = "./flotilla subscribe numbers --from earliest --until-end >/dev/full; echo $?";
     assertThat(shell(line))
         .anyMatch(each -> each.contains("cannot write to standard output"))

@@ -26,7 +26,7 @@ class RestartInTurnTest {
   private static final int SOME = 500;
   private static final int PARTITIONS = 3;
 
-  /** A machine may be slow; without a majority it would be as long as a start. */
+  /** Allows for a slow machine. Without a majority the pause would last a whole node start. */
   private static final long PAUSE_MS_MAX = 6_000;
 
   @RegisterExtension static final TestCluster cluster = TestCluster.of(3);

@@ -33,7 +33,7 @@ class RetentionTest {
   static final TestCluster cluster = TestCluster.of(3).with("topics:\n  cleanup-interval: 500ms");
 
   @Test
-  void bySizeTheOldestEventsGoOnAllReplicasAlike() {
+  void sizeRetentionTrimsTheOldestEventsEquallyOnAllReplicas() {
     cluster.createTopic("sized", 1);
     publish("sized", 40);
     flotilla("topic", "alter", "sized", "--set", "retention.bytes=2MiB");
@@ -52,7 +52,7 @@ class RetentionTest {
   }
 
   @Test
-  void byTimeEverythingGoesOnceItIsOldAndAlteringStopsIt() {
+  void timeRetentionTrimsOldEventsUntilTheSettingIsChanged() {
     cluster.createTopic("timed", 1);
     publish("timed", 10);
     flotilla("topic", "alter", "timed", "--set", "retention.time=2s");
@@ -66,7 +66,7 @@ class RetentionTest {
   }
 
   @Test
-  void anOperatorTrimsBeforeAnOffsetAndATimeAndAllOfIt() {
+  void anOperatorTrimsByOffsetByTimeAndCompletely() {
     cluster.createTopic("trimmed", 2);
     publish("trimmed", 20);
     Script.Result dry =
@@ -88,7 +88,7 @@ class RetentionTest {
 
   @Test
   @Tag("campaign")
-  void logStartOutlivesTheLossOfAllNodes() {
+  void logStartSurvivesACrashOfAllNodes() {
     cluster.createTopic("kept", 1);
     publish("kept", 10);
     flotilla("topic", "trim", "kept", "--before", "7", "--yes");
@@ -114,7 +114,7 @@ class RetentionTest {
     }
   }
 
-  /** The first event that a reader gets who begins at an offset. */
+  /** The first event that a reader gets when it starts at an offset. */
   private static long read(String topic, long offset) {
     SubscribeRequest request =
         SubscribeRequest.newBuilder()

@@ -28,7 +28,7 @@ class ScrubTest {
       TestCluster.of(3).with("partitions: {scrub-interval: 2s, scrub-bytes-per-second: 64MiB}");
 
   @Test
-  void whatADiskFalsifiedOnOneNodeIsRepairedFromTheOthersWhilePublishingGoesOn() throws Exception {
+  void corruptionOnOneNodeIsRepairedFromTheOthersWhilePublishingContinues() throws Exception {
     cluster.createTopic("ledger", 1);
     long seed = Seeds.next("ScrubTest");
     try (Workload workload = Workload.start(cluster.servers(), "ledger", 2, seed)) {

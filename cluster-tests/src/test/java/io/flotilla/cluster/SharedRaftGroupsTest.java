@@ -24,9 +24,7 @@ class SharedRaftGroupsTest {
   private static final int SHARED = 6;
   private static final int SOME = 500;
 
-  /**
-   * Two groups for each node to lead, so six that thirty partitions share; logs are purged soon.
-   */
+  /** Each node leads two groups, so thirty partitions share six. Logs are purged early. */
   @RegisterExtension
   static final TestCluster cluster =
       TestCluster.of(3)
@@ -36,7 +34,7 @@ class SharedRaftGroupsTest {
               raft: {checkpoint-interval: 1s, log-keep-bytes: 0}""");
 
   @Test
-  void sharedGroupsSurviveALostLeaderAnEmptyDiskAndTheirTopic() {
+  void sharedGroupsSurviveALostLeaderAnEmptyDiskAndTopicDeletion() {
     cluster.createTopic("few", 2);
     assertThat(groups("few")).hasSize(2);
     cluster.createTopic("many", PARTITIONS);

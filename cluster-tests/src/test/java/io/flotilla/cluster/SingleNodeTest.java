@@ -62,7 +62,7 @@ class SingleNodeTest {
     }
   }
 
-  /** Alone it leads at once, some groups before it has started to the end. */
+  /** A single node leads at once, some groups even before its start is complete. */
   @Test
   void consumerGroupsGoOnAfterARestart() {
     cluster.createTopic("grouped", 50);
@@ -89,9 +89,9 @@ class SingleNodeTest {
     }
   }
 
-  /** Its groups' logs are gone on purpose. A kill takes the store back to its last flush. */
+  /** Its groups' logs are deleted on purpose. A kill reverts the store to its last flush. */
   @Test
-  void deletedTopicsAreNoDamageToANodeThatStarts() {
+  void deletedTopicsAreNotMistakenForDamageAtStart() {
     Path groups = cluster.node(1).data().resolve("raft/groups");
     for (String ending : List.of("stop", "kill")) {
       long before = count(groups);
@@ -132,7 +132,7 @@ class SingleNodeTest {
   }
 
   @Test
-  void nativeCodeOfKilledNodesDoesNotPileUp() throws IOException {
+  void nativeLibrariesOfKilledNodesDoNotAccumulate() throws IOException {
     cluster.restart(1);
     cluster.restart(1);
     cluster.awaitReady();
@@ -164,7 +164,7 @@ class SingleNodeTest {
   }
 
   @Test
-  void itTellsPrometheusHowItIs() throws Exception {
+  void singleNodeExportsPrometheusMetrics() throws Exception {
     cluster.createTopic("measured", 2);
     cluster.awaitLeader("measured", 1);
 

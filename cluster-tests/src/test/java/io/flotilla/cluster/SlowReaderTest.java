@@ -29,17 +29,17 @@ class SlowReaderTest {
   private static final int STALLED = 50;
   private static final int IDLE = 2_000;
 
-  /** A node takes a thousand calls on a connection. */
+  /** A node allows a thousand calls per connection. */
   private static final int CALLS_PER_CONNECTION = 500;
 
   private static final int EVENTS = 20_000;
   private static final int VALUE_BYTES = 1_000;
   private static final int THREADS_GROWTH_MAX = 20;
 
-  /** A batch, and what the transport holds. */
+  /** One batch plus the transport's buffers. */
   private static final long READER_BYTES_MAX = 1 << 20;
 
-  /** With what the collector has not yet given back; fifty copies of the topic were a gigabyte. */
+  /** Includes uncollected garbage. Fifty copies of the topic would be a gigabyte. */
   private static final long RESIDENT_GROWTH_KIB_MAX = 200 << 10;
 
   @RegisterExtension static final TestCluster cluster = TestCluster.of(1);
@@ -52,7 +52,7 @@ class SlowReaderTest {
   }
 
   @Test
-  void readersThatNeverReadCostLittleAndHoldNobodyBack() {
+  void readersThatNeverReadCostLittleAndBlockNobody() {
     cluster.createTopic("stalled", 1);
     publish("stalled", EVENTS);
     long before = cluster.node(1).liveHeapBytes();
@@ -123,7 +123,7 @@ class SlowReaderTest {
     readers.add(reader);
   }
 
-  /** A subscriber that takes nothing before it is asked to. */
+  /** A subscriber that reads nothing until it is told to. */
   private static final class Silent
       implements ClientResponseObserver<SubscribeRequest, SubscribeResponse> {
     private final CompletableFuture<ClientCallStreamObserver<SubscribeRequest>> begun =

@@ -34,7 +34,7 @@ class SpaceTest {
   @RegisterExtension static final TestCluster cluster = TestCluster.of(1).onDisks(1024 * MIB);
 
   @Test
-  void aFullDiskTakesEventsAgainAfterATopicIsDeletedOrTrimmed() {
+  void aFullDiskAcceptsEventsAgainAfterATopicIsDeletedOrTrimmed() {
     for (String topic : new String[] {"first", "second", "third"}) {
       cluster.createTopic(topic, 1);
       cluster.awaitLeader(topic, 0);
@@ -53,7 +53,7 @@ class SpaceTest {
   }
 
   @Test
-  void manySmallPartitionsGiveTheirSpaceBackAsALargeOneDoes() {
+  void manySmallPartitionsFreeTheirSpaceLikeALargeOne() {
     cluster.createTopic("many", 30);
     for (int partition = 0; partition < 30; partition++) {
       cluster.awaitLeader("many", partition);

@@ -26,7 +26,7 @@ class StandardServicesTest {
   @RegisterExtension static final TestCluster cluster = TestCluster.shared();
 
   @Test
-  void everyNodeSaysThatItServes() {
+  void everyNodeReportsServing() {
     cluster
         .ids()
         .forEach(
@@ -65,7 +65,7 @@ class StandardServicesTest {
             "grpc.health.v1.Health");
   }
 
-  /** Keeps what comes; a failure shows as an answer that never comes. */
+  /** Collects responses. A failure shows as a missing response. */
   private record Collector(Queue<ServerReflectionResponse> answers)
       implements StreamObserver<ServerReflectionResponse> {
     @Override

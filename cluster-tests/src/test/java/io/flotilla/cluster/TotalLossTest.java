@@ -74,8 +74,8 @@ class TotalLossTest {
   }
 
   /**
-   * Ratis keeps a group's members in its log only: groups without an entry never had a leader
-   * again, and the topic was lost; found by KILL_ALL, in the groups of consumers' offsets.
+   * Ratis stores a group's members only in its log. Groups with an empty log used to stay without a
+   * leader, which lost the topic. KILL_ALL found this in the groups of consumer offsets.
    */
   @Test
   void aTopicWhoseReplicasWereKilledBeforeTheirFirstElectionIsServed() {
@@ -90,7 +90,7 @@ class TotalLossTest {
 
     cluster.killAll();
 
-    created.handle((topic, fault) -> topic).join(); // Its answer is lost, or came just in time.
+    created.handle((topic, fault) -> topic).join(); // The response is lost, or came just in time.
     cluster.ids().forEach(cluster::start);
     cluster.awaitReady();
     for (int partition = 0; partition < CREATE_NEWBORN.getPartitions(); partition++) {
@@ -106,10 +106,10 @@ class TotalLossTest {
     }
   }
 
-  /** It used to: a subscription that came to it while all nodes started was told so, and ended. */
+  /** Regression: a subscription that arrived while all nodes started got that error, and ended. */
   @Test
   void aNodeThatHasNotCaughtUpNeverSaysThatATopicDoesNotExist() {
-    cluster.terminate(1); // What it has now is on its disk; what comes later need not be.
+    cluster.terminate(1); // Its current state is on disk; later changes may not be.
     cluster.start(1);
     cluster.awaitReady();
     cluster.createTopic("young", 1);

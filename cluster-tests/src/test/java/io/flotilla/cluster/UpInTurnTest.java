@@ -22,7 +22,7 @@ class UpInTurnTest {
   }
 
   @Test
-  void theFirstNodeWaitsForTheOthersAndSaysForWhom() {
+  void theFirstNodeWaitsForTheOthersAndNamesThem() {
     try (Typed all = up("--base-port 0")) {
       all.awaitLine("ready: ", SOON);
     }

@@ -59,7 +59,7 @@ class UpgradeTest {
     }
   }
 
-  /** Writes the file of Java's arguments that says which build the next node runs. */
+  /** Writes the Java argument file that selects the build for the next node start. */
   private Path install(int level) throws IOException {
     boolean other = level == OLDER && !OLDER_LIB.isEmpty();
     String classPath = other ? Build.classPath(Path.of(OLDER_LIB)) : Build.classPath();
@@ -83,7 +83,7 @@ class UpgradeTest {
   }
 
   @Test
-  void nodesAreUpgradedInTurnAndMayGoBackUntilTheNewFeaturesAreAllowed() throws Exception {
+  void nodesAreUpgradedInTurnAndCanBeDowngradedUntilFeaturesAreEnabled() throws Exception {
     List<String> options = List.of("@" + install(OLDER));
     try (TestCluster cluster = TestCluster.of(3).withJava(options).start()) {
       cluster.createTopic("orders", 3);

@@ -52,7 +52,7 @@ class VerbsTest {
   }
 
   @Test
-  void isolatedNodeIsReachedByClientsAlone() {
+  void isolatedNodeIsReachableOnlyByClients() {
     cluster.isolate(1);
 
     assertThat(cluster.network().passes(1, 2)).isFalse();
@@ -111,7 +111,7 @@ class VerbsTest {
     SlowDisk.assumeAvailable();
     cluster.createTopic("slow", 1);
     Duration fast = publishSome("slow");
-    // A majority: an entry is committed without a single slow node.
+    // Slows a majority, because one slow node does not delay a commit.
     cluster.slowDisk(1, 10);
     cluster.slowDisk(2, 10);
 
@@ -174,7 +174,7 @@ class VerbsTest {
   }
 
   @Test
-  void jumpedClockIsWrongByAsMuchAndTheOthersAreNot() {
+  void aClockJumpShiftsOnlyThatNodesClock() {
     cluster.jumpClock(3, Duration.ofHours(2));
 
     Await.until("node 3 has another time", SOON, () -> offMillis(3) > 3_600_000);

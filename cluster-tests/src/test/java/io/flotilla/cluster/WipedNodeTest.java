@@ -21,13 +21,13 @@ class WipedNodeTest {
   private static final Duration SOON = Duration.ofSeconds(90);
   private static final int SOME = 500;
 
-  /** Logs are purged soon, so that more than the logs has to be given to the node. */
+  /** Logs are purged early, so the node needs a rebuild, not only log entries. */
   @RegisterExtension
   static final TestCluster cluster =
       TestCluster.of(3).with("raft: {checkpoint-interval: 1s, log-keep-bytes: 0}");
 
   @Test
-  void wipedNodesComeBackByThemselvesAndNothingIsLostWhenTheOthersAreWipedNext() {
+  void wipedNodesRejoinAndNothingIsLostWhenTheOthersAreWipedNext() {
     cluster.createTopic("orders", 3);
     long seed = Seeds.next("WipedNodeTest");
     try (Workload workload = Workload.start(cluster.servers(), "orders", 3, seed)) {
@@ -41,7 +41,7 @@ class WipedNodeTest {
         long begin = System.nanoTime();
         cluster.start(node);
 
-        // Only a whole cluster survives the next one.
+        // Only a fully rebuilt cluster survives the next wipe.
         cluster.awaitReady();
         cluster.awaitWhole();
         System.out.println(
@@ -59,7 +59,7 @@ class WipedNodeTest {
             .setGroup("auditors")
             .addOffsets(OffsetCommit.newBuilder().setTopic("orders").setOffset(1))
             .build();
-    // The first commit of all makes the coordinators, which takes its time on a busy machine.
+    // The very first commit creates the coordinators, which is slow on a busy machine.
     Await.until(
         "the offset is committed",
         SOON,

@@ -34,7 +34,7 @@ class WrongClockTest {
       TestCluster.of(1).withClocks().with("topics:\n  cleanup-interval: 500ms");
 
   @Test
-  void afterAClockThatWasAheadEventsAreStampedRightAndGoWhenTheyAreOld() {
+  void timestampsAndRetentionAreCorrectAfterAFastClockIsFixed() {
     var unused =
         cluster
             .anyWire()
@@ -59,7 +59,7 @@ class WrongClockTest {
     return Instant.now().plus(Duration.ofDays(1));
   }
 
-  /** Publishes an event, and says how it was stamped. */
+  /** Publishes an event and returns the time that it was stamped with. */
   private static Instant appendTime() {
     long offset =
         cluster

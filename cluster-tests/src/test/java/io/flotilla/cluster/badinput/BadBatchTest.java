@@ -186,7 +186,7 @@ class BadBatchTest {
   }
 
   @Test
-  void overrunWindowIsRejectedOrHeldBackAndEveryBatchIsAnsweredOnce() {
+  void windowOverrunIsRejectedOrDelayedAndEveryBatchIsAnsweredOnce() {
     try (RawStream stream = RawStream.on(cluster.wire(1))) {
       Opened opened = stream.open(OpenPublish.getDefaultInstance());
       int sent = 3 * opened.getWindow().getBatches();

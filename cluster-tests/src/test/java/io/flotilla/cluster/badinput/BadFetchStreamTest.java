@@ -109,7 +109,7 @@ class BadFetchStreamTest {
   }
 
   @Test
-  void creditThatIsGrantedOverAndOverEndsTheStreamBeforeItOverflows() {
+  void repeatedCreditEndsTheStreamBeforeItOverflows() {
     try (RawFetch stream = RawFetch.on(cluster.wire(1))) {
       for (int i = 0; i < 200; i++) {
         stream.send(FetchStreamRequest.newBuilder().setCreditBytes(64L << 20).build());
@@ -130,7 +130,7 @@ class BadFetchStreamTest {
   }
 
   @Test
-  void fetchIdTwiceIsRefused() {
+  void duplicateFetchIdIsRefused() {
     try (RawFetch stream = RawFetch.on(cluster.wire(1))) {
       stream.send(
           FetchStreamRequest.newBuilder()

@@ -104,7 +104,7 @@ class BadGroupTest {
             ERROR_REASON_INVALID_ARGUMENT));
   }
 
-  /** Says one thing and waits for the end, which is thrown. */
+  /** Sends one message, waits for the stream to end, and throws its error. */
   private static void consume(Wire wire, ConsumeRequest request) {
     CompletableFuture<Void> end = new CompletableFuture<>();
     StreamObserver<ConsumeRequest> stream =

@@ -22,7 +22,7 @@ import java.util.function.Consumer;
  * @param reasons the accepted error reasons; the status code follows from the error catalogue
  */
 record BadRequest(String name, Consumer<Wire> call, Set<ErrorReason> reasons) {
-  /** A topic that is there, with {@link #PARTITIONS} partitions, for requests wrong elsewhere. */
+  /** An existing topic with {@link #PARTITIONS} partitions, for otherwise invalid requests. */
   static final String TOPIC = "well";
 
   static final int PARTITIONS = 2;
@@ -31,7 +31,7 @@ record BadRequest(String name, Consumer<Wire> call, Set<ErrorReason> reasons) {
     return new BadRequest(name, call, Set.of(reasons));
   }
 
-  /** Sends it to every node: who leads and who forwards must answer the same. */
+  /** Sends it to every node. Leaders and forwarding nodes must return the same error. */
   void isRefusedBy(TestCluster cluster) {
     cluster
         .ids()
@@ -50,7 +50,7 @@ record BadRequest(String name, Consumer<Wire> call, Set<ErrorReason> reasons) {
     leavesEveryNodeHealthy(cluster);
   }
 
-  /** Health says SERVING, and an event goes in. */
+  /** Checks that health is SERVING and that a publish succeeds. */
   static void leavesEveryNodeHealthy(TestCluster cluster) {
     cluster.ids().forEach(node -> leavesHealthy(cluster.wire(node)));
   }

@@ -68,7 +68,7 @@ class BadTlsTest {
   private static final String CHECK = "grpc.health.v1.Health/Check";
   private static final String PUBLISH = "flotilla.v1.ProducerService/Publish";
 
-  /** A record of TLS that promises 512 bytes of a hello, and the first of them. */
+  /** The start of a TLS record that announces a hello of 512 bytes. */
   private static final byte[] HALF_HELLO = {0x16, 3, 1, 2, 0, 1};
 
   @TempDir static Path folder;
@@ -209,7 +209,7 @@ class BadTlsTest {
   }
 
   @Test
-  void healthTakesTenWatchesAConnectionAndNoBomb() throws IOException {
+  void healthLimitsWatchesToTenPerConnectionAndRejectsBombs() throws IOException {
     HealthCheckRequest all = HealthCheckRequest.getDefaultInstance();
     HealthCheckRequest bomb = all.toBuilder().setService("x".repeat(10 << 20)).build();
     try (Wire wire = login()) {
@@ -225,7 +225,7 @@ class BadTlsTest {
   }
 
   @Test
-  void slowHttpRequestsHoldUpNeitherProbesNorTheConsole() throws Exception {
+  void slowHttpRequestsBlockNeitherProbesNorTheConsole() throws Exception {
     int http = ports.findValue("http_port").asInt();
     int https = ports.findValue("console_port").asInt();
     String post = "POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\n\r\n";
@@ -264,7 +264,7 @@ class BadTlsTest {
   }
 
   @Test
-  void noPortTakesAWeakCipher() throws IOException {
+  void noPortAcceptsAWeakCipher() throws IOException {
     for (int each : List.of(port, ports.findValue("console_port").asInt())) {
       try (SSLSocket socket =
           (SSLSocket) tls.getSocketFactory().createSocket(plain(each), "localhost", each, true)) {
@@ -275,7 +275,7 @@ class BadTlsTest {
   }
 
   @Test
-  void theConsoleRefusesToRepeatAHandshake() throws IOException {
+  void theConsoleRefusesTlsRenegotiation() throws IOException {
     int https = ports.findValue("console_port").asInt();
     byte[] request = "GET / HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
     try (SSLSocket socket =
@@ -321,7 +321,7 @@ class BadTlsTest {
         .sum();
   }
 
-  /** Gives up before the node would close slow requests. */
+  /** Times out before the node would close slow requests. */
   private static HttpResponse<String> get(String address) throws Exception {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create(address))
@@ -334,7 +334,7 @@ class BadTlsTest {
   private byte[] garbage() {
     byte[] bytes = new byte[600 + random.nextInt(400)];
     random.nextBytes(bytes);
-    bytes[0] = 0x0f; // A wire type that does not exist: never a message by accident.
+    bytes[0] = 0x0f; // An invalid wire type, so the bytes never parse by accident.
     return bytes;
   }
 
@@ -352,7 +352,7 @@ class BadTlsTest {
   private Socket encrypted(int to, String... protocols) throws IOException {
     SSLSocket socket =
         (SSLSocket) tls.getSocketFactory().createSocket(plain(to), "localhost", to, true);
-    sockets.add(socket); // Or the garbage collector may close it.
+    sockets.add(socket); // Otherwise the garbage collector may close it.
     SSLParameters parameters = socket.getSSLParameters();
     parameters.setApplicationProtocols(protocols);
     socket.setSSLParameters(parameters);
@@ -364,7 +364,7 @@ class BadTlsTest {
     try {
       socket.getOutputStream().write(bytes);
     } catch (SocketException | SSLException closed) {
-      // The node need not listen to the end.
+      // The node may close the connection early.
     }
     return socket;
   }
@@ -374,7 +374,7 @@ class BadTlsTest {
     try {
       long unused = socket.getInputStream().transferTo(OutputStream.nullOutputStream());
     } catch (SocketException | SSLException reset) {
-      // That is closed, too.
+      // This also means that it is closed.
     }
   }
 }

@@ -95,7 +95,7 @@ class BadWireTest {
   }
 
   @Test
-  void deadlineOfOneNanosecondOverTheWireHarmsNobody() {
+  void deadlineOfOneNanosecondOverTheWireDoesNoHarm() {
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of("grpc-timeout", Metadata.ASCII_STRING_MARSHALLER), "1n");
     var channel =
@@ -125,7 +125,7 @@ class BadWireTest {
     for (int round = 0; round < ROUNDS; round++) {
       byte[] message = new byte[1 + random.nextInt(2_000)];
       random.nextBytes(message);
-      message[0] = 0x0f; // A wire type that does not exist: never a message by accident.
+      message[0] = 0x0f; // An invalid wire type, so the bytes never parse by accident.
 
       Refusal refusal = Refusal.of(() -> call("flotilla.v1.ProducerService/Publish", message));
 
@@ -151,18 +151,18 @@ class BadWireTest {
   }
 
   @Test
-  void http1IsTurnedAway() {
+  void http1IsRejected() {
     assertClosed("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(US_ASCII));
   }
 
   @Test
-  void tlsHelloOnThePlainPortIsTurnedAway() {
+  void tlsHelloOnThePlainPortIsRejected() {
     assertClosed(
         new byte[] {0x16, 3, 1, 0, 5, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0});
   }
 
   @Test
-  void randomBytesOnThePortAreTurnedAway() {
+  void randomBytesOnThePortAreRejected() {
     Random random = new Random(Seeds.next("BadWireTest"));
     for (int round = 0; round < ROUNDS; round++) {
       byte[] bytes = new byte[64 + random.nextInt(4_000)];
@@ -179,7 +179,7 @@ class BadWireTest {
       socket.getOutputStream().write(bytes);
       socket.getOutputStream().flush();
       InputStream in = socket.getInputStream();
-      // What it says before it hangs up does not matter; a read that times out fails the test.
+      // Ignores what the node sends before it closes. A read timeout fails the test.
       long unused = in.transferTo(OutputStream.nullOutputStream());
     } catch (SocketException e) {
       assertThat(e).hasMessageMatching("(?i).*(reset|broken pipe|abort).*");
@@ -198,7 +198,7 @@ class BadWireTest {
         cluster.wire(1).channel(), descriptor, CallOptions.DEFAULT, message);
   }
 
-  /** Messages as they are. */
+  /** Passes messages as raw bytes. */
   private static final class Bytes implements MethodDescriptor.Marshaller<byte[]> {
     @Override
     public InputStream stream(byte[] value) {

@@ -39,7 +39,7 @@ class BombTest {
 
   @RegisterExtension static final TestCluster cluster = TestCluster.shared();
 
-  /** A payload with a lying header. */
+  /** A payload with a false header. */
   record Bomb(String name, EventBatch batch) {
     @Override
     public String toString() {

@@ -52,7 +52,7 @@ final class Frames {
     return frame(HEADERS, END_HEADERS, stream, block.toByteArray());
   }
 
-  /** A literal that is not kept; both are shorter than 127 bytes (RFC 7541 6.2.2). */
+  /** A literal without indexing. Name and value are below 127 bytes (RFC 7541 6.2.2). */
   private static void header(ByteArrayOutputStream block, String name, String value) {
     block.write(0);
     for (String text : List.of(name, value)) {
@@ -61,7 +61,7 @@ final class Frames {
     }
   }
 
-  /** Says that a message of so many bytes follows. */
+  /** Announces a message of this many bytes. */
   Frames announce(int length) {
     return onStream(DATA, ByteBuffer.allocate(5).put((byte) 0).putInt(length).array());
   }

@@ -28,7 +28,7 @@ import java.util.function.Consumer;
  * injected. Confined to the test's thread.
  */
 final class Campaign {
-  /** The availability that is promised; see DESIGN, "What it must reach". */
+  /** The availability target; see DESIGN, "What it must reach". */
   static final long RESUME_MEDIAN_MS_MAX = 2_000;
 
   static final long RESUME_WORST_MS_MAX = 5_000;
@@ -40,10 +40,10 @@ final class Campaign {
   /** Between writes. */
   private static final long PAUSE_MS = 50;
 
-  /** The same where nodes often start, or are many: the faults are to hurt, not the load. */
+  /** The same when nodes restart often or are many, so that the load does not overload them. */
   private static final long LONG_PAUSE_MS = 150;
 
-  /** Fewer acknowledged events than these before, and again after the faults, prove nothing. */
+  /** Minimum of acknowledged events before the faults, and again after them. */
   private static final int SOME = 500;
 
   private final TestCluster cluster;
@@ -53,7 +53,7 @@ final class Campaign {
   private long faults;
   private int runs;
 
-  /** What came of a scenario. */
+  /** The result of a scenario. */
   record Outcome(
       String name,
       long seed,
@@ -77,7 +77,7 @@ final class Campaign {
   }
 
   /**
-   * On a cluster that runs.
+   * Uses a running cluster.
    *
    * @param reports the folder for histories and reports
    */
@@ -91,7 +91,7 @@ final class Campaign {
     }
   }
 
-  /** Hurts the cluster in one way for about so long. */
+  /** Runs one scenario for about this long. */
   Outcome run(Scenario scenario, Duration lasts, long seed) {
     return run(
         scenario.name(),
@@ -106,13 +106,13 @@ final class Campaign {
         });
   }
 
-  /** One round of each scenario, in random order, judged together. */
+  /** Runs one round of each scenario in random order, and checks them together. */
   Outcome runEach(Collection<Scenario> scenarios, long seed) {
     return run(
         "EACH",
         seed,
         LONG_PAUSE_MS,
-        false, // Each waits for progress instead.
+        false, // No pause: each round waits for progress instead.
         stage -> {
           List<Scenario> order = new ArrayList<>(scenarios);
           Collections.shuffle(order, stage.random());
@@ -150,7 +150,7 @@ final class Campaign {
     }
   }
 
-  /** Answers how long it took until everything was whole again. */
+  /** Returns how long the cluster took to recover fully. */
   private static Duration hurt(Consumer<Stage> rounds, FullLoad load, Stage stage) {
     load.awaitAcknowledged(SOME, SOON);
     rounds.accept(stage);
@@ -160,7 +160,7 @@ final class Campaign {
     return Duration.ofNanos(System.nanoTime() - healed);
   }
 
-  /** So that a cluster that does not go on is judged for what it holds. */
+  /** Records the replicas of a stuck cluster, so that they can still be checked. */
   private static void dumpWhatCanBe(FullLoad load) {
     try {
       load.breakOff();

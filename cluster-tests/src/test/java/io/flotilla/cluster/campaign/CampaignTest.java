@@ -24,7 +24,7 @@ class CampaignTest {
   private static final Duration LASTS =
       Duration.ofSeconds(Integer.getInteger("flotilla.scenario.seconds", 60));
 
-  /** Shorter ones kill a leader once, on machines whose pace is not known. */
+  /** Shorter scenarios kill a leader only once, because the machine's speed is unknown. */
   private static final Duration LONG_ENOUGH = Duration.ofSeconds(60);
 
   static final long DISK_BYTES = 1L << 30;
@@ -43,7 +43,7 @@ class CampaignTest {
 
   @ParameterizedTest
   @EnumSource(Scenario.class)
-  void nothingIsLostTwiceOrOutOfOrder(Scenario scenario) {
+  void nothingIsLostDuplicatedOrReordered(Scenario scenario) {
     Campaign.Outcome outcome = campaign.run(scenario, LASTS, Seeds.next("CampaignTest"));
 
     assertThat(outcome.violations()).as("%s", outcome.report()).isEmpty();

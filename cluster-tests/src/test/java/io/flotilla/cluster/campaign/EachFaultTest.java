@@ -27,8 +27,8 @@ class EachFaultTest {
       EnumSet.of(Scenario.ROLLING_RESTART, Scenario.DISKS_IN_TURN, Scenario.ADDRESSES_CHANGED);
 
   /**
-   * Parts of POWER_LOSS_OF_ALL, a mix of other faults, and what DiskEndTest and CopiedNodeTest
-   * show.
+   * Omitted: parts of POWER_LOSS_OF_ALL, mixed faults, and what DiskEndTest and CopiedNodeTest
+   * cover.
    */
   private static final Set<Scenario> AT_NIGHT =
       EnumSet.of(
@@ -49,7 +49,7 @@ class EachFaultTest {
   }
 
   @Test
-  void nothingIsLostTwiceOrOutOfOrderWhateverHappensInTurn() {
+  void noFaultLosesDuplicatesOrReordersEvents() {
     Campaign campaign =
         new Campaign(cluster, NodeProcess.home().resolve("cluster-tests/target/campaign"));
 

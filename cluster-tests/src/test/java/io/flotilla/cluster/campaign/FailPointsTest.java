@@ -39,7 +39,7 @@ class FailPointsTest {
   private static final int PASSES_MAX = 30;
   private static final int SOME = 100;
 
-  /** Small logs, purged soon, so that each step is made every few seconds. */
+  /** Small logs, purged early, so that each step occurs every few seconds. */
   @RegisterExtension
   static final TestCluster cluster =
       TestCluster.of(3)

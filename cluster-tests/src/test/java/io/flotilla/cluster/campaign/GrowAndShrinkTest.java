@@ -66,14 +66,14 @@ class GrowAndShrinkTest {
     printTime("node " + node + " has its first replica", begun);
   }
 
-  /** One that moved there and votes; those of the administrator's new topics do not count. */
+  /** A replica that moved there and votes. The administrator's new topics do not count. */
   private static boolean hasReplica(Admin admin, int node) {
     return admin.describeCluster(true).replicas().stream()
         .filter(replica -> replica.nodeId() == node && replica.topic().equals(ORDERS.topic()))
         .anyMatch(replica -> replica.role() == Role.FOLLOWER || replica.role() == Role.LEADER);
   }
 
-  /** The metadata's leader is among those that leave, if it is a founder. */
+  /** The metadata leader is among the leaving nodes if it is an original node. */
   private static void shrink(Membership membership) {
     List<Integer> leaving = cluster.awaitMetadataLeader() == 3 ? List.of(3, 1) : List.of(1, 2);
     long begun = System.nanoTime();

@@ -65,7 +65,7 @@ final class Housekeeping {
     }
   }
 
-  /** What fails for the moment is done in the next round. */
+  /** A temporary failure is retried in the next round. */
   private void round(Producer producer) {
     try {
       List<CompletableFuture<Position>> answers = new ArrayList<>();
@@ -90,7 +90,7 @@ final class Housekeeping {
     }
   }
 
-  /** Waits for two rounds' ends: one of them was done as a whole since the call. */
+  /** Waits for two rounds to end, so that one ran entirely after this call. */
   void awaitRound(Duration atMost) {
     int before = rounds.get();
     Await.until(

@@ -14,10 +14,10 @@ import java.util.List;
 final class KillTimes {
   private static final long AROUND_NANOS = 15_000_000_000L;
 
-  /** An answer may still be on its way; later gaps have other causes, such as the node's return. */
+  /** A response may still be in flight. Later gaps have other causes, such as the restart. */
   private static final long SOON_NANOS = 1_000_000_000L;
 
-  /** A median of fewer says little. */
+  /** A median of fewer kills is not meaningful. */
   private static final int MANY = 20;
 
   private final List<Kill> kills = new ArrayList<>();
@@ -46,7 +46,7 @@ final class KillTimes {
     kills.clear();
   }
 
-  /** The longest gap that begins around the kill, as far as it lies behind the kill. */
+  /** The longest gap that starts around the kill. Only the part after the kill counts. */
   private static long gap(long[] times, long killNanos) {
     int after = Arrays.binarySearch(times, killNanos);
     after = after < 0 ? -after - 1 : after;
@@ -57,7 +57,7 @@ final class KillTimes {
     return longest / 1_000_000;
   }
 
-  /** As is promised: never longer than the worst, and half of enough kills within the median. */
+  /** Checks the targets: the maximum for every kill, and the median if there are enough kills. */
   boolean inTime() {
     return millis.isEmpty()
         || (worst() <= Campaign.RESUME_WORST_MS_MAX

@@ -70,7 +70,7 @@ class MovePointsTest {
 
   /** One node stays drained, so a replica can only go to the node that the last one has left. */
   @Test
-  void aReplicaReturnsThoughTheLeaderOfTheMetadataIsKilledToo() {
+  void aReplicaMovesBackThoughTheMetadataLeaderIsKilledToo() {
     cluster.createTopic("orders", 1);
     long seed = Seeds.next("MovePointsTest");
     try (Workload workload = Workload.start(cluster.servers(), "orders", 1, seed);
@@ -112,7 +112,7 @@ class MovePointsTest {
         });
   }
 
-  /** A follower's replica moves away; answers from which node. */
+  /** Moves a follower's replica away; returns the node that it leaves. */
   private int killAt(FailPoint point, FlotillaClient client, boolean metadataLeaderToo) {
     int leader = cluster.awaitLeader("orders", 0);
     List<Integer> holders = holders(client);
@@ -137,7 +137,7 @@ class MovePointsTest {
     System.out.printf("%s: node %d died, from node %d%n", point, victim, source);
     assertThat(cluster.node(victim).awaitEnd(SOON)).isEqualTo(KILLED);
     assertThat(Saboteur.crossed(cluster.node(victim))).isEqualTo(point);
-    if (metadataLeaderToo) { // If the victim was that, its successor.
+    if (metadataLeaderToo) { // If the victim was the leader, this hits its successor.
       cluster.restart(cluster.awaitMetadataLeader());
     }
     cluster.start(victim);

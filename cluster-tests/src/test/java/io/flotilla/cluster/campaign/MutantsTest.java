@@ -30,15 +30,14 @@ import org.junit.jupiter.params.provider.MethodSource;
 class MutantsTest {
   private static final Duration LASTS = Duration.ofSeconds(20);
 
-  /** Some break the cluster, too, for good: no need to wait long for it. */
+  /** Some mutants break the cluster permanently, so do not wait long for it. */
   private static final Duration SETTLE_MAX = Duration.ofSeconds(40);
 
   private static final long DISK_BYTES = 1L << 30;
 
   static Stream<Arguments> mutants() {
     return Stream.of(
-        // Nodes notice that their disks lack what they had confirmed, and do not vote with the
-        // rest.
+        // Nodes detect that their disks lack confirmed entries, and then do not vote.
         Arguments.of(
             Mutant.NO_SYNC,
             Scenario.POWER_LOSS_OF_ALL,
@@ -47,7 +46,7 @@ class MutantsTest {
             Mutant.ACK_BEFORE_COMMIT,
             Scenario.ISOLATE_LEADER,
             List.of(Invariant.ACKNOWLEDGED_IS_KEPT)),
-        // A kill would not do: what was not flushed is applied again from the log, table included.
+        // A kill is not enough: replaying the log would restore the table.
         Arguments.of(
             Mutant.DUPLICATES_FORGOTTEN,
             Scenario.ROLLING_RESTART,
@@ -62,7 +61,7 @@ class MutantsTest {
 
   @ParameterizedTest
   @MethodSource("mutants")
-  void brokenPromiseIsFound(Mutant mutant, Scenario scenario, List<Invariant> broken) {
+  void violatedGuaranteeIsDetected(Mutant mutant, Scenario scenario, List<Invariant> broken) {
     LoopDisk.assumePowerCanBeCut();
     try (TestCluster cluster =
         TestCluster.of(3)

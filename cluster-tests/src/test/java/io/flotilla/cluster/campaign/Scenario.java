@@ -17,13 +17,13 @@ enum Scenario {
         stage.start(node);
         stage.calm();
       }),
-  /** It stands still for longer than an election takes, and wakes up deposed. */
+  /** The leader is paused for longer than an election takes, and resumes deposed. */
   PAUSE_LEADER(
       stage -> {
         stage.pause(stage.leader(), stage.about(5, 9));
         stage.calm();
       }),
-  /** No other node reaches it, while clients do. */
+  /** The leader is isolated from other nodes, but clients reach it. */
   ISOLATE_LEADER(
       stage -> {
         int node = stage.leader();
@@ -33,7 +33,7 @@ enum Scenario {
         stage.heal();
         stage.calm();
       }),
-  /** It is heard by nobody and hears all, or the other way round. */
+  /** The leader can receive but not send, or the reverse. */
   ONE_WAY(
       stage -> {
         int node = stage.leader();
@@ -49,7 +49,7 @@ enum Scenario {
         stage.heal();
         stage.calm();
       }),
-  /** Each node reaches a majority, another one each; no two agree who is there. */
+  /** Each node reaches a different majority, so no two agree on who is reachable. */
   MAJORITIES_RING(
       stage -> {
         int size = stage.cluster().size();
@@ -98,7 +98,7 @@ enum Scenario {
         stage.startAll();
         stage.calm();
       }),
-  /** What one node's disk had not synced is gone. */
+  /** One node loses its unsynced data. */
   POWER_LOSS_OF_ONE(
       stage -> {
         int node = stage.leader();
@@ -107,14 +107,14 @@ enum Scenario {
         stage.start(node);
         stage.calm();
       }),
-  /** What no node's disk had synced is gone. */
+  /** All nodes lose their unsynced data. */
   POWER_LOSS_OF_ALL(
       stage -> {
         stage.losePower(stage.cluster().ids().toList());
         stage.startAll();
         stage.calm();
       }),
-  /** Not a byte more fits onto one node's disk, which may end it, until something is deleted. */
+  /** One node's disk is completely full until space is freed. The node may exit. */
   DISK_FULL(
       stage -> {
         int node = stage.leader();
@@ -134,7 +134,7 @@ enum Scenario {
           stage.last(stage.about(2, 4));
         }
       }),
-  /** One node after the other begins anew with an empty disk, as when machines are renewed. */
+  /** One node after the other restarts with an empty disk, as when machines are replaced. */
   DISKS_IN_TURN(
       stage -> {
         for (int node = 1; node <= stage.cluster().size(); node++) {
@@ -144,9 +144,7 @@ enum Scenario {
         }
         stage.calm();
       }),
-  /**
-   * Nodes come back at other ports of which nobody is told: one after the other, or all at once.
-   */
+  /** Nodes restart on new ports without notice: one after the other, or all at once. */
   ADDRESSES_CHANGED(
       stage -> {
         if (stage.random().nextBoolean()) {
@@ -163,7 +161,7 @@ enum Scenario {
         }
         stage.calm();
       }),
-  /** Machines that do not belong to the cluster try to join it, just when a node is missing. */
+  /** Machines that do not belong to the cluster try to join while a node is down. */
   STRANGERS(
       stage -> {
         int missing = stage.killLeader();
@@ -172,7 +170,7 @@ enum Scenario {
         stage.start(missing);
         stage.calm();
       }),
-  /** A clock is hours or days wrong, and a disk hardly writes any more. */
+  /** A clock is off by hours or days, and a disk is very slow. */
   CLOCKS_AND_SLOW_DISK(
       stage -> {
         int node = stage.anyNode();

@@ -34,7 +34,7 @@ final class Stage {
   private int faults;
 
   /**
-   * @param calms whether clients have some seconds of calm after each round
+   * @param calms whether clients get a few seconds without faults after each round
    */
   Stage(
       TestCluster cluster,
@@ -81,13 +81,13 @@ final class Stage {
     return random;
   }
 
-  /** Between these, by chance; by day a run without calm takes the shortest. */
+  /** A random duration in this range. The minimum if there are no pauses, except nightly. */
   Duration about(int secondsMin, int secondsMax) {
     int more = random.nextInt(1000 * (secondsMax - secondsMin));
     return Duration.ofSeconds(secondsMin).plusMillis(calms || Night.ON ? more : 0);
   }
 
-  /** Lets so much time pass. */
+  /** Waits for this long. */
   void last(Duration time) {
     long begin = System.nanoTime();
     Await.until(
@@ -101,7 +101,7 @@ final class Stage {
     }
   }
 
-  /** Clients publish and read again, before another fault could heal what stands still. */
+  /** Waits until clients publish and read again, so that the next fault cannot hide a stall. */
   void awaitProgress() {
     load.awaitAcknowledged(PROGRESS, Campaign.SOON);
   }
@@ -126,7 +126,7 @@ final class Stage {
     cluster.kill(node);
   }
 
-  /** As for an upgrade. How fast that goes on a machine that is not kept busy others test. */
+  /** Stops a node as for an upgrade. Other tests check its speed, on an idle machine. */
   void stop(int node) {
     hurt("stop node " + node);
     cluster.node(node).terminate(STOP_MAX);
@@ -138,7 +138,7 @@ final class Stage {
     cluster.node(node).moveRaftPort();
   }
 
-  /** A node with a number that the cluster does not have must end, and say why. */
+  /** A node with an id that the cluster does not know must exit and say why. */
   void refuseStranger(int id) {
     hurt("node " + id + " wants to join, which nobody knows");
     NodeProcess stranger = cluster.stranger(id);
@@ -147,7 +147,7 @@ final class Stage {
     assertThat(stranger.log()).content().contains("is not in this cluster");
   }
 
-  /** A node whose number is that of one that runs must wait, and say for what. */
+  /** A node with the id of a running node must wait and say why. */
   void holdBackTwin(int id) {
     hurt("a second node " + id + " wants to join");
     NodeProcess twin = cluster.stranger(id);
@@ -186,7 +186,7 @@ final class Stage {
     cluster.awaitReady();
   }
 
-  /** Starts nodes that a full disk has ended, as whoever watches over them would. */
+  /** Restarts nodes that exited on a full disk, as a supervisor would. */
   void startEnded() {
     cluster.ids().filter(node -> !cluster.node(node).isRunning()).forEach(this::start);
   }

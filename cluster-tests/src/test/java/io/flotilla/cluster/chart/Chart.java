@@ -25,13 +25,13 @@ final class Chart {
   static final Path FOLDER = Path.of(System.getProperty("flotilla.home", ".."), "helm", "flotilla");
   static final String NAMESPACE = "events";
 
-  /** The oldest Kubernetes that the chart is for. */
+  /** The oldest Kubernetes version that the chart supports. */
   private static final String OLDEST = "1.27.0";
 
-  /** The annotation of a hook, in what is rendered here. */
+  /** The annotation that marks a hook in the rendered output. */
   static final String NO_HOOK = "was.helm.sh/hook";
 
-  /** Values that an operator may well set, by a name. */
+  /** Named sets of values that an operator is likely to use. */
   static final Map<String, Map<String, String>> VALUES =
       Map.of(
           "alone",
@@ -82,23 +82,23 @@ final class Chart {
 
   private Chart() {}
 
-  /** Stored facts are written anew, by who looks at the difference: -Dflotilla.chart.renew=true. */
+  /** -Dflotilla.chart.renew=true rewrites the stored files. Review the difference. */
   static boolean renewing() {
     return Boolean.getBoolean("flotilla.chart.renew");
   }
 
-  /** What it makes of an operator's values, by Kubernetes' own models. */
+  /** Renders the chart with these values, as Kubernetes model objects. */
   static List<HasMetadata> render(Map<String, String> values) {
     return render(withoutHooks(), values);
   }
 
-  /** The same, of an upgrade of a release with so many nodes. */
+  /** The same for an upgrade of a release with this many nodes. */
   static List<HasMetadata> renderUpgrade(int replicas, Map<String, String> values) {
     return renderUpgrade(
         Map.of("replicas", "" + replicas, "founders", "" + Math.min(replicas, 3)), values);
   }
 
-  /** The same, of an upgrade of a release with other values. */
+  /** The same for an upgrade of a release with other values. */
   static List<HasMetadata> renderUpgrade(Map<String, String> before, Map<String, String> values) {
     HasMetadata nodes =
         render(before).stream()
@@ -115,10 +115,10 @@ final class Chart {
   }
 
   /**
-   * Hooks are not rendered by a library, so what is one is none in a copy. Nor is there a cluster
-   * to look things up in.
+   * Renders a copy in which hooks are plain resources, because the library skips hooks. There is no
+   * cluster for lookups either.
    *
-   * @param set what is known of the nodes' set
+   * @param set the lookup result for the nodes' StatefulSet
    */
   static String alone(String text, String set) {
     return text.replace("helm.sh/hook", NO_HOOK)
@@ -148,7 +148,7 @@ final class Chart {
         FOLDER.resolve("../../cluster-tests/target/chart/flotilla"), text -> alone(text, "dict"));
   }
 
-  /** The chart with every file changed; answers its folder. */
+  /** Copies the chart and edits every file; returns the folder. */
   static Path copy(Path folder, UnaryOperator<String> change) {
     try (Stream<Path> files = Files.walk(FOLDER)) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {

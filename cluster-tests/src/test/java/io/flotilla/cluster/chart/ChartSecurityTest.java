@@ -100,7 +100,7 @@ class ChartSecurityTest {
   }
 
   @Test
-  void withASecretThatExistsNoPodHasRights() {
+  void withAnExistingSecretNoPodHasPermissions() {
     List<HasMetadata> all = render(Map.of("security.secret", "mine", "security.mode", "observe"));
     assertThat(variables(pod(all))).contains("MODE=observe");
     assertThat(secret(pod(all)).getSecretName()).isEqualTo("mine");
@@ -150,7 +150,7 @@ class ChartSecurityTest {
   }
 
   @Test
-  void nodesAreToldWhoElseVouchesForCallers() {
+  void nodesAreConfiguredWithExternalIdentityProviders() {
     List<HasMetadata> all = render(OTHERS_VOUCH);
     Map<String, String> files = only(ConfigMap.class, all).getData();
     assertThat(files).containsKey("user-ca.pem");
@@ -174,7 +174,7 @@ class ChartSecurityTest {
   }
 
   @Test
-  void thePortOfProbesIsClosedToAllButThoseWhoAreNamed() {
+  void theProbePortIsClosedExceptToListedPeers() {
     assertThat(httpRules(Map.of())).isEmpty();
     assertThat(httpRules(OTHERS_VOUCH))
         .flatMap(NetworkPolicyIngressRule::getFrom)

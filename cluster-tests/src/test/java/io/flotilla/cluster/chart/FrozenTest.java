@@ -28,7 +28,7 @@ class FrozenTest {
   private static final Path STORED =
       Chart.FOLDER.resolve("../../cluster-tests/src/test/resources/chart/frozen.json");
 
-  /** The fields that Kubernetes lets one change of a set; all others are frozen. */
+  /** The mutable fields of a StatefulSet. All others are immutable. */
   private static final List<String> CHANGEABLE =
       List.of(
           "replicas",
@@ -45,7 +45,7 @@ class FrozenTest {
           .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS);
 
   @Test
-  void anUpgradeMeetsNoFieldThatCannotBeChanged() throws IOException {
+  void anUpgradeChangesNoImmutableField() throws IOException {
     ObjectNode stored =
         Files.exists(STORED)
             ? (ObjectNode) JSON.readTree(STORED.toFile())

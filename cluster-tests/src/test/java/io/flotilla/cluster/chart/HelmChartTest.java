@@ -52,13 +52,13 @@ class HelmChartTest {
   }
 
   @Test
-  void theChartHasNoFaultsThatHelmKnowsOf() {
+  void theChartPassesHelmLint() {
     LintResult result = new Helm(CHART).lint().strict().call();
     assertThat(result.getMessages()).noneMatch(message -> message.contains("ERROR"));
     assertThat(result.isFailed()).isFalse();
   }
 
-  /** Kubernetes refuses what it does not know, or worse, ignores it. */
+  /** Kubernetes rejects unknown fields, or worse, ignores them. */
   @ParameterizedTest
   @MethodSource("values")
   void everythingThatIsRenderedIsKnownToKubernetes(Map<String, String> values) {
@@ -73,7 +73,7 @@ class HelmChartTest {
     }
   }
 
-  /** The fields that the model has no name for. */
+  /** The fields that the model does not know. */
   private static List<String> unknown(Object model, String path) {
     List<String> found = new ArrayList<>();
     for (var method : model.getClass().getMethods()) {
@@ -135,7 +135,7 @@ class HelmChartTest {
                     .hasSize(25));
   }
 
-  /** At night nobody looks for a file in a repository. */
+  /** An on-call operator needs a link, not a file name in a repository. */
   @Test
   void anAlertSaysWhereItsRunbookIs() {
     String beside = rules(render(Map.of("monitoring.rules.enabled", "true")));
@@ -172,9 +172,9 @@ class HelmChartTest {
         .toString();
   }
 
-  /** Prometheus asks nodes that are not ready, too, or an alert would call them down. */
+  /** Prometheus also scrapes nodes that are not ready. Otherwise they would alert as down. */
   @Test
-  void everyNodeIsWatchedAsOneJobOfTheCluster() {
+  void everyNodeIsScrapedInOneJobPerCluster() {
     List<HasMetadata> resources =
         render(
             Map.of(
@@ -214,7 +214,7 @@ class HelmChartTest {
   }
 
   @Test
-  void theConsoleIsNotForWhoeverIsOutside() {
+  void theConsoleIsNotExposedExternally() {
     List<HasMetadata> resources = render(values("outside"));
     ServiceSpec outside = named(Service.class, "prod-flotilla", resources).getSpec();
     assertThat(outside.getType()).isEqualTo("LoadBalancer");
@@ -228,7 +228,7 @@ class HelmChartTest {
             });
   }
 
-  /** A pod that no service takes for a node, let in by the policy, with the nodes' own rights. */
+  /** No service selects the pod, the network policy admits it, and it has a node's privileges. */
   @Test
   void helmTestIsAPodOfItsOwn() {
     List<HasMetadata> resources = render(values("outside"));
@@ -257,7 +257,7 @@ class HelmChartTest {
         .isEqualTo(node.getContainers().get(0).getSecurityContext());
   }
 
-  /** Helm deletes the pods that are too many as soon as the hook has ended well. */
+  /** Helm deletes the surplus pods as soon as the hook succeeds. */
   @Test
   void nodesAreRemovedFromTheClusterBeforeTheirPodsAreDeleted() {
     Job fewer = only(Job.class, Chart.renderUpgrade(5, Map.of()));
@@ -275,9 +275,9 @@ class HelmChartTest {
     }
   }
 
-  /** Where the node would find it, with the same rights, and its data, which it only looks at. */
+  /** The check has the node's paths and privileges, and only reads its data. */
   @Test
-  void theConfigurationIsCheckedBeforeANodeBegins() {
+  void theConfigurationIsCheckedBeforeANodeStarts() {
     var pod = only(StatefulSet.class, render(values("passed"))).getSpec().getTemplate().getSpec();
     Container node = pod.getContainers().get(0);
     assertThat(pod.getInitContainers())
@@ -303,7 +303,7 @@ class HelmChartTest {
   }
 
   @Test
-  void aPodHasItsTimeToLeave() {
+  void aPodHasEnoughTimeToShutDown() {
     var pod =
         only(StatefulSet.class, render(Map.of("stop.waitSeconds", "15")))
             .getSpec()
@@ -316,7 +316,7 @@ class HelmChartTest {
         .isEqualTo(15 + 60);
   }
 
-  /** The configuration and the environment of a pod, read by what reads them there. */
+  /** Parses a pod's configuration and environment with the node's own code. */
   @Test
   void eachPodIsANodeOfTheSameCluster(@TempDir Path folder) throws IOException {
     List<HasMetadata> resources =

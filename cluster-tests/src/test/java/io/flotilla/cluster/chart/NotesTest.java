@@ -24,7 +24,7 @@ class NotesTest {
 
   @TempDir Path folder;
 
-  /** Helm takes a client for an old Kubernetes when there is none to ask. */
+  /** Without a cluster to ask, Helm assumes an old Kubernetes version. */
   private String notes(Map<String, String> values) {
     Path chart =
         Chart.copy(folder, text -> Chart.alone(text, "dict").replaceAll("kubeVersion:.*", ""));
@@ -42,7 +42,7 @@ class NotesTest {
   }
 
   @Test
-  void threeCommandsThatExistLeadToTheFirstEvent() {
+  void threeValidCommandsLeadToTheFirstEvent() {
     List<String> commands =
         notes(Map.of()).lines().map(String::strip).filter(l -> l.startsWith("flotilla ")).toList();
     assertThat(commands).hasSize(3);
@@ -52,7 +52,7 @@ class NotesTest {
       while (word.find()) {
         words.add(word.group(1) == null ? word.group(2) : word.group(1));
       }
-      words.addAll(List.of("--output", "schema")); // Everything but doing it.
+      words.addAll(List.of("--output", "schema")); // Parses it without running it.
       ByteArrayOutputStream err = new ByteArrayOutputStream();
       Terminal terminal =
           new Terminal(
@@ -64,7 +64,7 @@ class NotesTest {
   }
 
   @Test
-  void theySpeakOfWhatIsThere() {
+  void theNotesMatchWhatIsInstalled() {
     assertThat(notes(Map.of()))
         .contains(
             "3 nodes, each of which is ready",

@@ -55,7 +55,7 @@ final class Pods implements AutoCloseable {
   private final Path folder;
   private final Map<Integer, String> containers = new LinkedHashMap<>();
 
-  /** How a container that has run to its end ended. */
+  /** The result of a container that has exited. */
   record Ended(int exitCode, String output) {}
 
   /**
@@ -70,14 +70,14 @@ final class Pods implements AutoCloseable {
     }
     Path secret = Files.createDirectory(folder.resolve("secret"));
     ClusterFile.create(Instant.now()).write(secret.resolve(ClusterFile.NAME));
-    // As a kubelet's; the test's own may be for its user alone, and a node could not read them.
+    // A kubelet's permissions. The test's default may be owner-only, unreadable for a node.
     for (Path each : List.of(folder, config, secret, clusterFile())) {
       Files.setPosixFilePermissions(each, PosixFilePermissions.fromString("rwxr-xr-x"));
     }
     network.create();
   }
 
-  /** What the Secret has. */
+  /** The contents of the Secret. */
   Path clusterFile() {
     return folder.resolve("secret").resolve(ClusterFile.NAME);
   }
@@ -94,7 +94,7 @@ final class Pods implements AutoCloseable {
     return network.address(node);
   }
 
-  /** The pod with the ordinal before the node's number; its volume is new the first time. */
+  /** Starts the pod whose ordinal is the node id minus one. Its volume is new the first time. */
   void start(int node) {
     String id =
         containers.computeIfAbsent(
@@ -105,13 +105,13 @@ final class Pods implements AutoCloseable {
                     .withIpv4Address(network.address(number))
                     .withAliases(
                         host(number) + "." + set.getSpec().getServiceName() + DOMAIN,
-                        set.getMetadata().getName() + DOMAIN) // The clients' service has its name.
+                        set.getMetadata().getName() + DOMAIN) // The client service's name.
                     .exec()
                     .getId());
     docker.startContainerCmd(id).exec();
   }
 
-  /** What comes before a node in its pod: the first container that fails, or else the last. */
+  /** Runs the init containers; returns the result of the first that fails, or else the last. */
   Ended runInit(int node) {
     Ended last = new Ended(0, "");
     for (Container each : pod().getInitContainers()) {
@@ -122,7 +122,7 @@ final class Pods implements AutoCloseable {
     return last;
   }
 
-  /** A pod that ends by itself, beside the nodes. */
+  /** Runs a pod to completion beside the nodes. */
   Ended run(Pod other) {
     Container only = other.getSpec().getContainers().get(0);
     PodSpec pod = other.getSpec();
@@ -179,9 +179,7 @@ final class Pods implements AutoCloseable {
         : command.withEntrypoint(container.getCommand());
   }
 
-  /**
-   * The chart asks for the pod's name, which other variables name, and for the label of the zone.
-   */
+  /** Resolves the pod's name, which other variables refer to, and the zone label. */
   private static String variable(EnvVar variable, String pod) {
     String value = variable.getValue();
     if (value == null) {
@@ -203,7 +201,7 @@ final class Pods implements AutoCloseable {
     return binds;
   }
 
-  /** Those of the ConfigMap and of the Secret, where the container has them. */
+  /** The files of the ConfigMap and the Secret, at the container's mount paths. */
   private List<Bind> files(PodSpec pod, Container container) {
     List<Bind> binds = new ArrayList<>();
     for (VolumeMount mount : container.getVolumeMounts()) {
@@ -233,7 +231,7 @@ final class Pods implements AutoCloseable {
         .longValueExact();
   }
 
-  /** What the kubelet would find: whether the probe's command or address says that all is well. */
+  /** Runs a probe as the kubelet would; returns whether it succeeds. */
   boolean passes(int node, Probe probe) throws IOException, InterruptedException {
     if (probe.getExec() != null) {
       return exec(node, probe.getExec().getCommand()) == 0;
@@ -253,7 +251,7 @@ final class Pods implements AutoCloseable {
     return status >= HttpURLConnection.HTTP_OK && status < HttpURLConnection.HTTP_BAD_REQUEST;
   }
 
-  /** What is run before SIGTERM, until it has ended; answers its exit code. */
+  /** Runs the preStop hook to completion; returns its exit code. */
   long preStop(int node) throws InterruptedException {
     return exec(node, container().getLifecycle().getPreStop().getExec().getCommand());
   }
@@ -263,14 +261,14 @@ final class Pods implements AutoCloseable {
         docker
             .execCreateCmd(containers.get(node))
             .withCmd(command.toArray(String[]::new))
-            .withAttachStdout(true) // Or it is not waited for.
+            .withAttachStdout(true) // Otherwise Docker does not wait for it.
             .exec()
             .getId();
     docker.execStartCmd(exec).exec(new ResultCallback.Adapter<Frame>()).awaitCompletion();
     return docker.inspectExecCmd(exec).exec().getExitCodeLong();
   }
 
-  /** SIGTERM, and the pod's grace; answers the exit code, 137 if the grace did not do. */
+  /** Sends SIGTERM; returns the exit code, which is 137 if the grace period ran out. */
   long stop(int node) {
     String id = containers.get(node);
     docker

@@ -40,7 +40,7 @@ class RemoveNodesHookTest {
   @TempDir Path bin;
 
   @Test
-  void theHookEndsWellOnlyWhenThePodsMayBeDeleted() throws IOException {
+  void theHookSucceedsOnlyWhenThePodsMayBeDeleted() throws IOException {
     program(
         "flotilla",
         "exec \"$JAVA_HOME/bin/java\" -XX:TieredStopAtLevel=1 -cp '%s' io.flotilla.cli.Main \"$@\""
@@ -72,7 +72,7 @@ class RemoveNodesHookTest {
       }
     }
 
-    cluster.killAll(); // That holds an upgrade up only if a pod would be deleted.
+    cluster.killAll(); // That blocks an upgrade only if a pod would be deleted.
     hook(1, 4);
     hook(0, 3);
     hook(1, 11, 10);
@@ -83,7 +83,7 @@ class RemoveNodesHookTest {
     return hook(exitCode, pods, 3);
   }
 
-  /** Runs it while so many pods have a name, and so many are to stay; answers what it said. */
+  /** Runs the hook with this many resolvable pods and this many to keep; returns its output. */
   private String hook(int exitCode, int pods, int staying) throws IOException {
     String name = "^prod-flotilla-([0-9]+).prod-flotilla-nodes.events.svc$";
     program("getent", "[[ $2 =~ %s && ${BASH_REMATCH[1]} -lt %d ]]".formatted(name, pods));

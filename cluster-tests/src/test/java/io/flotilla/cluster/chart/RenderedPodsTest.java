@@ -81,9 +81,9 @@ class RenderedPodsTest {
     }
   }
 
-  /** An upgrade that would end in a node that cannot start ends before it. */
+  /** An upgrade with which a node could not start fails before the node starts. */
   @Test
-  void aSettingThatDoesNotExistEndsInTheCheck(@TempDir Path folder) throws Exception {
+  void anUnknownSettingFailsTheConfigurationCheck(@TempDir Path folder) throws Exception {
     List<HasMetadata> resources = Chart.render(Map.of("config.topics.retention-tme", "3d"));
     try (Pods pods =
         new Pods(only(StatefulSet.class, resources), only(ConfigMap.class, resources), folder)) {

@@ -47,9 +47,9 @@ class ValuesTest {
     assertThat(Files.readAllLines(VALUES)).hasSizeLessThanOrEqualTo(LINES_MAX);
   }
 
-  /** {@code -Dflotilla.chart.renew=true} writes it anew. */
+  /** {@code -Dflotilla.chart.renew=true} regenerates the table. */
   @Test
-  void theReadmeHasTheTableOfThem() throws IOException {
+  void theReadmeHasTheTableOfValues() throws IOException {
     StringBuilder table = new StringBuilder("| Value | Default | What it is |\n|---|---|---|\n");
     for (Value value : values()) {
       table.append(
@@ -97,7 +97,7 @@ class ValuesTest {
   }
 
   @Test
-  void theSchemaKnowsThemAllAndNoOther() throws IOException {
+  void theSchemaListsExactlyTheValues() throws IOException {
     Set<String> known = new TreeSet<>();
     JsonNode schema = new ObjectMapper().readTree(SCHEMA.toFile());
     schema
@@ -113,7 +113,7 @@ class ValuesTest {
     assertThat(Files.size(SCHEMA)).isLessThanOrEqualTo(SCHEMA_BYTES_MAX);
   }
 
-  /** Closed levels are ours, and go on; open ones are Kubernetes' own objects. */
+  /** Closed objects are ours, so descend. Open ones are Kubernetes' own. */
   private static void known(String path, JsonNode schema, Set<String> into) {
     if (schema.has("properties")) {
       assertThat(schema.path("additionalProperties").asBoolean(true)).as(path).isFalse();
@@ -141,7 +141,7 @@ class ValuesTest {
   }
 
   @Test
-  void whatWouldTakeTheMajorityAwayIsRefused() {
+  void valuesThatWouldLoseTheMajorityAreRefused() {
     refused(
         Map.of("disruption.maxUnavailable", "2"),
         "disruption.maxUnavailable is 2: of 3 nodes at most 1 may be down");
@@ -155,7 +155,7 @@ class ValuesTest {
   }
 
   @Test
-  void aSettingThatTheChartMakesItselfIsRefused() {
+  void aSettingThatTheChartManagesIsRefused() {
     for (String key :
         List.of("node.dir", "node.rack", "cluster.nodes", "grpc.host", "http.port", "http.host")) {
       refused(Map.of("config." + key, "a"), "config." + key.replaceAll("^(node|cluster).*", "$1"));

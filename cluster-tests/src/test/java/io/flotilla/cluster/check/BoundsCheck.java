@@ -20,7 +20,7 @@ final class BoundsCheck {
     this.findings = findings;
   }
 
-  /** Both of one partition. */
+  /** Both arguments are for one partition. */
   void check(List<BoundsSeen> seen, List<Write> writes) {
     List<BoundsSeen> byBegin =
         seen.stream().sorted(Comparator.comparingLong(BoundsSeen::invokedNanos)).toList();

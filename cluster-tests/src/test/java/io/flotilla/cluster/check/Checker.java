@@ -62,7 +62,7 @@ public final class Checker {
             .collect(Collectors.toSet());
   }
 
-  /** Everything that is wrong with the history; empty = nothing. */
+  /** All violations in the history; empty if there are none. */
   public static List<Violation> check(History history) {
     Checker checker = new Checker(history);
     checker.checkAcknowledged();
@@ -207,7 +207,7 @@ public final class Checker {
     }
   }
 
-  /** Looks at one replica of each partition; that all hold the same is checked apart. */
+  /** Checks one replica per partition. A separate check compares the replicas. */
   private void checkBatches() {
     Map<String, Seen> places = new HashMap<>();
     Set<Integer> partitions = new HashSet<>();

@@ -168,7 +168,7 @@ class CheckerTest {
   }
 
   @Test
-  void batchWithAStrangerInItIsFound() {
+  void batchWithAForeignEventIsFound() {
     Invocation first = appendedWithoutAnswer("a");
     appendedWithoutAnswer("stranger");
     history.together(List.of(first, appendedWithoutAnswer("b")));
@@ -178,7 +178,7 @@ class CheckerTest {
   }
 
   @Test
-  void endThatFallsIsFound() {
+  void decreasingEndIsFound() {
     history.saw(new Fact.BoundsSeen(0, 0, 5, 1, 2));
     history.saw(new Fact.BoundsSeen(0, 0, 4, 3, 4));
 
@@ -186,7 +186,7 @@ class CheckerTest {
   }
 
   @Test
-  void startThatFallsIsFound() {
+  void decreasingStartIsFound() {
     history.saw(new Fact.BoundsSeen(0, 3, 5, 1, 2));
     history.saw(new Fact.BoundsSeen(0, 2, 5, 3, 4));
 
@@ -202,7 +202,7 @@ class CheckerTest {
   }
 
   @Test
-  void endThatDoesNotKnowOfAnAcknowledgedEventIsFound() {
+  void endThatMissesAnAcknowledgedEventIsFound() {
     acknowledged("a");
     everyReplicaHolds(log);
     long now = System.nanoTime();
@@ -231,7 +231,7 @@ class CheckerTest {
   }
 
   @Test
-  void generationThatFallsIsFound() {
+  void decreasingGenerationIsFound() {
     history.saw(new Fact.Assigned("m1", 0, 2, 0, 1));
     history.saw(new Fact.Assigned("m1", 0, 1, 0, 2));
 
@@ -260,7 +260,7 @@ class CheckerTest {
   }
 
   @Test
-  void commitThatFallsIsFound() {
+  void decreasingCommitIsFound() {
     history.saw(new Fact.Assigned("m1", 0, 1, 0, 1));
     history.saw(new Fact.CommitSeen(0, 5, 1, 2));
     history.saw(new Fact.CommitSeen(0, 0, 3, 4));
@@ -315,7 +315,7 @@ class CheckerTest {
   }
 
   @Test
-  void aRepeatedBatchThatGetsAnotherPlaceIsFound() {
+  void aRetriedBatchWithAnotherOffsetIsFound() {
     history.saw(new Fact.Tried(Invariant.REPEAT_IS_THE_SAME, "at 3, is at 3", false, 1));
     assertThat(Checker.check(history)).isEmpty();
 
@@ -325,7 +325,7 @@ class CheckerTest {
   }
 
   @Test
-  void historyIsTheSameWhenItWasWrittenAndRead(@TempDir Path folder) {
+  void historySurvivesAFileRoundTrip(@TempDir Path folder) {
     acknowledged("a");
     history.together(List.of(appendedWithoutAnswer("b"), appendedWithoutAnswer("c")));
     everyReplicaHolds(log);

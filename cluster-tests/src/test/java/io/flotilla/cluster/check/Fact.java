@@ -23,11 +23,11 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 })
 public sealed interface Fact {
 
-  /** A leader said where a log begins and ends. */
+  /** A leader reported the start and end of a log. */
   record BoundsSeen(int partition, long start, long end, long invokedNanos, long completedNanos)
       implements Fact {}
 
-  /** A member was told that a partition is its own from now on. */
+  /** A partition was assigned to a member. */
   record Assigned(String member, int partition, long generation, long startOffset, long atNanos)
       implements Fact {}
 
@@ -44,24 +44,24 @@ public sealed interface Fact {
       long completedNanos)
       implements Fact {}
 
-  /** Somebody asked how far the group is. */
+  /** A client read the group's committed offset. */
   record CommitSeen(int partition, long offset, long invokedNanos, long completedNanos)
       implements Fact {}
 
-  /** Something was tried that must be refused. */
+  /** A client made a call that must be rejected. */
   record Tried(Violation.Invariant forbidden, String what, boolean accepted, long atNanos)
       implements Fact {}
 
-  /** A process of a node said how new its metadata is. */
+  /** A node's process reported its metadata version. */
   record RevisionSeen(long pid, long revision, long invokedNanos, long completedNanos)
       implements Fact {}
 
   /** A topic was created (with its id) or deleted (id 0), and that was acknowledged. */
   record TopicStep(String topic, long id, long completedNanos) implements Fact {}
 
-  /** In the end a node knows a topic by this id; 0 = it does not know it. */
+  /** A topic's id on a node at the end; 0 if the node does not know the topic. */
   record TopicSeen(int node, String topic, long id) implements Fact {}
 
-  /** The cluster was hurt, or healed. */
+  /** A fault was injected or healed. */
   record Fault(String what, long atNanos) implements Fact {}
 }

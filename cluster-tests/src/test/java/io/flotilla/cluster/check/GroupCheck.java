@@ -30,7 +30,7 @@ final class GroupCheck {
     this.findings = findings;
   }
 
-  /** All of one partition. */
+  /** All arguments are for one partition. */
   void check(
       List<Assigned> assigned,
       List<Delivered> delivered,
@@ -58,7 +58,7 @@ final class GroupCheck {
     }
   }
 
-  /** Whoever takes over begins behind everything that was committed before. */
+  /** A new owner starts after everything that was committed before. */
   private void checkStarts(List<Assigned> assigned, List<Committed> committed) {
     TreeMap<Long, Committed> highest = new TreeMap<>();
     for (Committed commit : committed) {
@@ -79,7 +79,7 @@ final class GroupCheck {
     }
   }
 
-  /** A commit that began after one of a newer generation was accepted is of a deposed owner. */
+  /** A commit that started after a newer generation committed comes from a deposed owner. */
   private void checkGenerations(List<Committed> committed) {
     List<Committed> byBegin =
         committed.stream().sorted(Comparator.comparingLong(Committed::invokedNanos)).toList();

@@ -43,14 +43,14 @@ public final class History {
     return invocation;
   }
 
-  /** A reader that asks for everything of some partitions received an event. */
+  /** A reader of entire partitions received an event. */
   public void read(int reader, Seen event) {
     readers
         .computeIfAbsent(reader, r -> Collections.synchronizedList(new ArrayList<>()))
         .add(event);
   }
 
-  /** These are sent as one, to one partition: all or none, side by side. */
+  /** These writes are one batch for one partition: stored all or none, and contiguously. */
   public void together(List<Invocation> batch) {
     batches.add(batch.stream().map(invocation -> invocation.pending.value()).toList());
   }
@@ -71,7 +71,7 @@ public final class History {
     facts.add(fact);
   }
 
-  /** Whatever a replica holds of a partition, summed up: equal for equal content. */
+  /** A digest of a replica's contents. Equal contents have equal digests. */
   public void digest(int partition, int node, String digest) {
     digests.put(new Replica(partition, node), digest);
   }
@@ -85,7 +85,7 @@ public final class History {
     return invocations.stream().map(Invocation::toWrite).toList();
   }
 
-  /** What each has received so far; a reader that could not be stopped may go on. */
+  /** What each reader has received so far. One that could not be stopped may add more. */
   public Map<Integer, List<Seen>> readers() {
     Map<Integer, List<Seen>> soFar = new TreeMap<>();
     readers.forEach(
@@ -105,12 +105,12 @@ public final class History {
     return digests;
   }
 
-  /** The values of what was sent as one. */
+  /** The values of each batch. */
   public Collection<List<String>> batches() {
     return batches;
   }
 
-  /** Everything that was seen of one kind, in the order in which it was told. */
+  /** All facts of one kind, in the order in which they were recorded. */
   public <F extends Fact> List<F> facts(Class<F> kind) {
     return facts.stream().filter(kind::isInstance).map(kind::cast).toList();
   }
@@ -125,15 +125,12 @@ public final class History {
     return readers.getOrDefault(reader, List.of()).size();
   }
 
-  /**
-   * The longest time between two acknowledgements of these partitions, in milliseconds: how long
-   * writers stood still.
-   */
+  /** The longest write stall in these partitions: the time between two acknowledgements, in ms. */
   public long longestPauseMillis(Collection<Integer> partitions) {
     return longestPauseMillis(partitions, Long.MIN_VALUE);
   }
 
-  /** The same from a moment of System.nanoTime on. */
+  /** The same, starting at a System.nanoTime value. */
   public long longestPauseMillis(Collection<Integer> partitions, long sinceNanos) {
     long[] times =
         writes().stream()
@@ -150,7 +147,7 @@ public final class History {
     return longest / 1_000_000;
   }
 
-  /** A write under way. Completed at most once, from any thread: the monitor guards that. */
+  /** A write in flight. Any thread may complete it, at most once. Guarded by the monitor. */
   public static final class Invocation {
     private final Write pending;
     private volatile Write current;
@@ -171,7 +168,7 @@ public final class History {
       complete(Outcome.OK, partition, offset);
     }
 
-    /** It was refused in a way that says that nothing was written. */
+    /** It was rejected with an error that guarantees that nothing was written. */
     public void failed() {
       complete(Outcome.FAILED, -1, -1);
     }

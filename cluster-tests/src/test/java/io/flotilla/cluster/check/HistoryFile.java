@@ -43,7 +43,7 @@ public final class HistoryFile {
 
   private record FactLine(Fact saw) implements Line {}
 
-  /** Writes it all, in place of what was in the file. */
+  /** Writes the history, replacing the file. */
   public static void write(History history, Path file) {
     try (BufferedWriter out = Files.newBufferedWriter(file)) {
       for (Write write : history.writes()) {

@@ -42,7 +42,7 @@ final class MetadataCheck {
     }
   }
 
-  /** All of one process, in the order of their answers. */
+  /** The facts are from one process, in response order. */
   void checkRevisions(List<RevisionSeen> seen) {
     RevisionSeen highest = null;
     for (RevisionSeen now : seen) {

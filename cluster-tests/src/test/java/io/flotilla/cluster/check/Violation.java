@@ -3,7 +3,7 @@ package io.flotilla.cluster.check;
 /** A violated guarantee, with the facts that show the violation. */
 public record Violation(Invariant invariant, String facts) {
 
-  /** The promises, by their usual short names. */
+  /** The guarantees, by their usual short names. */
   public enum Invariant {
     /** W1: an acknowledged event is on every replica, at its offset, with its value. */
     ACKNOWLEDGED_IS_KEPT,
@@ -15,27 +15,27 @@ public record Violation(Invariant invariant, String facts) {
     READ_IS_KEPT,
     /** W5: what was acknowledged before another write began comes before it. */
     REAL_TIME_ORDER,
-    /** O1: a place holds one value, whoever tells. */
+    /** O1: an offset has the same value for every observer. */
     ONE_VALUE_PER_OFFSET,
-    /** O2: a writer's events stand in the order of its calls. */
+    /** O2: a writer's events are in the order of its calls. */
     WRITER_ORDER,
     /** O3: a reader sees rising offsets without a gap. */
     READER_ORDER,
     /** O6: replicas hold the same events. */
     REPLICAS_AGREE,
-    /** W6: the events of one request for one partition are there as a whole, side by side. */
+    /** W6: the events of one request for one partition are stored completely and contiguously. */
     BATCH_IS_WHOLE,
     /** P1: a write is in the log at most once. */
     AT_MOST_ONCE,
-    /** W8: a batch that is repeated is answered with the place that it has. */
+    /** W8: a retried batch gets its original offset. */
     REPEAT_IS_THE_SAME,
     /** P2: a batch whose sequence leaves a gap is refused. */
     GAP_IS_REFUSED,
     /** P3: an old epoch is refused once a newer one has written. */
     OLD_EPOCH_IS_REFUSED,
-    /** O5, R1: where a log begins and ends never goes back. */
+    /** O5, R1: the start and end of a log never decrease. */
     BOUNDS_NEVER_FALL,
-    /** O5: an end lies behind everything that was acknowledged before it was asked for. */
+    /** O5: a returned end is past every event that was acknowledged before the call. */
     END_IS_CURRENT,
     /** R5: reading below the log's start is refused, and never gives other data. */
     TRIMMED_IS_REFUSED,
@@ -43,19 +43,19 @@ public record Violation(Invariant invariant, String facts) {
     ONE_OWNER,
     /** G2: generations rise. */
     GENERATION_RISES,
-    /** G3: only who owns a partition can commit. */
+    /** G3: only the owner of a partition can commit. */
     COMMIT_OF_OWNER_ONLY,
-    /** G4, G5, G6: what was committed stays, and is seen by who asks afterwards. */
+    /** G4, G5, G6: a commit is durable and visible to later reads. */
     COMMIT_IS_KEPT,
     /** G7: no event below what is committed was skipped. */
     COMMITTED_IS_DELIVERED,
-    /** M1: what was acknowledged about a topic is known everywhere in the end. */
+    /** M1: every node eventually has each acknowledged change to a topic. */
     TOPIC_IS_KEPT,
-    /** M2: a topic that is created again is another one. */
+    /** M2: a recreated topic is a new topic. */
     TOPIC_IS_NEW,
     /** M4: a process never has older metadata than before. */
     REVISION_NEVER_FALLS,
-    /** The service promised while nodes fail: within these times it goes on. */
+    /** Availability: when nodes fail, service resumes within the target times. */
     GOES_ON
   }
 }

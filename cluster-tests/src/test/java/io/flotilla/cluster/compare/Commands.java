@@ -37,7 +37,7 @@ final class Commands {
     }
   }
 
-  /** Runs a command to its end; answers its standard output; what it says of errors is shown. */
+  /** Runs a command to completion; returns its standard output and prints its errors. */
   static String output(Path folder, String... command) {
     try {
       Process process =

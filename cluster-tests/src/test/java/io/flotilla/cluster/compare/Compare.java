@@ -19,10 +19,10 @@ import java.util.stream.Stream;
  */
 public final class Compare {
 
-  /** So much is published before anything is measured: young brokers use far more CPU. */
+  /** Published before any measurement, because newly started brokers use far more CPU. */
   private static final int WARM_GB = 4;
 
-  /** Young nodes are measured once after so much and the run's own warm-up: about 0.5 GB. */
+  /** Newly started nodes are measured once, after this and the run's warm-up: about 0.5 GB. */
   private static final double YOUNG_GB = 0.25;
 
   private static final int YOUNG_CHUNK_SECONDS = 5;
@@ -111,7 +111,7 @@ public final class Compare {
         .toList();
   }
 
-  /** Publishes until so many GB are reached; answers how many it became. */
+  /** Publishes until this many GB are reached; returns the actual amount. */
   private double warm(Peer peer, double fromGb, double toGb, int chunkSeconds) {
     Commands.signal("-CONT", peer.pids());
     double gb = fromGb;

@@ -29,8 +29,8 @@ final class KafkaPeer implements Peer {
   private final List<Process> brokers = new ArrayList<>();
 
   /**
-   * @param port the first of six
-   * @param home of Flotilla, built, with Kafka in cluster-tests/target/kafka
+   * @param port the first of six ports
+   * @param home Flotilla's built source tree, with Kafka in cluster-tests/target/kafka
    */
   KafkaPeer(int port, Path home, Path folder) {
     this.port = port;
@@ -164,7 +164,7 @@ final class KafkaPeer implements Peer {
     return home.resolve("cluster-tests/target/kafka/lib") + "/*";
   }
 
-  /** The load generator is Flotilla's; where both have a library, Kafka's counts. */
+  /** The load generator is Flotilla's. If both have a library, Kafka's version wins. */
   private String classPathOfLoad() {
     Path classes = home.resolve("cluster-tests/target/kafka/classes");
     return classes + ":" + classPath() + ":" + home.resolve("node/target/dist/lib") + "/*";

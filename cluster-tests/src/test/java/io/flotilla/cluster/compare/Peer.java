@@ -6,18 +6,18 @@ import java.util.List;
 /** A three-node cluster that is measured. Confined to one thread. */
 interface Peer extends AutoCloseable {
 
-  /** As it is called in the table. */
+  /** Its name in the table. */
   String name();
 
-  /** Starts it; returns when it takes load. */
+  /** Starts it; returns when it accepts load. */
   void start();
 
   /** The processes of its nodes. */
   List<Long> pids();
 
   /**
-   * Loads it and answers what was measured, in the words of {@code flotilla bench -o json}. Deletes
-   * the topic then, or the disk would fill up.
+   * Runs the load and returns the results in the format of {@code flotilla bench -o json}. Then
+   * deletes the topic, so that the disk does not fill up.
    */
   JsonNode run(Workload load, int warmSeconds, int seconds);
 

@@ -50,7 +50,7 @@ record Workload(
 
   static final int REPLICATION = 3;
 
-  /** More than a producer's buffer holds: that bounds what is under way. */
+  /** More than a producer's buffer holds, so the buffer limits the events in flight. */
   private static final int IN_FLIGHT_MAX = 1_000_000;
 
   /** The same for one of many producers, whose buffers would need gigabytes. */
@@ -60,10 +60,10 @@ record Workload(
   private static final int PARTITIONS = 6;
   private static final int BATCH_BYTES = 128 << 10;
 
-  /** Events a second that are published to be read back. */
+  /** Events per second published to prepare a read workload. */
   private static final int FILL_RATE = 20_000;
 
-  /** Different keys of a load that has some. */
+  /** Number of distinct keys in a load with keys. */
   static final int KEYS = 1_000;
 
   /** How long a producer under load waits for more events before it sends a batch. */
@@ -74,7 +74,7 @@ record Workload(
   static final Workload YOUNG =
       publish("young", "1,000-byte events, young nodes, measured once", 1_000, "none");
 
-  /** A script that takes the files of a folder out of the page cache. */
+  /** A script that evicts a folder's files from the page cache. */
   static final String EVICT = "cluster-tests/bench/evict-page-cache";
 
   static final List<Workload> ALL =
@@ -134,7 +134,7 @@ record Workload(
     return compression.equals(DEFAULTS);
   }
 
-  /** Events of a producer that may be under way. */
+  /** Maximum events in flight per producer. */
   int inFlight() {
     if (mode == Mode.LONE) {
       return 1;
@@ -146,7 +146,7 @@ record Workload(
     return mode == Mode.LONE ? 0 : LINGER_MS;
   }
 
-  /** Whether it is about how much, not about how late. */
+  /** Whether it measures throughput rather than latency. */
   boolean isAboutThroughput() {
     return mode == Mode.PUBLISH || mode == Mode.READ || name.equals(CROWD);
   }

@@ -54,7 +54,7 @@ class ConsoleTest {
   private static final int NODES = 3;
   private static final int MANY = 1_000;
 
-  /** What the snapshot of a page may take, in bytes before compression, whatever there is. */
+  /** Maximum size of a page's snapshot in uncompressed bytes, for any amount of data. */
   private static final int SNAPSHOT_MAX = 50_000;
 
   private static final Duration SNAPSHOT_WITHIN = Duration.ofMillis(500);
@@ -104,7 +104,7 @@ class ConsoleTest {
     }
   }
 
-  /** Publishes so many events, as fast as they are taken. */
+  /** Publishes this many events as fast as possible. */
   private static void flood(int events) {
     try (FlotillaClient client = FlotillaClient.connect(cluster.servers());
         Producer producer = client.producer()) {
@@ -119,7 +119,7 @@ class ConsoleTest {
     return "http://127.0.0.1:" + cluster.httpPort(node);
   }
 
-  /** Runs a script, and shows what it says. */
+  /** Runs a script and prints its output. */
   private static void run(String script) {
     String bases =
         IntStream.rangeClosed(1, NODES)
@@ -144,7 +144,7 @@ class ConsoleTest {
 
   @Test
   @Order(1)
-  void everyPageIsSoundInBothThemesOnAPhoneAndOnADesk() {
+  void everyPageWorksInBothThemesOnPhoneAndDesktop() {
     run("pages.test.mjs");
   }
 
@@ -167,13 +167,13 @@ class ConsoleTest {
 
   @Test
   @Order(3)
-  void operatorsGetWhatTheyComeFor() {
+  void operatorsCanDoTheirTypicalTasks() {
     run("flows.test.mjs");
   }
 
   @Test
   @Order(4)
-  void whatIsTooFastToReadIsCountedAndNotKept() {
+  void eventsTooFastToReadAreCountedAndDropped() {
     cluster.createTopic("fast", 3);
     run("live.test.mjs");
     life.forget("fast");
@@ -182,7 +182,7 @@ class ConsoleTest {
   @Test
   @Order(4)
   @Tag("campaign")
-  void howeverManyWindowsAreOpenEachHasWhatItShows() {
+  void anyNumberOfOpenWindowsGetTheirData() {
     run("windows.test.mjs");
   }
 
@@ -200,7 +200,7 @@ class ConsoleTest {
     life.forget("many");
   }
 
-  /** The quickest of a few answers is quick; all are small. */
+  /** The fastest of a few responses must be fast, and all must be small. */
   private static boolean quick(HttpClient client, URI uri) throws Exception {
     Duration best = SOON;
     int bytes = 0;
@@ -220,7 +220,7 @@ class ConsoleTest {
 
   @Test
   @Order(6)
-  void whatIsWrongIsSaidAndPagesComeBackByThemselves() {
+  void faultsAreShownAndPagesRecoverByThemselves() {
     life.catchUp();
     run("faults.test.mjs");
   }

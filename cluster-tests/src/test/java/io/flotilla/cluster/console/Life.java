@@ -32,10 +32,10 @@ final class Life implements AutoCloseable {
   static final String TOPIC = "orders";
   static final int PARTITIONS = 6;
 
-  /** The timestamp of the first event; each has one a millisecond later. */
+  /** The timestamp of the first event. Each later event adds a millisecond. */
   static final Instant BEGAN = Instant.parse("2026-01-01T00:00:00Z");
 
-  /** An event, where it went, and the how manieth it was. */
+  /** An event, its position, and its index in publishing order. */
   record Known(int partition, long offset, int number, String key) {}
 
   private final List<Known> known = new ArrayList<>();
@@ -60,7 +60,7 @@ final class Life implements AutoCloseable {
     member.commit();
   }
 
-  /** So far has billing come: one divided by this, of each partition. */
+  /** Commits 1/divisor of each partition for the billing group. */
   private void commitBilling(int divisor) {
     Map<TopicPartition, Long> offsets = new HashMap<>();
     client
@@ -76,7 +76,7 @@ final class Life implements AutoCloseable {
     client.admin().commitOffsets("billing", offsets);
   }
 
-  /** No group is behind any more, or the console would name it where it says that all is well. */
+  /** Removes all lag. Otherwise the console would mention it in its healthy status. */
   void catchUp() {
     commitBilling(1);
     while (!member.poll(POLL).isEmpty()) {
@@ -102,7 +102,7 @@ final class Life implements AutoCloseable {
     }
   }
 
-  /** Deletes a topic that was only for a while. */
+  /** Deletes a temporary topic. */
   void forget(String topic) {
     client.admin().deleteTopic(topic);
   }

@@ -39,7 +39,7 @@ final class SearchModel {
     this.random = random;
   }
 
-  /** Asks once, and again until all is seen; it must be what is in the list, and told in full. */
+  /** Resumes a search until it is complete. The full results must match the list. */
   void compare() throws Exception {
     String key = any(KEYS);
     String word = any(WORDS);
@@ -81,7 +81,7 @@ final class SearchModel {
     assertThat(search(query)).as(query).isEqualTo(expected);
   }
 
-  /** How many searches were asked for in all, those that went on with one included. */
+  /** The total number of search requests, including resumptions. */
   int searches() {
     return searches;
   }
@@ -113,7 +113,7 @@ final class SearchModel {
     return found;
   }
 
-  /** Adds what was found; answers where to go on, or nothing when all is seen. */
+  /** Adds the results; returns where to resume, or nothing if the search is complete. */
   private static String take(List<String> lines, Set<String> found, String query) throws Exception {
     JsonNode last = JSON.nullNode();
     for (String line : lines) {

@@ -44,7 +44,7 @@ final class ComposeFiles {
   private final Map<String, NodeConfig> nodes = new TreeMap<>();
   private final Set<String> published = new HashSet<>();
 
-  /** A mount of a file: where it comes from, relative to the folder, and where it is seen. */
+  /** A file mount: its source, relative to the folder, and its path in the container. */
   private record Mount(String from, String at, boolean readOnly) {
     static Mount of(String text) {
       String[] parts = text.split(":", -1);
@@ -57,7 +57,7 @@ final class ComposeFiles {
   }
 
   /**
-   * @param others texts instead of those of the files of these names
+   * @param others replacement texts, by file name
    */
   ComposeFiles(Map<String, String> others) {
     this.others = others;
@@ -81,7 +81,7 @@ final class ComposeFiles {
     return new ObjectMapper().valueToTree(root);
   }
 
-  /** What does not fit together, all of it; empty when everything does. */
+  /** All inconsistencies; empty if there are none. */
   List<String> faults() {
     JsonNode compose = yaml("compose.yaml");
     compose
@@ -308,7 +308,7 @@ final class ComposeFiles {
         "grafana: is to be at port 3000 of this machine");
   }
 
-  /** Where files are seen, and which. */
+  /** The mounted files and their paths in the container. */
   private static Map<String, String> files(JsonNode service) {
     Map<String, String> files = new HashMap<>();
     texts(service.path("volumes")).stream()

@@ -18,11 +18,11 @@ class ComposeFilesTest {
   private static final Duration SOON = Duration.ofSeconds(30);
 
   @Test
-  void whatIsShippedFitsTogether() {
+  void theShippedFilesAreConsistent() {
     assertThat(new ComposeFiles(Map.of()).faults()).isEmpty();
   }
 
-  /** One change of one file each, as it slips in, and what is said of it. */
+  /** Each case is a typical mistake in one file, and the expected message. */
   @ParameterizedTest(name = "{0}: {1} -> {2}")
   @CsvSource(
       delimiter = '|',
@@ -73,7 +73,7 @@ class ComposeFilesTest {
           monitoring/grafana/datasource.yaml | prometheus:9090 | prom:9090 | from prometheus:9090
           monitoring/grafana/provisioning.yaml | /dashboards | /boards | no dashboard is mounted
           """)
-  void aFaultIsSeen(String file, String from, String to, String expected) {
+  void aMistakeIsDetected(String file, String from, String to, String expected) {
     String text = ComposeFiles.text(file);
     String mutant = text.replace(from, to);
     assertThat(mutant).as("nothing is changed").isNotEqualTo(text);
@@ -82,9 +82,9 @@ class ComposeFilesTest {
         .anyMatch(fault -> fault.contains(expected));
   }
 
-  /** Prometheus' own opinion of it, with the rules where they are here. */
+  /** Checks it with Prometheus' own tool, using the local path of the rules. */
   @Test
-  void prometheusTakesItsConfiguration(@TempDir Path folder) throws Exception {
+  void prometheusAcceptsItsConfiguration(@TempDir Path folder) throws Exception {
     Tools.assume("Prometheus", "promtool --version");
     Path rules = ComposeFiles.FOLDER.resolve("monitoring/alerts.yaml");
     String token = Files.writeString(folder.resolve("token"), "secret").toString();

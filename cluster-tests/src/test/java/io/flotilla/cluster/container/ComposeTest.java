@@ -131,7 +131,7 @@ class ComposeTest {
         .allMatch(one -> one.startsWith("Exited (0)"));
   }
 
-  /** Of each container: Compose starts one again that ends. */
+  /** The restart count of each container. Compose restarts one that exits. */
   private List<String> restarts() {
     List<String> command =
         new ArrayList<>(List.of("docker", "inspect", "--format", "{{.RestartCount}}"));
@@ -139,7 +139,7 @@ class ComposeTest {
     return Script.in(folder).run(SOON, command.toArray(String[]::new)).lines();
   }
 
-  /** As it is said in a node, where whoever types is an administrator. */
+  /** Runs a command inside a node's container, where every user is an administrator. */
   private String said(String... command) {
     List<String> words = new ArrayList<>(List.of("exec", "-T", "flotilla-1", "flotilla"));
     words.addAll(List.of(command));
@@ -148,7 +148,7 @@ class ComposeTest {
     return result.output().strip();
   }
 
-  /** The nodes' own names are not known outside, so all goes by the published ports. */
+  /** The nodes' names do not resolve outside, so all calls use the published ports. */
   private void anEventGoesAround() throws IOException {
     Path ca = Files.writeString(folder.resolve("ca.pem"), said("certs", "ca"));
     String user = said("user", "create", "orders", "--role", "admin", "-o", "json");

@@ -42,7 +42,7 @@ final class ContainerCluster
 
   static final int SIZE = 3;
 
-  /** Until a container is healthy, a leader elected, or a node whole, on a slow machine. */
+  /** Time for a container to get healthy, an election, or a rebuild on a slow machine. */
   static final Duration SOON = Duration.ofMinutes(2);
 
   private static final String DATA = "/var/lib/flotilla";
@@ -132,7 +132,7 @@ final class ContainerCluster
     docker.killContainerCmd(container(node)).exec();
   }
 
-  /** SIGTERM, and the time that a node takes to leave; answers its exit code. */
+  /** Sends SIGTERM and waits for the node to shut down; returns its exit code. */
   long stop(int node) {
     docker.stopContainerCmd(container(node)).withTimeout(STOP_SECONDS).exec();
     return Optional.ofNullable(inspect(node).getState().getExitCodeLong()).orElse(-1L);
@@ -204,7 +204,7 @@ final class ContainerCluster
         });
   }
 
-  /** Every node is healthy, and a member of all groups that it should be in. */
+  /** Waits until every node is healthy and a member of all its groups. */
   void awaitWhole() {
     containers.keySet().forEach(this::awaitHealthy);
     Await.untilNone(
@@ -224,7 +224,7 @@ final class ContainerCluster
     return wires.computeIfAbsent(node, n -> Wire.to(address(n), 9095));
   }
 
-  /** Who leads a partition, asked of any node. */
+  /** The leader of a partition, according to any node. */
   int awaitLeader(String topic, int partition) {
     return Await.value(
         "somebody leads " + topic + "-" + partition,
@@ -237,7 +237,7 @@ final class ContainerCluster
                 .map(Replica::getNodeId));
   }
 
-  /** All replicas of each partition end alike; for a topic to which nobody writes. */
+  /** Waits until all replicas of each partition have the same end. The topic must be idle. */
   void awaitCaughtUp(String topic) {
     Await.until(
         "all replicas of " + topic + " have the same high watermark",
@@ -263,7 +263,7 @@ final class ContainerCluster
         .toList();
   }
 
-  /** Runs the command line in a node's container; answers what it prints, its exit code last. */
+  /** Runs the command line in a node's container; returns its output, then its exit code. */
   String flotilla(int node, String... arguments) {
     String[] command = new String[arguments.length + 1];
     command[0] = "flotilla";

@@ -40,7 +40,7 @@ class ContainerMemoryTest {
       Pattern.compile(
           "memory plan total=(\\d+)MiB heap=(\\d+)MiB direct=(\\d+)MiB store=(\\d+)MiB");
 
-  /** What a node's log says, in MiB. */
+  /** A value from a node's log, in MiB. */
   private record Plan(int total, int heap, int direct, int store) {
     static Plan of(String log) {
       Matcher plan = PLAN.matcher(log);
@@ -82,7 +82,7 @@ class ContainerMemoryTest {
     return Long.parseLong(line.group(1)) / 1024;
   }
 
-  /** The default, and one whose configuration is named: both are sized. */
+  /** Covers a node with the default configuration and one with an explicit file. */
   @ParameterizedTest
   @CsvSource({
     "1024, node, 307, 96",
@@ -90,7 +90,7 @@ class ContainerMemoryTest {
     "2048, node --config /opt/flotilla/node.yaml, 614, 154",
     "4096, node, 1228, 307",
   })
-  void aNodePlansByTheLimit(int limit, String arguments, int share, int store) {
+  void aNodePlansItsMemoryByTheContainerLimit(int limit, String arguments, int share, int store) {
     try (GenericContainer<?> container = container(limit, arguments.split(" "))) {
       container.waitingFor(Wait.forLogMessage("(?s).*memory plan.*", 1)).start();
       Plan plan = Plan.of(container.getLogs());
@@ -144,7 +144,7 @@ class ContainerMemoryTest {
     return Boolean.TRUE.equals(state.getOOMKilled()) || !Boolean.TRUE.equals(state.getRunning());
   }
 
-  /** So many MiB in events of 100 KiB that cannot be compressed much, as fast as they go. */
+  /** Publishes this many MiB at full speed, in barely compressible events of 100 KiB. */
   private static void load(String server, int mib) {
     byte[] value = new byte[100 << 10];
     new java.util.Random(1).nextBytes(value);

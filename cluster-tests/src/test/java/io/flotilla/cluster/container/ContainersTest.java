@@ -32,7 +32,7 @@ class ContainersTest {
     }
     try (Workload workload =
         Workload.start(cluster.servers(), topic, 2, Seeds.next("ContainersTest"))) {
-      // First: a rebuild would hide what the others do to a replica.
+      // This comes first, because a rebuild would hide damage from the other faults.
       toTheLeader(
           workload,
           topic,
@@ -43,7 +43,7 @@ class ContainersTest {
             cluster.start(node);
           });
       toTheLeader(workload, topic, "cut off", cluster::disconnect, cluster::reconnect);
-      // By day EachFaultTest kills and pauses processes, and RenderedPodsTest stops a container.
+      // Outside nightly runs, EachFaultTest covers kill and pause; RenderedPodsTest, stop.
       if (Night.ON) {
         toTheLeader(workload, topic, "killed", cluster::kill, cluster::start);
         toTheLeader(workload, topic, "paused", cluster::pause, cluster::resume);

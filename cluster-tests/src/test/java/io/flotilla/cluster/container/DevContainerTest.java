@@ -49,7 +49,7 @@ class DevContainerTest {
     container.stop();
   }
 
-  /** The published port is another one here than the node knows, so all goes by it. */
+  /** The published port differs from the node's own, so all calls must use it. */
   @Test
   void anEventIsPublishedAndReadFromOutside() {
     String server = "localhost:" + container.getMappedPort(GRPC);
@@ -66,7 +66,7 @@ class DevContainerTest {
   }
 
   @Test
-  void theConsoleIsThereAndMayChangeThings() throws IOException, InterruptedException {
+  void theConsoleIsServedAndAllowsChanges() throws IOException, InterruptedException {
     URI console = URI.create("http://localhost:" + container.getMappedPort(HTTP) + "/");
     HttpClient http = HttpClient.newHttpClient();
 

@@ -23,7 +23,7 @@ public final class DockerNetwork {
   private final String name;
   private String prefix = "";
 
-  /** Not there before {@link #create}. */
+  /** Does not exist until {@link #create} is called. */
   public DockerNetwork(String name) {
     this.name = name;
   }
@@ -48,7 +48,7 @@ public final class DockerNetwork {
     }
   }
 
-  /** Several ranges are tried: which are in use here is not known. */
+  /** Tries several address ranges, because some may be in use. */
   public void create() {
     Random random = new Random();
     for (int attempt = 1; ; attempt++) {
@@ -78,7 +78,7 @@ public final class DockerNetwork {
     return prefix + (10 + node);
   }
 
-  /** Not there: nothing happens. */
+  /** Does nothing if it does not exist. */
   public void remove() {
     if (!prefix.isEmpty()) {
       docker.removeNetworkCmd(name).exec();

@@ -50,7 +50,7 @@ class EntrypointTest {
     Files.writeString(root.resolve("sys/fs/cgroup/memory.max"), bytes + "\n");
   }
 
-  /** Java options, node id, arguments: as the start script has them. */
+  /** Java options, node id and arguments, as the start script receives them. */
   private Script.Result run(String environment, String arguments) {
     String command =
         "exec env -u FLOTILLA_JAVA_OPTS " + environment + " bash entrypoint " + arguments;
@@ -59,7 +59,7 @@ class EntrypointTest {
     return result;
   }
 
-  /** One node has 30 % twice; what starts several divides, and keeps something for itself. */
+  /** One node gets 30 % twice. A command that starts several keeps some and divides the rest. */
   @ParameterizedTest(name = "{0} MiB: {1} -> {2}")
   @CsvSource({
     "1024, node, 307",
@@ -84,13 +84,13 @@ class EntrypointTest {
 
   @ParameterizedTest
   @CsvSource({"topic list", "version", "bench"})
-  void theCommandLineIsNot(String arguments) throws IOException {
+  void theCommandLineIsNotSizedFromTheLimit(String arguments) throws IOException {
     limit("" + 1024 * MIB);
     assertThat(run("LC_ALL=C", arguments).lines()).containsExactly("", "", arguments);
   }
 
   @Test
-  void withoutALimitTheNodesOwnFlagsHold() throws IOException {
+  void withoutALimitTheNodesOwnFlagsApply() throws IOException {
     assertThat(run("LC_ALL=C", "node").lines().get(0)).as("no file").isEmpty();
     limit("max");
     assertThat(run("LC_ALL=C", "node").lines().get(0)).as("version 2").isEmpty();
@@ -103,14 +103,14 @@ class EntrypointTest {
   }
 
   @Test
-  void whatTheOperatorSaysComesLast() throws IOException {
+  void theOperatorsOptionsComeLast() throws IOException {
     limit("" + 1024 * MIB);
     assertThat(run("FLOTILLA_JAVA_OPTS='-Xmx200m -Da=b'", "up --dev").lines().get(0))
         .endsWith("-XX:MaxDirectMemorySize=268m -Xmx200m -Da=b");
   }
 
   @Test
-  void aPodIsTheNodeThatItsNameCounts() throws IOException {
+  void aPodGetsItsNodeIdFromItsName() throws IOException {
     assertThat(run("HOSTNAME=flotilla-4", "node").lines())
         .containsExactly("", "5", "node --config " + root + "/opt/flotilla/node.yaml");
     assertThat(run("HOSTNAME=flotilla-4 FLOTILLA_NODE_ID=2", "node").lines().get(1)).isEqualTo("2");
@@ -128,9 +128,9 @@ class EntrypointTest {
         .containsExactly("", "", "node --config x");
   }
 
-  /** Or a container with a port of its own would never be healthy. */
+  /** Otherwise a container with a custom port would never be healthy. */
   @Test
-  void theHealthCheckAsksWhereTheFileHasTheNodeListen() throws IOException {
+  void theHealthCheckUsesTheConfiguredAddress() throws IOException {
     HttpServer node =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 1);
     node.createContext(

@@ -36,7 +36,7 @@ class StagingTest {
   @BeforeAll
   static void stageTwice() {
     Tools.assume("unzip and GNU tar", "unzip -v && tar --version | grep GNU");
-    // Another place, other rights for new files, another language.
+    // Uses another folder, umask and locale.
     for (String run : List.of("umask 022; LC_ALL=C", "umask 077; LC_ALL=C.UTF-8")) {
       Path stage = folder.resolve("stage-" + digests.size());
       Script.Result result =
@@ -58,7 +58,7 @@ class StagingTest {
   }
 
   @Test
-  void everyLibraryIsThisPlatformsAndNothingElseIsLost() throws IOException {
+  void onlyLibrariesOfOtherPlatformsAreRemoved() throws IOException {
     Path lib = folder.resolve("stage-0/flotilla/lib");
     List<String> libraries = new ArrayList<>();
     for (Path jar : jars(lib)) {
@@ -90,7 +90,7 @@ class StagingTest {
   }
 
   @Test
-  void manifestsStayWhatTheyWere() throws IOException {
+  void manifestsAreUnchanged() throws IOException {
     for (Path jar : jars(folder.resolve("stage-0/flotilla/lib"))) {
       Path built = ROOT.resolve("node/target/dist/lib").resolve(jar.getFileName());
       try (JarFile one = new JarFile(jar.toFile());
@@ -101,7 +101,7 @@ class StagingTest {
   }
 
   @Test
-  void aFolderThatIsThereIsLeftAlone(@TempDir Path mine) throws IOException {
+  void anExistingFolderIsLeftAlone(@TempDir Path mine) throws IOException {
     Path file = Files.writeString(mine.resolve("letter"), "mine");
     Script.Result result =
         Script.in(ROOT).run(SOON, "docker/build.sh", "--stage-only", mine.toString());

@@ -30,7 +30,7 @@ final class ChurnFigures {
   private static final Duration LASTS = Duration.ofSeconds(Integer.getInteger("figures.s", 600));
   private static final Duration LOOK_EVERY = Duration.ofSeconds(60);
 
-  /** Topics before the first look: classes are loaded, pools are filled. */
+  /** Warm-up topics before the first measurement, to load classes and fill pools. */
   private static final int WARM_UP = 20;
 
   private static final int PARTITIONS = 6;

@@ -106,7 +106,7 @@ public final class ClusterFigures {
     return Processes.of(cluster.ids().map(n -> cluster.node(n).pid()).toList());
   }
 
-  @SuppressWarnings("AnnotateFormatMethod") // The annotation is a library that nothing else needs.
+  @SuppressWarnings("AnnotateFormatMethod") // The annotation needs an extra library.
   private void say(String what, String format, Object... values) {
     System.out.printf("%d nodes  %-28s  %s%n", nodes, what, String.format(format, values));
   }
@@ -119,7 +119,7 @@ public final class ClusterFigures {
     say("at rest, a node", "%s", ofEach(cost, nodes));
   }
 
-  /** What each of some nodes takes at rest. */
+  /** The resource usage of each of these nodes when idle. */
   static String ofEach(Cost cost, int nodes) {
     return String.format(
         "%d MiB resident, %d threads, %.1f %% of a core",

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 
 /** Measures how long it takes to free disk space when a topic is deleted or a node is drained. */
 final class DiskFigures {
-  /** Or replicas would leave the one full node before it is drained. */
+  /** Otherwise replicas would leave the one full node before it is drained. */
   static final String NO_BALANCING = "partitions.balance-after: 0s";
 
   private static final long MB = 1_000_000;
@@ -57,7 +57,7 @@ final class DiskFigures {
       client.admin().deleteTopic(topic);
       double answered = secondsSince(begun);
       double freed = Double.NaN;
-      // Not all comes back: files that also hold other topics wait for more garbage.
+      // Not all space is freed: files shared with other topics wait for more garbage.
       for (long left = before; shrinksBelow(left - MB); left = bytes("store")) {
         freed = secondsSince(begun);
       }
@@ -104,7 +104,7 @@ final class DiskFigures {
     }
   }
 
-  /** Nobody can choose a topic's node: those that land elsewhere stay empty. */
+  /** A topic's node cannot be chosen. Topics placed on other nodes stay empty. */
   private static List<String> createOn(int node, Admin admin) {
     List<String> there = new ArrayList<>();
     for (int i = 0; there.size() < DRAINED_TOPICS; i++) {
@@ -137,7 +137,7 @@ final class DiskFigures {
     System.out.printf("%d MB published in %.1f s%n", bytes / MB, secondsSince(begun));
   }
 
-  /** In this folder of all nodes together. */
+  /** The size of this folder, summed over all nodes. */
   private long bytes(String folder) {
     return cluster
         .ids()

@@ -184,7 +184,7 @@ final class GroupFigures {
     return (to - from) / 1e9;
   }
 
-  @SuppressWarnings("AnnotateFormatMethod") // The annotation is a library that nothing else needs.
+  @SuppressWarnings("AnnotateFormatMethod") // The annotation needs an extra library.
   private static void say(String format, Object... values) {
     System.out.println(String.format(Locale.ROOT, format, values));
   }

@@ -41,7 +41,7 @@ final class IdleFigures {
   }
 
   private interface Client {
-    /** Opens one; its stream tells the observer that it is open, or that it ended. */
+    /** Opens one client. Its stream tells the observer when it is open or has ended. */
     void open(ManagedChannel channel, Heard heard);
   }
 
@@ -155,7 +155,7 @@ final class IdleFigures {
   private void say(String when) throws InterruptedException {
     Processes.Meter meter = processes().meter();
     TimeUnit.SECONDS.sleep(REST_SECONDS);
-    Cost cost = meter.cost(0); // Before the heap is looked at, which is a full collection.
+    Cost cost = meter.cost(0); // Read before the heap is measured, which causes a full GC.
     System.out.printf(
         "%s: MiB resident %d, live heap %s; %d threads, %.1f %% of a core a node%n",
         when,

@@ -83,7 +83,7 @@ public final class RebuildFigures {
         LoadGenerator load = new LoadGenerator(client::producer, plan, (n, due) -> event)) {
       load.start();
       Await.until("one is published", LONG, () -> load.acknowledged() > 0);
-      load.times(); // Forgets it: it waited for the connection.
+      load.times(); // Discard this sample: it includes connecting.
       Await.holds(atMost, done);
       Histogram micros = load.times();
       System.out.printf(

@@ -53,7 +53,7 @@ final class RestartFigures {
     }
   }
 
-  /** Events a second of all topics. */
+  /** Events per second over all topics. */
   private long fullRate(FlotillaClient client) throws InterruptedException {
     List<LoadGenerator> loads = publish(client, 0);
     TimeUnit.SECONDS.sleep(FULL_LOAD_SECONDS);

@@ -37,10 +37,10 @@ final class SecureFigures {
   private static final int PAIRS = Integer.getInteger("figures.rounds", 6);
   private static final int WARM_UP_PAIRS = (PAIRS + 2) / 3;
 
-  /** A turn of throughput is measured for so long. */
+  /** The duration of one throughput measurement. */
   private static final Duration WINDOW = Duration.ofSeconds(Long.getLong("figures.seconds", 10));
 
-  /** Short, since the time of a sync of the disk drifts within seconds by more than TLS costs. */
+  /** Short, because disk sync latency drifts within seconds by more than TLS costs. */
   private static final Duration LONE_TURN = WINDOW.dividedBy(10);
 
   private static final int LONE_PAIRS = 10 * PAIRS;
@@ -116,7 +116,7 @@ final class SecureFigures {
     return Percentiles.of(micros).p50Ms();
   }
 
-  /** The cluster that waits is paused by SIGSTOP, or its store would flush in the other's turn. */
+  /** The waiting cluster gets SIGSTOP. Otherwise it would flush during the other's turn. */
   private void compareThroughput() {
     secured.cluster.ids().forEach(secured.cluster::pause);
     List<Pair> pairs = new ArrayList<>();
@@ -147,7 +147,7 @@ final class SecureFigures {
         System.out.printf("%d events failed, first with %s%n", load.failed(), load.firstFailure());
       }
     }
-    // Or the disk would fill up, and later turns would meet more data than earlier ones.
+    // Otherwise the disk would fill up, and later turns would have more data.
     cluster.anyWire().admin().deleteTopic(DeleteTopicRequest.newBuilder().setTopic(topic).build());
     cluster.ids().forEach(cluster::pause);
     return Throughput.of(result.windows()).mbPerSecond();

@@ -34,7 +34,7 @@ final class TopicFigures {
   private static final int KILLS = Integer.getInteger("figures.kills", 6);
   private static final int DELETIONS = 2;
   private static final Duration PATIENCE = Duration.ofMinutes(2);
-  private static final int SETTLE_SECONDS = 60; // Code is compiled, logs are purged.
+  private static final int SETTLE_SECONDS = 60; // For JIT compilation and log purging.
   private static final int REST_SECONDS = 20;
 
   private final TestCluster cluster;
@@ -47,7 +47,7 @@ final class TopicFigures {
     return IntStream.range(0, TOPICS).mapToObj(i -> prefix + "-" + i).toList();
   }
 
-  @SuppressWarnings("AnnotateFormatMethod") // The annotation is a library that nothing else needs.
+  @SuppressWarnings("AnnotateFormatMethod") // The annotation needs an extra library.
   private static void say(String what, String format, Object... values) {
     System.out.printf("%,d topics  %-32s  %s%n", TOPICS, what, String.format(format, values));
   }
@@ -62,7 +62,7 @@ final class TopicFigures {
     return FlotillaClient.builder(cluster.servers()).requestTimeout(PATIENCE).build();
   }
 
-  /** Created in one call and in turn, written to, at rest, and after a restart of all nodes. */
+  /** Measures creation in one call and one by one, writing, idling, and a restart of all nodes. */
   void manyTopics() throws InterruptedException {
     try (FlotillaClient client = client()) {
       client.admin().createTopic(NewTopic.of("first", 1));
@@ -77,7 +77,7 @@ final class TopicFigures {
       time(
           "created one after the other",
           () -> inTurn.forEach(name -> client.admin().createTopic(NewTopic.of(name, 1))));
-      atRest(); // With as many Raft groups as a node has at most.
+      atRest(); // With the maximum number of Raft groups per node.
       cluster.killAll();
       time("all nodes restarted", this::restart);
       time("an event to each", () -> publishToEach(client, inTurn));
@@ -87,15 +87,13 @@ final class TopicFigures {
     }
   }
 
-  /** Creates all topics; answers those of each Raft group. */
+  /** Creates all topics; returns them by Raft group. */
   private static Collection<List<String>> createByGroup(FlotillaClient client, List<String> names) {
     client.admin().createTopics(names.stream().map(name -> NewTopic.of(name, 1)).toList());
     return names.stream().collect(Collectors.groupingBy(name -> group(client, name))).values();
   }
 
-  /**
-   * Nodes are killed in turn. One topic stands for its Raft group: an event to each takes seconds.
-   */
+  /** Kills nodes in turn. Probes one topic per Raft group, because probing all takes seconds. */
   void kills() {
     if (cluster.size() == 1) {
       return;
@@ -182,7 +180,7 @@ final class TopicFigures {
     say("at rest, a node", "%s", ClusterFigures.ofEach(meter.cost(0), cluster.size()));
   }
 
-  /** One event at a time to a topic, alone and while another one takes all that it is given. */
+  /** Publishes single events to a topic, first alone, then while another is under full load. */
   void neighbour() {
     try (FlotillaClient client = client()) {
       client.admin().createTopic(NewTopic.of("busy", 1));

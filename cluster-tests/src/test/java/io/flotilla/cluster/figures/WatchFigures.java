@@ -52,7 +52,7 @@ final class WatchFigures {
   private final AtomicLong told = new AtomicLong();
   private volatile Watch watch = Watch.NOBODY;
 
-  /** Who looks. */
+  /** The kind of monitoring. */
   private enum Watch {
     NOBODY,
     METRICS,
@@ -97,7 +97,7 @@ final class WatchFigures {
           List<Thread> watchers = watchers(next);
           measurement.warmUp(CHANGE);
           windows.computeIfAbsent(next, none -> new ArrayList<>()).add(measurement.measure(WINDOW));
-          watch = Watch.NOBODY; // They look at it, at least each second.
+          watch = Watch.NOBODY; // The watchers check this at least once per second.
           for (Thread watcher : watchers) {
             watcher.join();
           }
@@ -154,7 +154,7 @@ final class WatchFigures {
     }
   }
 
-  /** Until its end; a page of the console has none, and news at least each second. */
+  /** Reads to the end. A console page never ends, and updates at least once per second. */
   private void read(URI from, Watch by) throws InterruptedException {
     HttpRequest request = HttpRequest.newBuilder(from).build();
     try (InputStream body = http.send(request, BodyHandlers.ofInputStream()).body()) {

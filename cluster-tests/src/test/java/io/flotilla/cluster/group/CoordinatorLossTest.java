@@ -42,7 +42,7 @@ class CoordinatorLossTest {
   }
 
   @Test
-  void aNodeThatIsCutOffFromAllOthersDoesNotSayThatAGroupCommittedNothing() {
+  void anIsolatedNodeDoesNotClaimThatAGroupCommittedNothing() {
     cluster.createTopic("alone", 1);
     FetchOffsetsRequest request =
         FetchOffsetsRequest.newBuilder().setGroup("nobody").setTopic("alone").build();
@@ -60,7 +60,7 @@ class CoordinatorLossTest {
     cluster.kill(1);
     cluster.kill(2);
     try {
-      // Whether its coordinator, or another topic, was made since only a majority knows.
+      // Only a majority knows whether its coordinator or another topic was created since.
       demandRefusedForNow(request);
       demandRefusedForNow(request.toBuilder().setTopic("unheard-of").build());
     } finally {

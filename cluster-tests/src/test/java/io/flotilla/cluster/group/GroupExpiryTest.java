@@ -34,7 +34,7 @@ class GroupExpiryTest {
   static final TestCluster cluster = TestCluster.of(1).with("groups: {offset-retention: 3s}");
 
   @Test
-  void aGroupThatNobodyUsesIsForgottenWithItsOffsetsOneInUseIsNot() {
+  void onlyUnusedGroupsExpireWithTheirOffsets() {
     cluster.createTopic("expiring", 1);
     commit("unused");
     long until = System.nanoTime() + USED.toNanos();
@@ -52,7 +52,7 @@ class GroupExpiryTest {
 
   @Test
   @Tag("campaign")
-  void aPlaceInAQuietTopicOutlivesAShortRestartAndWhoBeginsAnewIsTold() {
+  void anIdleTopicsOffsetSurvivesAShortRestartAndAFreshStartIsReported() {
     cluster.createTopic("busy", 1);
     cluster.createTopic("quiet", 1);
     try (FlotillaClient client = FlotillaClient.connect(cluster.servers());
@@ -64,7 +64,7 @@ class GroupExpiryTest {
         publish(producer, "before");
         assertThat(next(reader)).isEqualTo("before");
         reader.commit();
-        awaitForgotten("marker-1"); // For that long nothing comes to be committed.
+        awaitForgotten("marker-1"); // Nothing is committed during this time.
         awaitForgotten("marker-2");
       }
       publish(producer, "meanwhile");

@@ -53,7 +53,7 @@ class GroupPlacesTest {
   }
 
   @Test
-  void whoAsksForATopicThatDoesNotExistIsToldWhatItMayMeanAndWaits() {
+  void aMemberOfAnUnknownTopicGetsASuggestionAndWaits() {
     cluster.createTopic("places-orders", 1);
     AtomicReference<String> told = new AtomicReference<>("");
     GroupListener listener =
@@ -78,7 +78,7 @@ class GroupPlacesTest {
   }
 
   @Test
-  void aGroupThatDoesNotExistBeginsWhereItIsReset() {
+  void aNewGroupStartsAtItsResetPosition() {
     cluster.createTopic("places-reset", 1);
     publish("places-reset", 3);
     for (boolean dryRun : List.of(true, false)) {
@@ -95,7 +95,7 @@ class GroupPlacesTest {
   }
 
   @Test
-  void whatNoMemberReadsIsNoLagAndIsForgottenAlone() {
+  void offsetsThatNoMemberReadsAreNoLagAndAreRemovedSeparately() {
     cluster.createTopic("places-read", 1);
     cluster.createTopic("places-left", 1);
     String group = "places-some";

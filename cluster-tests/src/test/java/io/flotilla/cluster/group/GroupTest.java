@@ -91,7 +91,7 @@ class GroupTest {
   }
 
   @Test
-  void whoHoldsAnInstanceIdIsFencedByWhoComesNext() {
+  void aNewMemberFencesTheHolderOfItsInstanceId() {
     cluster.createTopic("groups-static", 2);
     try (Members members = new Members(cluster, "statics", "groups-static", 2)) {
       MemberProcess first = members.start("first", "instance=till");
@@ -105,7 +105,7 @@ class GroupTest {
   }
 
   @Test
-  void whoAssignsPartitionsByHandCommitsThroughAnyNodeAndReadsItThroughAnyOther() {
+  void aManualCommitThroughAnyNodeIsVisibleThroughAnyOther() {
     cluster.createTopic("groups-manual", 1);
     publish("groups-manual", 5);
     for (int offset = 1; offset <= 5; offset++) {

@@ -25,13 +25,13 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class LeavingMembersTest {
   private static final Duration SOON = Duration.ofSeconds(60);
 
-  /** By its timeout alone nobody leaves while a test looks. */
+  /** Long enough that no member times out during a test. */
   private static final Duration SESSION = Duration.ofMinutes(30);
 
   @RegisterExtension static final TestCluster cluster = TestCluster.shared();
 
   @Test
-  void aMemberIsOutOfTheGroupWhenCloseAnswers() {
+  void aMemberIsOutOfTheGroupWhenCloseReturns() {
     cluster.createTopic("calm", 1);
     try (FlotillaClient client = FlotillaClient.connect(cluster.servers())) {
       for (int round = 0; round < 20; round++) {
@@ -67,7 +67,7 @@ class LeavingMembersTest {
     }
   }
 
-  /** A client that knows all servers, and takes this one as long as it can. */
+  /** A client that knows all servers, and uses this one as long as it can. */
   private static FlotillaClient servedBy(int node) {
     return FlotillaClient.connect(cluster.server(node) + "," + cluster.servers());
   }

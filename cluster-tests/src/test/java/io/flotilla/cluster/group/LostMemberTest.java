@@ -39,7 +39,7 @@ class LostMemberTest {
   }
 
   @Test
-  void aMemberThatIsKilledIsReplacedAfterItsGrace() {
+  void aKilledMemberIsReplacedAfterItsGracePeriod() {
     long ms = lose("killed", (member, proxy) -> member.kill());
     assertThat(ms).isLessThan(6_000);
   }
@@ -51,7 +51,7 @@ class LostMemberTest {
   }
 
   @Test
-  void aMemberThatHearsNothingIsReplacedWhenItsConnectionDoesNotAnswer() {
+  void aMemberThatReceivesNothingIsReplacedWhenItsConnectionTimesOut() {
     long ms =
         lose(
             "cut off one way",
@@ -63,7 +63,7 @@ class LostMemberTest {
     assertThat(ms).isLessThan(ASKED_AND_SILENT_MAX.toMillis());
   }
 
-  /** How a member is lost; answers when. */
+  /** Causes the loss of a member; returns when that happened. */
   private interface Fault {
     long hit(MemberProcess member, FaultProxy proxy);
   }
@@ -96,7 +96,7 @@ class LostMemberTest {
   }
 
   @Test
-  void aSlowMemberIsNotTakenForDeadAndHoldsUpNobodyElse() {
+  void aSlowMemberIsNotExpelledAndBlocksNobody() {
     cluster.createTopic("slow", PARTITIONS);
     try (Members members = new Members(cluster, "slow", "slow", PARTITIONS)) {
       MemberProcess slow = members.start("slow", "handlerMs=12000", "unacked=1");

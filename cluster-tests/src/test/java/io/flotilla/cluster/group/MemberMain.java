@@ -137,7 +137,7 @@ public final class MemberMain {
     journal.println(line);
   }
 
-  /** What the member is told. */
+  /** Handles the messages that the member receives. */
   private final class Session implements StreamObserver<ConsumeResponse> {
     @Override
     public void onNext(ConsumeResponse response) {
@@ -192,7 +192,7 @@ public final class MemberMain {
       }
     }
 
-    /** What a handler does; on the stream's own thread, as a naive program would. */
+    /** Simulates processing, on the stream's own thread, as a naive program would. */
     private void work() {
       if (handlerMs > 0) {
         try {

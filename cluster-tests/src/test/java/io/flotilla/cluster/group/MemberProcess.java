@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 final class MemberProcess implements AutoCloseable {
   private static final Duration SIGNAL_MAX = Duration.ofSeconds(10);
 
-  /** A Java that starts on a machine that is busy with the load. */
+  /** Time for a JVM to start on a machine under load. */
   private static final Duration START_MAX = Duration.ofSeconds(60);
 
   /**
@@ -89,7 +89,7 @@ final class MemberProcess implements AutoCloseable {
     return name;
   }
 
-  /** Everything that it wrote down, the lines of earlier processes of the name included. */
+  /** All its records, including those of earlier processes with the same name. */
   List<Line> lines() {
     try (FileChannel file = FileChannel.open(journal)) {
       ByteBuffer fresh = ByteBuffer.allocate((int) (file.size() - read));
@@ -134,7 +134,7 @@ final class MemberProcess implements AutoCloseable {
     return List.copyOf(mine);
   }
 
-  /** Waits until it has joined so often, over all processes of the name. */
+  /** Waits until it has joined this many times, counting all processes with its name. */
   void awaitJoins(int times) {
     Await.until(name + " has joined", START_MAX, () -> lines("joined").size() >= times);
   }
@@ -149,7 +149,7 @@ final class MemberProcess implements AutoCloseable {
     }
   }
 
-  /** SIGKILL; answers when. */
+  /** SIGKILL; returns when. */
   long kill() {
     long now = System.nanoTime();
     process.destroyForcibly();
@@ -157,7 +157,7 @@ final class MemberProcess implements AutoCloseable {
     return now;
   }
 
-  /** SIGSTOP; answers when. */
+  /** SIGSTOP; returns when. */
   long pause() {
     return signal("-STOP");
   }

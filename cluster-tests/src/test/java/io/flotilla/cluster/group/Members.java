@@ -59,7 +59,7 @@ final class Members implements AutoCloseable {
     }
   }
 
-  /** Starts a member at a server, the others being where it goes when its stream breaks. */
+  /** Starts a member at one server. It fails over to the others when its stream breaks. */
   MemberProcess startAt(String servers, String name, String... options) {
     List<String> all = new ArrayList<>(List.of("group=" + group, "topics=" + topic));
     all.addAll(List.of(options));
@@ -123,7 +123,7 @@ final class Members implements AutoCloseable {
         / 1_000_000;
   }
 
-  /** Whoever speaks for the member commits nothing any more, through whichever node. */
+  /** Checks that every node rejects commits on behalf of this member. */
   void demandFenced(MemberProcess gone, Collection<Integer> which) {
     Map<Integer, MemberProcess.Line> assigned = new TreeMap<>();
     gone.lines("assigned").forEach(line -> assigned.put(line.partition(), line));
@@ -147,7 +147,7 @@ final class Members implements AutoCloseable {
     }
   }
 
-  /** All that any member wrote down, by time. */
+  /** The records of all members, sorted by time. */
   private List<MemberProcess.Line> lines(String what) {
     return members.values().stream()
         .flatMap(member -> member.lines(what).stream())
@@ -170,7 +170,7 @@ final class Members implements AutoCloseable {
     return offsets.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /** Waits until the members have processed all that there is, and judges; answers repetitions. */
+  /** Waits until all events are processed, then checks; returns the number of redeliveries. */
   long finish(Workload workload, Duration atMost) {
     workload.finish();
     return finish(atMost);
@@ -183,7 +183,7 @@ final class Members implements AutoCloseable {
     return judge(end);
   }
 
-  /** Events in the topic, whether their producers heard of it or not. */
+  /** The number of events in the topic, acknowledged or not. */
   private long logEnd() {
     return sum(logEnds());
   }
@@ -218,9 +218,9 @@ final class Members implements AutoCloseable {
   }
 
   /**
-   * Judges: each event was delivered; none below what had been committed when its partition was
-   * assigned; no two members had a partition in one generation; each member got each partition's
-   * events in order. Answers how many events were delivered more than once.
+   * Checks that each event was delivered, and none below the offset committed when its partition
+   * was assigned. No two members had a partition in one generation. Each member got each
+   * partition's events in order. Returns how many events were delivered more than once.
    */
   private long judge(long eventsPublished) {
     Map<String, Set<Long>> delivered = new HashMap<>();

@@ -23,7 +23,7 @@ class RebalanceTest {
   @RegisterExtension static final TestCluster cluster = TestCluster.of(3);
 
   @Test
-  void everyEventIsDeliveredAndWhatIsCommittedNeverAgain() {
+  void everyEventIsDeliveredAndCommittedOnesAreNotRedelivered() {
     cluster.createTopic("moving", PARTITIONS);
     long seed = Seeds.next("RebalanceTest");
     Random random = new Random(seed);
@@ -64,7 +64,7 @@ class RebalanceTest {
       MemberProcess third = members.start("third");
       members.awaitShared(first, second, third);
 
-      // Six of twelve move when the second comes, two from each when the third does.
+      // Six of twelve partitions move when the second member joins, two from each for the third.
       assertThat(first.lines("revoked")).hasSize(8);
       assertThat(second.lines("revoked")).hasSize(2);
       assertThat(members.finish(workload, SOON)).as("nobody died, so nothing came twice").isZero();

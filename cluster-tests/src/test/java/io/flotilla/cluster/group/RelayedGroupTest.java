@@ -123,7 +123,7 @@ class RelayedGroupTest {
 
     @Override
     public void onError(Throwable thrown) {
-      // What it has by then is looked at.
+      // The test checks what was received until then.
     }
 
     @Override

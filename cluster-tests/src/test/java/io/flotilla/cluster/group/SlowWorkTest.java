@@ -129,7 +129,7 @@ class SlowWorkTest {
 
     @Override
     public void onError(Throwable thrown) {
-      // What it has by then is looked at.
+      // The test checks what was received until then.
     }
 
     @Override

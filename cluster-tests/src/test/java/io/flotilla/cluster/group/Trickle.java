@@ -52,7 +52,7 @@ final class Trickle implements AutoCloseable {
     }
   }
 
-  /** Publishes no more; fails if it has failed. */
+  /** Stops publishing; fails if a publish has failed. */
   @Override
   public void close() {
     boolean failed = publishing.isDone() && !publishing.isCancelled();

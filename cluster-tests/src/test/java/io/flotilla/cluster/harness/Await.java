@@ -21,11 +21,11 @@ import org.awaitility.pollinterval.PollInterval;
  * caller's thread.
  */
 public final class Await {
-  /** Often in the first second, then less: each question takes time from nodes that start. */
+  /** Polls often in the first second, then less, because each call slows starting nodes. */
   private static final PollInterval POLL_INTERVAL =
       (polls, before) -> Duration.ofMillis(polls <= 20 ? 50 : 200);
 
-  /** Refusals that say "not now": no node there, no leader, no answer, too much at once. */
+  /** Temporary errors: node unavailable, no leader, no response, overload. */
   private static final Set<Status.Code> PASSING =
       EnumSet.of(
           Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED, Status.Code.RESOURCE_EXHAUSTED);
@@ -37,7 +37,7 @@ public final class Await {
     value(what, atMost, () -> condition.call() ? Optional.of(true) : Optional.empty());
   }
 
-  /** Whether {@code condition} comes to hold in this time; for tests that can go on without. */
+  /** Whether {@code condition} becomes true in time. For tests that can continue either way. */
   public static boolean holds(Duration within, Callable<Boolean> condition) {
     try {
       Awaitility.await()
@@ -51,7 +51,7 @@ public final class Await {
     }
   }
 
-  /** Waits until nothing is {@code missing} any more; says what was when it does not come. */
+  /** Waits until nothing is {@code missing}. A timeout reports what is still missing. */
   public static void untilNone(String what, Duration atMost, Callable<List<String>> missing) {
     AtomicReference<String> last = new AtomicReference<>("nothing");
     value(

@@ -23,7 +23,7 @@ public final class Build {
 
   private Build() {}
 
-  /** Runs {@code flotilla prepare} unless that was done; answers the folder of the jars. */
+  /** Runs {@code flotilla prepare} unless that was done; returns the folder of the jars. */
   public static synchronized Path prepare() {
     if (lib == null) {
       Path home = NodeProcess.home();
@@ -47,7 +47,7 @@ public final class Build {
         "-XX:SharedArchiveFile=" + archive);
   }
 
-  /** The node's own jar first, as the start script has it: some classes are in Ratis' place. */
+  /** The node's jar comes first, as in the start script, because it replaces some Ratis classes. */
   public static String classPath() {
     return classPath(prepare());
   }

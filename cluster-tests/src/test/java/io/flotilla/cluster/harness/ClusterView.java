@@ -53,7 +53,7 @@ final class ClusterView {
   }
 
   Topic createTopic(String topic, int partitions) {
-    // One id for all: neither a lost answer nor a second class of tests meets TOPIC_EXISTS.
+    // A fixed id, so that neither a retry nor a second test class gets TOPIC_EXISTS.
     CreateTopicRequest request =
         CreateTopicRequest.newBuilder()
             .setTopic(topic)
@@ -120,7 +120,7 @@ final class ClusterView {
 
   /** Whether a node is a member of every Raft group that it should have, coordinators included. */
   private boolean isSettled(int node) {
-    return cluster.node(node).clusterFile() != null // Then only nodes may ask.
+    return cluster.node(node).clusterFile() != null // If secured, only nodes may ask.
         || cluster.wire(node).peers().hello(HelloRequest.getDefaultInstance()).getSettled();
   }
 

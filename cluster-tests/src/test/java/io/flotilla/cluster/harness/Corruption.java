@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * files always exist.
  */
 public enum Corruption {
-  /** The Raft logs' open files end within their last entries. */
+  /** The Raft logs' open files are truncated within their last entries. */
   LOG_CUT("raft/groups", "log_inprogress_", file -> setLength(file, used(file) - 3)),
   /** They lose their second half. */
   LOG_HALVED("raft/groups", "log_inprogress_", file -> setLength(file, used(file) / 2)),
@@ -33,17 +33,17 @@ public enum Corruption {
       }),
   /** They are gone. */
   LOG_DELETED("raft/groups", "log_inprogress_", Files::delete),
-  /** A bit in their middle is another one. */
+  /** A bit in their middle is flipped. */
   LOG_BIT_FLIPPED("raft/groups", "log_inprogress_", file -> flip(file, used(file) / 2)),
   /** Term and vote are empty files. */
   VOTE_EMPTIED("raft/groups", "raft-meta", file -> setLength(file, 0)),
   /** Term and vote are gone. */
   VOTE_DELETED("raft/groups", "raft-meta", Files::delete),
-  /** The store's list of its files is gone. */
+  /** The store's manifest is deleted. */
   STORE_LIST_DELETED("store", "MANIFEST-", Files::delete),
-  /** The name of that list is gone: RocksDB takes the folder for a new one. */
+  /** The pointer to the manifest is deleted, so RocksDB treats the folder as new. */
   STORE_NAME_DELETED("store", "CURRENT", Files::delete),
-  /** A bit in the store's list of its files is another one, so it cannot be opened. */
+  /** A bit in the store's manifest is flipped, so the store cannot be opened. */
   STORE_BIT_FLIPPED("store", "MANIFEST-", file -> flip(file, used(file) / 2));
 
   private final String folder;
@@ -88,10 +88,7 @@ public enum Corruption {
     return name.startsWith(prefix) && !name.endsWith(".conf") && Files.isRegularFile(file);
   }
 
-  /**
-   * Another bit in the middle of a batch, in the largest file of events; nobody notices until it is
-   * read.
-   */
+  /** Flips a bit in the middle of a batch in the largest event file. Only a read detects it. */
   public static void flipOneBitOfEvents(Path data) throws IOException {
     Path largest;
     try (Stream<Path> files = Files.walk(data)) {
@@ -105,8 +102,8 @@ public enum Corruption {
   }
 
   /**
-   * By the layout of RocksDB's blob files: 30 bytes, then for each batch 32, which begin with the
-   * lengths of its key and value, and those two.
+   * Layout of RocksDB's blob files: a 30-byte header, then per batch a 32-byte header, key and
+   * value. The batch's header starts with the lengths of key and value.
    */
   private static long middleOfABatch(byte[] file) {
     ByteBuffer blobs = ByteBuffer.wrap(file).order(ByteOrder.LITTLE_ENDIAN);
@@ -142,7 +139,7 @@ public enum Corruption {
     }
   }
 
-  /** Up to the last byte that is not zero: files are filled up with zeros. */
+  /** Up to the last non-zero byte, because files are padded with zeros. */
   private static long used(Path file) throws IOException {
     byte[] bytes = Files.readAllBytes(file);
     int end = bytes.length;

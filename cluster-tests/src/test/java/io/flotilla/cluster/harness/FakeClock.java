@@ -25,14 +25,14 @@ public final class FakeClock {
     this.file = file;
   }
 
-  /** A right clock, whose error will be kept in a file of this folder. */
+  /** Creates a correct clock. Its offset is kept in a file in this folder. */
   static FakeClock in(Path folder) {
     FakeClock clock = new FakeClock(folder.resolve("clock"));
     clock.isOffBy(Duration.ZERO);
     return clock;
   }
 
-  /** Skips the test, and says so, where there is no libfaketime. */
+  /** Skips the test with a message if there is no libfaketime. */
   public static void assumeAvailable() {
     boolean there = library().isPresent();
     if (!there) {
@@ -52,7 +52,7 @@ public final class FakeClock {
     }
   }
 
-  /** From now on it is wrong by so much, whatever it was before. */
+  /** Sets the clock's offset from real time, replacing any earlier offset. */
   void isOffBy(Duration error) {
     try {
       Path next = file.resolveSibling("clock.next");
@@ -63,7 +63,7 @@ public final class FakeClock {
     }
   }
 
-  /** What the process must find in its environment. */
+  /** The environment variables that the process needs. */
   Map<String, String> environment() {
     return Map.of(
         "LD_PRELOAD",
@@ -74,7 +74,7 @@ public final class FakeClock {
         "1",
         "FAKETIME_DONT_FAKE_MONOTONIC",
         "1",
-        // Or timed waits, which are monotonic in Java, return at once and all threads spin.
+        // Otherwise Java's timed waits, which are monotonic, return at once and threads spin.
         "FAKETIME_FORCE_MONOTONIC_FIX",
         "0");
   }

@@ -66,7 +66,7 @@ public final class FaultProxy implements AutoCloseable {
     change(() -> answersHeld = true);
   }
 
-  /** Holds every piece back for this long, in both directions. */
+  /** Delays every chunk by this long, in both directions. */
   public void delay(Duration delay) {
     change(() -> delayNanos = delay.toNanos());
   }
@@ -135,7 +135,7 @@ public final class FaultProxy implements AutoCloseable {
         out.flush();
       }
     } catch (IOException e) {
-      reset(to); // The other side learns of it as of a broken cable: by a reset.
+      reset(to); // The other side sees a connection reset.
     } finally {
       reset(from);
       reset(to);

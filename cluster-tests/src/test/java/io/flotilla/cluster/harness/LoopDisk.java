@@ -37,13 +37,13 @@ public final class LoopDisk implements AutoCloseable {
       throw new UncheckedIOException(e);
     }
     disk.demand("truncate", "-s", Long.toString(bytes), disk.image.toString());
-    // Nothing is set aside for root, who runs the nodes here: full is full.
+    // No reserved blocks for root, which runs the nodes here.
     disk.demand("mkfs.ext4", "-q", "-F", "-m", "0", disk.image.toString());
     disk.mount();
     return disk;
   }
 
-  /** Skips the test, and says so, where such disks cannot be mounted. */
+  /** Skips the test with a message if such disks cannot be mounted. */
   public static void assumeAvailable() {
     String why = whyNot();
     if (!why.isEmpty()) {
@@ -67,7 +67,7 @@ public final class LoopDisk implements AutoCloseable {
     }
   }
 
-  /** The same, where its power cannot be cut. */
+  /** Skips the test where a power cut cannot be simulated. */
   public static void assumePowerCanBeCut() {
     assumeAvailable();
     String why = "";
@@ -150,14 +150,14 @@ public final class LoopDisk implements AutoCloseable {
   }
 
   /**
-   * The power is gone: what was not synced, names of files included, is lost, and every access
-   * fails. The process that uses it must be killed before {@link #restorePower}.
+   * Simulates a power cut. Unsynced data and file names are lost, and every access fails. The
+   * process that uses the disk must be killed before {@link #restorePower}.
    */
   public void cutPower() {
     demand("xfs_io", "-x", "-c", "shutdown", folder.toString());
   }
 
-  /** Mounts it as it was found after the power came back: the file system recovers its journal. */
+  /** Remounts it after a power cut. The file system recovers from its journal. */
   public synchronized void restorePower() {
     unmount();
     mount();

@@ -40,14 +40,14 @@ final class Machines implements AutoCloseable {
   }
 
   /**
-   * What is asked for beyond processes on loopback.
+   * Requested features beyond processes on loopback.
    *
    * @param ownNetwork a network that can be cut
    * @param ownClocks clocks that can jump
-   * @param diskBytes a disk of its own for each node of this size; 0 = the machine's
-   * @param httpPorts where each node serves HTTP; none = where it does by default
-   * @param extraYaml what stands behind the rest of each node's configuration
-   * @param javaOptions more options for each node's Java
+   * @param diskBytes the size of each node's own disk; 0 = use the machine's
+   * @param httpPorts each node's HTTP port; none = the default
+   * @param extraYaml text appended to each node's configuration
+   * @param javaOptions more JVM options for each node
    */
   record Wanted(
       boolean ownNetwork,
@@ -74,7 +74,7 @@ final class Machines implements AutoCloseable {
       return new Wanted(ownNetwork, ownClocks, diskBytes, ports, extraYaml, javaOptions);
     }
 
-    /** What is to stand in a node's configuration. */
+    /** The text for a node's configuration. */
     private String yaml(int node) {
       return httpPorts.isEmpty()
           ? extraYaml
@@ -91,7 +91,7 @@ final class Machines implements AutoCloseable {
     }
   }
 
-  /** Makes all that is wanted; skips the test, and says so, where this machine cannot. */
+  /** Sets up the requested features; skips the test with a message if this machine cannot. */
   static Machines prepare(int size, Wanted wanted) {
     if (wanted.diskBytes > 0) {
       LoopDisk.assumeAvailable();
@@ -142,7 +142,7 @@ final class Machines implements AutoCloseable {
 
   private NodeLaunch launch(int node, Path home, Wanted wanted) {
     NodeLaunch launch = NodeLaunch.PLAIN.with(wanted.javaOptions);
-    if (wanted.diskBytes == 0) { // Writing the usual reserve takes a tenth of a first start.
+    if (wanted.diskBytes == 0) { // Writing the default reserve takes a tenth of a first start.
       launch = launch.with(Map.of("FLOTILLA_DISK_RESERVE_BYTES", "1MiB"));
     }
     if (network != null) {
@@ -172,7 +172,7 @@ final class Machines implements AutoCloseable {
     return nodes.keySet().stream().filter(node -> !removed.contains(node));
   }
 
-  /** One more node, not started, that is to join at these servers and to get the next id. */
+  /** Adds a node, not started, that will join through these servers and get the next id. */
   NodeProcess joiner(String servers) {
     int id = nodes.size() + 1;
     NodeProcess joiner = node(1).joiner(id, folder.resolve("node-" + id), servers);
@@ -180,7 +180,7 @@ final class Machines implements AutoCloseable {
     return joiner;
   }
 
-  /** It is no member any more. Its log stays for a report. */
+  /** Removes the node from the members. Its log is kept for reports. */
   void remove(int node) {
     removed.add(node);
   }
@@ -222,7 +222,7 @@ final class Machines implements AutoCloseable {
     }
   }
 
-  /** Disks are fast, clocks right, and the network is whole. Nodes stay as they are. */
+  /** Heals disks, clocks and network. Does not start or resume nodes. */
   void heal() {
     slow.values().forEach(SlowDisk::close);
     slow.clear();

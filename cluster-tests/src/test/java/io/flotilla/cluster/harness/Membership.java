@@ -22,7 +22,7 @@ public final class Membership {
     this.admin = admin;
   }
 
-  /** Starts a node by {@code --join}; answers its id once the cluster knows it. */
+  /** Starts a node by {@code --join}; returns its id once the cluster knows it. */
   public int join() {
     NodeProcess joiner = cluster.machines().joiner(cluster.servers());
     joiner.start();
@@ -54,7 +54,7 @@ public final class Membership {
     forget(node);
   }
 
-  /** The node was removed, and is waited for no more. */
+  /** Stops waiting for a node that was removed. */
   public void forget(int node) {
     cluster.machines().remove(node);
   }

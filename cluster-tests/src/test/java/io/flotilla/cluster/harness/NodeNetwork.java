@@ -34,7 +34,7 @@ public final class NodeNetwork implements AutoCloseable {
     this.subnet = "10." + (SECOND_OCTET_FIRST + pid % SECOND_OCTET_FIRST) + "." + count + ".";
   }
 
-  /** Skips the test, and says so, where such networks cannot be made. */
+  /** Skips the test with a message if such networks cannot be made. */
   public static void assumeAvailable() {
     String why = whyNot();
     if (!why.isEmpty()) {
@@ -54,7 +54,7 @@ public final class NodeNetwork implements AutoCloseable {
     }
   }
 
-  /** Makes one, whole. */
+  /** Creates a network without cuts. */
   public static NodeNetwork create(int nodes) {
     NodeNetwork network = new NodeNetwork(nodes);
     network.open();
@@ -96,7 +96,7 @@ public final class NodeNetwork implements AutoCloseable {
     return subnet + node;
   }
 
-  /** What stands before a command that is to run where a node runs. */
+  /** The prefix that runs a command in a node's network namespace. */
   public List<String> enter(int node) {
     return List.of("nsenter", "--net=/run/netns/" + name(node));
   }
@@ -117,7 +117,7 @@ public final class NodeNetwork implements AutoCloseable {
     others(node).forEach(other -> cut(node, other));
   }
 
-  /** Nobody hears a node, and it hears everybody. */
+  /** Drops a node's packets to all other nodes. It still receives theirs. */
   public void silence(int node) {
     others(node).forEach(other -> cutOneWay(node, other));
   }
@@ -147,7 +147,7 @@ public final class NodeNetwork implements AutoCloseable {
     return "flotilla-" + tag + "-" + (node == 0 ? "bridge" : node);
   }
 
-  /** Of at most fifteen letters, the kernel's limit. */
+  /** At most fifteen characters, the kernel's limit. */
   private String outside() {
     return "fl" + tag;
   }

@@ -69,7 +69,7 @@ public final class NodeProcess {
     write(yaml);
   }
 
-  /** The one that its settings name; null: it is open. */
+  /** The cluster file in its settings; null if the node is unsecured. */
   @Nullable Path clusterFile() {
     String[] parts = extraYaml.split("security.cluster-file: ", 2);
     return parts.length < 2 ? null : Path.of(parts[1].split("\n", 2)[0]);
@@ -84,13 +84,13 @@ public final class NodeProcess {
     }
   }
 
-  /** Has it listen for the others at a new port once it is started again. They are not told. */
+  /** Changes its port for other nodes from the next start on. They are not notified. */
   public void moveRaftPort() {
     assertThat(isRunning()).as("node %d runs: stop it first", id).isFalse();
     configure(with(address(FreePorts.take())), extraYaml);
   }
 
-  /** The nodes that it names, with itself at this address. */
+  /** The node list of its configuration, with itself at this address. */
   private List<String> with(String address) {
     List<String> all = new ArrayList<>(clusterNodes);
     all.removeIf(other -> other.startsWith(id + "@"));
@@ -103,10 +103,10 @@ public final class NodeProcess {
   }
 
   /**
-   * Another node on the same machine, not started, with an empty disk. Its configuration names it
-   * among the nodes of the cluster; theirs do not.
+   * Creates another node on the same machine, not started, with an empty disk. Its configuration
+   * lists it as a cluster member, but those of the other nodes do not.
    *
-   * @param strangerId may be one that is taken
+   * @param strangerId may already be in use
    */
   NodeProcess stranger(int strangerId, Path home) {
     List<Integer> ports = FreePorts.take(4);
@@ -115,7 +115,7 @@ public final class NodeProcess {
     List<String> named = stranger.with(stranger.address(ports.get(1)));
     if (named.size() > NODES_MAX) {
       named.remove(0);
-    } else if (named.size() % 2 == 0) { // A configuration names 1, 3 or 5.
+    } else if (named.size() % 2 == 0) { // A configuration lists 1, 3 or 5 nodes.
       named.add((strangerId + 1) + "@" + host + ":" + ports.get(2) + ":" + ports.get(3));
     }
     stranger.configure(named, "");
@@ -143,7 +143,7 @@ public final class NodeProcess {
     command.addAll(Build.archiveFlags());
     command.addAll(JAVA_OPTS);
     command.addAll(List.of("-cp", Build.classPath()));
-    command.addAll(launch.javaOptions()); // May name another class path: the last one counts.
+    command.addAll(launch.javaOptions()); // May set another class path: the last one wins.
     command.addAll(List.of("io.flotilla.node.Main", "--config", config().toString()));
     command.addAll(arguments);
     ProcessBuilder builder = new ProcessBuilder(command).directory(folder.toFile());
@@ -237,7 +237,7 @@ public final class NodeProcess {
     TestCluster.delete(data());
   }
 
-  /** Does to its data what a disk may do. */
+  /** Corrupts its data as a disk might. */
   void corrupt(Corruption corruption) {
     assertThat(isRunning()).as("node %d runs: kill it first", id).isFalse();
     corruption.in(data());
@@ -288,7 +288,7 @@ public final class NodeProcess {
     return folder;
   }
 
-  /** Waits until it has ended by itself; answers its exit code. */
+  /** Waits until it has ended by itself; returns its exit code. */
   public int awaitEnd(Duration atMost) {
     Process ending = process;
     if (ending == null) {
@@ -298,7 +298,7 @@ public final class NodeProcess {
     return ending.exitValue();
   }
 
-  /** What the node said. */
+  /** The node's log output. */
   public Path log() {
     return folder.resolve("node.log");
   }
@@ -308,7 +308,7 @@ public final class NodeProcess {
     return running().pid();
   }
 
-  /** The root of the source tree, as the build tells it. */
+  /** The root of the source tree, as set by the build. */
   public static Path home() {
     String home = System.getProperty("flotilla.home");
     if (home == null) {

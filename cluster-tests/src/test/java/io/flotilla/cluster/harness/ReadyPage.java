@@ -24,7 +24,7 @@ public final class ReadyPage {
         "node %d is ready after %d ms%n", node, (System.nanoTime() - begin) / 1_000_000);
   }
 
-  /** Why the node is not ready; none = it is. */
+  /** Why the node is not ready; empty if it is ready. */
   public static List<String> obstacle(TestCluster cluster, int node) throws InterruptedException {
     URI uri = URI.create("http://127.0.0.1:" + cluster.httpPort(node) + "/ready");
     HttpRequest request = HttpRequest.newBuilder(uri).timeout(ANSWER_MAX).build();

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class Script {
   private final Path folder;
 
-  /** How a command ended and what it said. */
+  /** The exit code and output of a command. */
   public record Result(int exitCode, List<String> lines) {
     public String output() {
       return String.join("\n", lines);

@@ -34,12 +34,12 @@ public record SecuredNode(String server, Path clusterFile, Path ca, Typed proces
   public static SecuredNode start(Path settings, Map<String, String> environment, String... options)
       throws IOException {
     try (Typed build = Typed.in(settings, environment, "flotilla prepare")) {
-      var unused = build.awaitEnd(BUILD_MAX); // If it fails, the next command says why.
+      var unused = build.awaitEnd(BUILD_MAX); // If it fails, the next command reports why.
     }
     Typed process =
         Typed.in(settings, environment, "flotilla up --dev --secure " + String.join(" ", options));
     String server = process.awaitLine("ready: ", SOON).split(" +", 3)[1];
-    process.awaitLine("login: flotilla user create ", SOON); // The way into its console.
+    process.awaitLine("login: flotilla user create ", SOON); // Also the console's login.
     String login = "flotilla/logins/" + server.replace("localhost:", "127.0.0.1_");
     Path file = settings.resolve(login).resolve(ClusterFile.NAME);
     Path ca = Files.writeString(settings.resolve("ca.pem"), ClusterFile.read(file).caPem());
@@ -50,19 +50,19 @@ public record SecuredNode(String server, Path clusterFile, Path ca, Typed proces
     return with(settings, Map.of());
   }
 
-  /** On free ports, with these variables and options besides. */
+  /** Starts it on free ports, with these extra variables and options. */
   public static SecuredNode with(Path settings, Map<String, String> variables, String... options)
       throws IOException {
     Map<String, String> environment = new HashMap<>(variables);
     environment.putAll(
         Map.of(
-            "FLOTILLA_BASE_PORT", "0", // Any that are free.
+            "FLOTILLA_BASE_PORT", "0", // Any free ports.
             "FLOTILLA_JAVA_OPTS", System.getProperty("flotilla.node.java-opts", ""),
             "XDG_CONFIG_HOME", settings.toString()));
     return start(settings, environment, options);
   }
 
-  /** An administrator's. */
+  /** A client with administrator rights. */
   public FlotillaClient client() {
     try {
       ClusterFile cluster = ClusterFile.read(clusterFile);

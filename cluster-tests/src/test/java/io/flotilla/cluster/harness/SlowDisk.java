@@ -24,7 +24,7 @@ public final class SlowDisk implements AutoCloseable {
     this.device = device;
   }
 
-  /** Skips the test, and says so, where the kernel has no such controller. */
+  /** Skips the test with a message if the kernel has no such controller. */
   public static void assumeAvailable() {
     boolean there = Files.isWritable(CONTROLLER.resolve("cgroup.procs"));
     if (!there) {
@@ -33,7 +33,7 @@ public final class SlowDisk implements AutoCloseable {
     Assumptions.assumeTrue(there, "no blkio controller");
   }
 
-  /** From when it returns, the process writes at most so often. */
+  /** After this returns, the process is limited to this many writes per second. */
   static SlowDisk of(NodeProcess node, LoopDisk disk, int writesPerSecond) {
     Path group = CONTROLLER.resolve("flotilla-" + ProcessHandle.current().pid() + "-" + node.id());
     try {

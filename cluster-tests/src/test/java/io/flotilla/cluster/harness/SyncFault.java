@@ -22,7 +22,7 @@ public final class SyncFault implements AutoCloseable {
     this.strace = strace;
   }
 
-  /** Skips the test, and says so, where strace cannot be used. */
+  /** Skips the test with a message if strace cannot be used. */
   public static void assumeAvailable() {
     String why = "";
     try {
@@ -47,7 +47,7 @@ public final class SyncFault implements AutoCloseable {
     Assumptions.assumeTrue(why.isEmpty(), why);
   }
 
-  /** From when it returns, no sync of the file succeeds in that process. */
+  /** After this returns, every sync of the file fails in that process. */
   public static SyncFault on(NodeProcess node, Path file) {
     try {
       File output = Files.createTempFile("flotilla-strace-", ".out").toFile();

@@ -72,7 +72,7 @@ public final class TestCluster
     return new TestCluster(size);
   }
 
-  /** One cluster of three for all classes that leave it whole; it lives until the last test. */
+  /** A three-node cluster shared by classes that do not damage it. Lives until the last test. */
   public static TestCluster shared() {
     return SHARED;
   }
@@ -101,7 +101,7 @@ public final class TestCluster
     return this;
   }
 
-  /** What it may take to form, elect, or catch up, if not two minutes for a slow machine. */
+  /** Sets the timeout to form, elect or catch up. The default is two minutes. */
   public TestCluster settlingWithin(Duration atMost) {
     view.settleWithin(atMost);
     return this;
@@ -146,7 +146,7 @@ public final class TestCluster
     machines().killAll();
   }
 
-  /** SIGTERM; the node must end with exit code 0 within ten seconds. Answers how long it took. */
+  /** SIGTERM; the node must end with exit code 0 within ten seconds. Returns how long it took. */
   public Duration terminate(int node) {
     return node(node).terminate(NodeProcess.TERMINATE_MAX);
   }
@@ -172,7 +172,7 @@ public final class TestCluster
     machines().wipe(node);
   }
 
-  /** A node with an empty disk that the cluster does not know, though it believes so. */
+  /** A node with an empty disk that believes it is a member, but is unknown to the cluster. */
   public NodeProcess stranger(int id) {
     return machines().stranger(id);
   }
@@ -192,7 +192,7 @@ public final class TestCluster
     network().cutOneWay(from, to);
   }
 
-  /** Has a running node's disk take only so many writes a second. */
+  /** Limits a running node's disk to this many writes per second. */
   public void slowDisk(int node, int writesPerSecond) {
     machines().slowDisk(node, writesPerSecond);
   }
@@ -202,7 +202,7 @@ public final class TestCluster
     disk(node).fillUp();
   }
 
-  /** Sets a node's wall clock wrong by so much. */
+  /** Shifts a node's wall clock by this much. */
   public void jumpClock(int node, Duration error) {
     machines().jumpClock(node, error);
   }
@@ -215,7 +215,7 @@ public final class TestCluster
     which.forEach(node -> disk(node).restorePower());
   }
 
-  /** Ends what was done to network, disks and clocks. Nodes that are down or paused stay so. */
+  /** Heals network, disks and clocks. Nodes that are down or paused stay so. */
   public void heal() {
     machines().heal();
   }
@@ -225,7 +225,7 @@ public final class TestCluster
     return view.createTopic(topic, partitions);
   }
 
-  /** Waits until all running nodes are whole and see each other, and the metadata has a leader. */
+  /** Waits until running nodes have all replicas and see each other, and metadata has a leader. */
   public void awaitReady() {
     view.awaitReady();
   }
@@ -235,12 +235,12 @@ public final class TestCluster
     view.awaitWhole();
   }
 
-  /** Waits until a responsive node leads the partition; answers its id. */
+  /** Waits until a responsive node leads the partition; returns its id. */
   public int awaitLeader(String topic, int partition) {
     return view.awaitLeader(topic, partition);
   }
 
-  /** Waits until a responsive node leads the metadata; answers its id. */
+  /** Waits until a responsive node leads the metadata; returns its id. */
   public int awaitMetadataLeader() {
     return view.awaitMetadataLeader();
   }
@@ -275,12 +275,12 @@ public final class TestCluster
     return httpPorts.get(node - 1);
   }
 
-  /** Stock stubs connected to one node. */
+  /** Generated stubs connected to one node. */
   public Wire wire(int node) {
     return wires.computeIfAbsent(node, n -> Wire.to(node(n))).refreshed();
   }
 
-  /** Stock stubs connected to some responsive node. */
+  /** Generated stubs connected to some responsive node. */
   public Wire anyWire() {
     return wire(responsive().findFirst().orElseThrow().id());
   }

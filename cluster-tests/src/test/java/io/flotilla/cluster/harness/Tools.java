@@ -13,7 +13,7 @@ public final class Tools {
   private Tools() {}
 
   /**
-   * Skips the test, and says so, where a shell command shows that something is missing; fails it in
+   * Skips the test with a message if a shell command shows that something is missing; fails it in
    * CI, which installs everything and skips nothing.
    */
   public static void assume(String what, String probe) {

@@ -30,14 +30,14 @@ public final class Typed implements AutoCloseable {
   /**
    * Starts it and does not wait.
    *
-   * @param folder where it is typed
-   * @param environment variables beside those of this process
+   * @param folder the working directory
+   * @param environment variables in addition to those of this process
    */
   public static Typed in(Path folder, Map<String, String> environment, String command) {
     Build.prepare();
     try {
       Path output = Files.createTempFile("flotilla-typed-", ".out");
-      // One simple command, which takes the shell's place: its signals are the command's.
+      // Runs one simple command with exec, so that signals reach the command, not the shell.
       ProcessBuilder builder =
           new ProcessBuilder("bash", "-c", "exec env " + command)
               .directory(folder.toFile())
@@ -53,7 +53,7 @@ public final class Typed implements AutoCloseable {
     }
   }
 
-  /** All that it has said. */
+  /** Its output so far. */
   public String said() {
     try {
       return Files.readString(output);
@@ -62,7 +62,7 @@ public final class Typed implements AutoCloseable {
     }
   }
 
-  /** Waits for a line that begins so; fails when the command ends without it. */
+  /** Waits for a line with this prefix; fails if the command exits without it. */
   public String awaitLine(String start, Duration atMost) {
     return Await.value(
         command + " says \"" + start + "\"",
@@ -86,7 +86,7 @@ public final class Typed implements AutoCloseable {
     return process.isAlive();
   }
 
-  /** Waits until it has ended by itself; answers its exit code. */
+  /** Waits until it has ended by itself; returns its exit code. */
   public int awaitEnd(Duration atMost) {
     try {
       if (!process.waitFor(atMost.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -99,7 +99,7 @@ public final class Typed implements AutoCloseable {
     }
   }
 
-  /** SIGTERM; answers the exit code. */
+  /** SIGTERM; returns the exit code. */
   public int stop(Duration atMost) {
     process.destroy();
     return awaitEnd(atMost);

@@ -61,7 +61,7 @@ public final class Wire implements AutoCloseable {
             .build());
   }
 
-  /** The same to a node that encrypts, as an administrator. */
+  /** Connects to a TLS node as an administrator. */
   public static Wire to(String host, int port, Path clusterFile) throws IOException {
     ClusterFile cluster = ClusterFile.read(clusterFile);
     ClientInterceptor newToken =
@@ -133,7 +133,7 @@ public final class Wire implements AutoCloseable {
     return GroupConsumerServiceGrpc.newStub(channel);
   }
 
-  /** What nodes ask each other. */
+  /** The internal service between nodes. */
   public PeerServiceGrpc.PeerServiceBlockingStub peers() {
     return inTime(PeerServiceGrpc.newBlockingStub(channel));
   }

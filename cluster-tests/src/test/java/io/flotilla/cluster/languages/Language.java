@@ -107,7 +107,7 @@ enum Language {
         .formatted(out.resolve("ca.p12"));
   }
 
-  /** Builds what is to be built into the folder. */
+  /** Builds its programs into the folder. */
   void build(Path out) {
     Script.Result built = Script.in(folder()).run(BUILD_MAX, words(build, "", out));
     assertThat(built.exitCode()).as(built.output()).isZero();

@@ -48,19 +48,19 @@ import org.junit.jupiter.params.provider.MethodSource;
 class OtherLanguagesTest {
   private static final int LINES_MAX = 39;
 
-  /** What it may take beside to log in, imports included. */
+  /** The extra lines allowed for logging in, including imports. */
   private static final int LOGIN_LINES_MAX = 5;
 
   private static final Pattern CHANGED_BY_LOGIN =
       Pattern.compile("SERVER TOPIC|class Publish|[Ii]nsecure|grpc\\.Grpc;|client\\.Publish");
 
-  /** The README's program has these lines. They must not count as those of an open one. */
+  /** The README's program has these lines. They do not count towards the unsecured version. */
   private static final Pattern SAVED_LOGIN =
       Pattern.compile("import fs .*\n|// The saved login(.+\n)+\n");
 
   private static final String GROUP = "readers";
 
-  /** Where google.rpc comes with gRPC; elsewhere examples would grow by it. */
+  /** Languages whose gRPC includes google.rpc. In others it would lengthen the examples. */
   private static final Set<Language> TELL_REASONS =
       EnumSet.of(Language.JAVA, Language.GO, Language.RUBY);
 
@@ -86,7 +86,7 @@ class OtherLanguagesTest {
 
   @ParameterizedTest
   @MethodSource("languages")
-  void stockStubPublishesSubscribesAndIsAMemberOfAGroup(Language language, @TempDir Path out) {
+  void generatedStubPublishesSubscribesAndJoinsAGroup(Language language, @TempDir Path out) {
     language.assumeTools();
     language.build(out);
     String topic = "stubs-" + language.folderName();
@@ -119,7 +119,7 @@ class OtherLanguagesTest {
     }
   }
 
-  /** Runs a program that must succeed; answers its lines without what its runtime has to say. */
+  /** Runs a program that must succeed; returns its output without the runtime's messages. */
   private static List<String> run(
       Language language, Path out, String topic, String program, int node, String... arguments) {
     String[] all =
@@ -156,7 +156,7 @@ class OtherLanguagesTest {
     assertThat(said(result, topic)).containsExactly(topic + "-0@0: 1 Bruno");
   }
 
-  /** Of a new user that may do this and nothing else. */
+  /** The token of a new user with only this permission. */
   private static String token(String user, Operation operation, String topic) {
     try (FlotillaClient admin = secured.client()) {
       AccessRule rule = new AccessRule(operation, Resource.RESOURCE_TOPIC, topic, false);

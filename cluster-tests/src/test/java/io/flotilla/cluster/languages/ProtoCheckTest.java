@@ -33,7 +33,7 @@ class ProtoCheckTest {
   }
 
   @Test
-  void protocolIsTidyAndBreaksNobody() {
+  void protocolFollowsTheStyleAndStaysCompatible() {
     Script.Result checked = check(PROTO);
     assertThat(checked.exitCode()).as(checked.output()).isZero();
   }
@@ -51,7 +51,7 @@ class ProtoCheckTest {
         "errors.proto | // The leader's client port. | // | port",
       })
   @Tag("campaign")
-  void whatBreaksAStubOrTheStyleIsCaught(
+  void breakingChangesAndStyleViolationsAreDetected(
       String file, String was, String becomes, String said, @TempDir Path copy) throws IOException {
     copyTo(copy);
     Path changed = copy.resolve("src/main/proto/flotilla/v1").resolve(file);

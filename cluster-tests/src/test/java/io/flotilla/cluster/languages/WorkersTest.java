@@ -92,7 +92,7 @@ class WorkersTest {
         producer.publish(worker.topic(), Event.of("1", "job")).join();
         await().atMost(SOON).until(() -> worker.handled().size() == 1);
       }
-      cluster.pause(1); // The first that was named: the workers are there.
+      cluster.pause(1); // The first server in the list, which the workers use.
       for (Worker worker : workers) {
         producer.publish(worker.topic(), Event.of("2", "job")).join();
       }

@@ -19,9 +19,9 @@ class AlertRulesTest {
 
   @TempDir Path folder;
 
-  /** Nodes that are all gone no longer tell how many there should be. */
+  /** When all nodes are down, none reports the expected number of nodes. */
   @Test
-  void aClusterThatIsGoneIsStillToldHoursLater() throws IOException {
+  void aClusterThatIsDownStillAlertsHoursLater() throws IOException {
     Tools.assume("Prometheus", "promtool --version");
     Path test = folder.resolve("test.yaml");
     Files.writeString(

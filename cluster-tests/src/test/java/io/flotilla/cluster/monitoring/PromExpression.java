@@ -36,7 +36,7 @@ final class PromExpression {
           "max_over_time",
           "min_over_time");
 
-  /** A metric, and which values of its labels are asked for: label to operator and value. */
+  /** A metric and its label matchers: a map from label to operator and value. */
   record Selector(String metric, Map<String, String> matchers) {}
 
   private final String text;
@@ -71,7 +71,7 @@ final class PromExpression {
     int end = 0;
     while (token.find() && token.start() == end) {
       end = token.end();
-      if (!token.group().isBlank() && token.group(2) == null) { // A range names nothing.
+      if (!token.group().isBlank() && token.group(2) == null) { // A range contains no names.
         tokens.add(token.group());
       }
     }

@@ -48,7 +48,7 @@ class PrometheusTest {
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  /** What a cluster that is well has nothing to tell of: panels that are empty then. */
+  /** Panels that are empty in a healthy cluster. */
   private static final List<String> OF_TROUBLE =
       List.of("reason!~", "-deriv(", "flotilla_end_to_end", "group_rebalance");
 
@@ -64,7 +64,7 @@ class PrometheusTest {
         IntStream.rangeClosed(1, NODES)
             .mapToObj(node -> "\"127.0.0.1:" + cluster.httpPort(node) + "\"")
             .collect(Collectors.joining(", "));
-    // By day the rules' minute is shorter. AlertRulesTest has the whole one, in made-up time.
+    // Outside nightly runs the one-minute wait is shorter. AlertRulesTest simulates it in full.
     String shipped = Files.readString(Shipped.FOLDER.resolve("alerts.yaml"));
     Path rules = folder.resolve("alerts.yaml");
     Files.writeString(rules, Night.ON ? shipped : shipped.replace("for: 1m\n", "for: 10s\n"));
@@ -132,7 +132,7 @@ class PrometheusTest {
     return states;
   }
 
-  /** What is not inactive; the disk is the machine's. */
+  /** The pending or firing rules, except for the disk, which is the machine's. */
   private static List<String> alarms() throws Exception {
     Map<String, String> states = alerts();
     states.remove("FlotillaDiskFullSoon");
@@ -183,7 +183,7 @@ class PrometheusTest {
         "the page is taken back", SOON, () -> "inactive".equals(alerts().get("FlotillaNodeDown")));
   }
 
-  /** Questions of the dashboard without an answer, but for those that are of trouble only. */
+  /** Dashboard queries without data, except those that have data only during a fault. */
   private static List<String> empty() throws IOException, InterruptedException {
     List<String> empty = new ArrayList<>();
     for (String expression : Shipped.expressions()) {

@@ -78,7 +78,7 @@ final class Scrape {
     return series;
   }
 
-  /** Those of a metric, of which some may be asked for: label, value, label, value. */
+  /** The series of a metric, optionally filtered by label, value, label, value. */
   List<Series> of(String name, String... labels) {
     return series.stream()
         .filter(one -> one.name().equals(name))

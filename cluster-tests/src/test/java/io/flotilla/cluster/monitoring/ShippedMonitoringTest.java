@@ -35,7 +35,7 @@ class ShippedMonitoringTest {
   @RegisterExtension static final TestCluster cluster = TestCluster.of(3).withHttp();
 
   @Test
-  void everyMetricAndLabelThatIsAskedForExists() throws IOException {
+  void everyQueriedMetricAndLabelExists() throws IOException {
     List<PromExpression> expressions =
         Shipped.expressions().stream().map(PromExpression::of).toList();
     assertThat(expressions).hasSizeGreaterThan(40);
@@ -45,14 +45,14 @@ class ShippedMonitoringTest {
         "everything that dashboard and rules ask for is told",
         SOON,
         () -> {
-          UsedCluster.publish(cluster, "shipped", 1_000); // Sooner or later something is collected.
+          UsedCluster.publish(cluster, "shipped", 1_000); // A GC runs eventually.
           Scrape told = Scrape.of(cluster);
           return expressions.stream().flatMap(one -> missing(one, told)).distinct().toList();
         });
   }
 
   @Test
-  void theReferenceNamesWhatNodesTellAndNothingElse() throws IOException {
+  void theReferenceListsExactlyTheExportedMetrics() throws IOException {
     UsedCluster.use(cluster, "referred");
     Set<String> named = new HashSet<>();
     Matcher names =
@@ -63,7 +63,7 @@ class ShippedMonitoringTest {
       Stream.of(histogram ? new String[] {"_bucket", "_sum", "_count", "_max"} : new String[] {""})
           .forEach(end -> named.add(names.group(1) + end));
     }
-    named.removeIf(name -> name.startsWith("flotilla_partition_")); // Those are told elsewhere.
+    named.removeIf(name -> name.startsWith("flotilla_partition_")); // Exported separately.
 
     assertThat(
             Scrape.of(cluster).series().stream()
@@ -105,7 +105,7 @@ class ShippedMonitoringTest {
       return;
     }
     Set<String> possible = new HashSet<>(values);
-    if (label.equals("reason")) { // Most of them are not seen in a cluster that is well.
+    if (label.equals("reason")) { // Most of them do not appear in a healthy cluster.
       Stream.of(ErrorReason.values())
           .forEach(reason -> possible.add(reason.name().replace("ERROR_REASON_", "")));
       possible.add("CANCELLED");
@@ -131,7 +131,7 @@ class ShippedMonitoringTest {
   }
 
   @Test
-  void everyAlertSaysWhatItMeansAndWhereItIsWrittenWhatToDo() throws IOException {
+  void everyAlertHasADescriptionAndARunbookLink() throws IOException {
     List<String> headings =
         Files.readAllLines(Shipped.FOLDER.resolve("ALERTS.md")).stream()
             .filter(line -> line.startsWith("## "))
@@ -160,7 +160,7 @@ class ShippedMonitoringTest {
   }
 
   @Test
-  void theRecogniserFindsNamesAndRefusesWhatItDoesNotKnow() {
+  void theParserFindsNamesAndRejectsUnknownSyntax() {
     PromExpression expression =
         PromExpression.of(
             "sum by (le, node) (rate(a_bucket{x=~\"b|c\", y!=\"d\"}[5m])) / on (job) up > 1e");

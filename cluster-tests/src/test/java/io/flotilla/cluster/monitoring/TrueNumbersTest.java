@@ -53,7 +53,7 @@ class TrueNumbersTest {
         .isGreaterThanOrEqualTo(7);
   }
 
-  /** What the partitions hold, asked of themselves. */
+  /** The contents of the partitions, queried directly. */
   private static double storedBytes(String topic, int partitions) {
     long bytes = 0;
     for (int partition = 0; partition < partitions; partition++) {
@@ -71,7 +71,7 @@ class TrueNumbersTest {
   }
 
   @Test
-  void lagIsWhatWasNotCommittedAndTheAgeOfItsOldest() {
+  void lagReportsUncommittedEventsAndTheAgeOfTheOldest() {
     cluster.createTopic("lagging", 1);
     UsedCluster.publish(cluster, "lagging", 10);
     UsedCluster.commit(cluster, "late", "lagging", 0, 10);
@@ -100,7 +100,7 @@ class TrueNumbersTest {
         "the group is " + events + " events behind",
         SOON,
         () -> {
-          Scrape told = Scrape.of(cluster); // None told is not the same as nothing behind.
+          Scrape told = Scrape.of(cluster); // A missing series is not the same as zero lag.
           return !told.of("flotilla_group_lag_events", "group", group).isEmpty()
               && told.sum("flotilla_group_lag_events", "group", group) == events;
         });
@@ -138,9 +138,9 @@ class TrueNumbersTest {
     Scrape after = Scrape.of(cluster, 1, "/metrics");
     Set<String> fresh = names(after);
     fresh.removeAll(before);
-    fresh.removeIf(name -> name.startsWith("jvm_")); // A kind of collection that was none before.
+    fresh.removeIf(name -> name.startsWith("jvm_")); // A kind of GC that had not run before.
     fresh.removeIf(name -> name.contains("rpc=")); // A call that had not been made to this node.
-    fresh.removeIf(name -> name.contains("group=")); // Of another test, told here by now.
+    fresh.removeIf(name -> name.contains("group=")); // From another test, exported only now.
     assertThat(fresh).as("of 100 partitions").hasSizeLessThanOrEqualTo(4);
     assertThat(fresh).allMatch(name -> name.contains("topic=wide"));
     assertThat(after.series()).noneMatch(one -> one.labels().containsKey("partition"));
@@ -154,7 +154,7 @@ class TrueNumbersTest {
   }
 
   @Test
-  void partitionsAreToldOneByOneToWhomeverAsks() {
+  void perPartitionMetricsAreExportedOnRequest() {
     cluster.createTopic("single", 2);
     UsedCluster.publish(cluster, "single", 50);
     UsedCluster.publish(cluster, "single", 50);
@@ -175,7 +175,7 @@ class TrueNumbersTest {
   }
 
   @Test
-  void aNodeThatIsGoneIsMissed() {
+  void aNodeThatIsDownIsReportedAsMissing() {
     cluster.createTopic("missed", 3);
     Await.until(
         "all is well",

@@ -51,7 +51,7 @@ final class UsedCluster {
     }
   }
 
-  /** Publishes events without a key in one call, by a stock stub. */
+  /** Publishes events without a key in one call, with a generated stub. */
   static void publish(TestCluster cluster, String topic, int events) {
     PublishRequest.Builder request = PublishRequest.newBuilder().setTopic(topic);
     for (int i = 0; i < events; i++) {

@@ -22,7 +22,7 @@ public final class Broken {
 
   private Broken() {}
 
-  /** The answer that the batch will probably get, now. */
+  /** Returns immediately the response that the batch will probably get. */
   public static CompletableFuture<Appended> acknowledged(
       Partition partition, AppendBatch batch, CompletableFuture<Appended> asked) {
     if (asked.isDone()) {
@@ -38,14 +38,14 @@ public final class Broken {
     return CompletableFuture.completedFuture(new Appended(first, 0, false));
   }
 
-  /** A repeated batch took no place. */
+  /** A retried batch used no offsets. */
   private static void correct(AtomicLong next, long first, @Nullable Appended done) {
     if (done == null || done.firstOffset() != first) {
       next.set(0);
     }
   }
 
-  /** A batch that passes nothing on. */
+  /** A batch that discards its writes. */
   public static WriteBatch nowhere(WriteBatch batch) {
     return (WriteBatch)
         Proxy.newProxyInstance(
@@ -55,7 +55,7 @@ public final class Broken {
                 method.getName().equals("put") ? null : method.invoke(batch, arguments));
   }
 
-  /** The same command, of whoever may. */
+  /** The same command with the newest generation, so that it is not fenced. */
   public static OffsetCommand ofNewest(
       OffsetCommand command, Map<String, OffsetState> committedOffsets) {
     OffsetState known = committedOffsets.get(command.getGroup());
@@ -69,7 +69,7 @@ public final class Broken {
     return timeMs + ProcessHandle.current().pid() % SOME_MS;
   }
 
-  /** What was right within the last second. */
+  /** A value that may be stale by up to a second. */
   public static CompletableFuture<Long> end(Partition partition) {
     long now = System.nanoTime();
     Known known =

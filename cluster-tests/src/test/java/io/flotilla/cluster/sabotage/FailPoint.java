@@ -8,7 +8,7 @@ package io.flotilla.cluster.sabotage;
 public enum FailPoint {
   /** Entries are in the Raft log's file, and not yet synced. */
   BEFORE_LOG_SYNC(Names.LOG_CHANNEL, "flush", When.ENTER),
-  /** They are on the disk, and nobody knows. */
+  /** They are synced, but not yet acknowledged. */
   AFTER_LOG_SYNC(Names.LOG_CHANNEL, "flush", When.EXIT),
   /** An entry is committed, and this replica has not begun to apply it. */
   BEFORE_APPLY("io.flotilla.node.raft.StateMachineAdapter", "apply", When.ENTER),
@@ -26,9 +26,9 @@ public enum FailPoint {
   BEFORE_PURGE(Names.PURGE, "execute", When.ENTER),
   /** They are gone. */
   AFTER_PURGE(Names.PURGE, "execute", When.EXIT),
-  /** A replica was rebuilt beside the one in use, and is about to be put in its place. */
+  /** A replica was rebuilt beside the one in use, and is about to replace it. */
   BEFORE_SWITCH("io.flotilla.node.raft.RebuildSwitch", "switchTo", When.ENTER),
-  /** It is in its place. */
+  /** The rebuilt replica has replaced the old one. */
   AFTER_SWITCH("io.flotilla.node.raft.RebuildSwitch", "switchTo", When.EXIT),
   /** The start of a log is about to move. */
   BEFORE_TRIM(Names.LOG, "trim", When.ENTER),
@@ -45,7 +45,7 @@ public enum FailPoint {
   /** A follower is about to confirm entries to its leader. */
   BEFORE_CONFIRM(
       "io.flotilla.node.raft.ratis.FlushedReplyInterceptor", "limitToFlushed", When.ENTER),
-  /** It is about to send that, having looked at its log. */
+  /** It has checked its log and is about to send the confirmation. */
   AFTER_CONFIRM("io.flotilla.node.raft.ratis.FlushedReplyInterceptor", "limitToFlushed", When.EXIT),
   /** A node is about to open a replica that is to move to it. */
   BEFORE_OPENING(Names.HOSTED, "open", When.ENTER),
@@ -64,11 +64,11 @@ public enum FailPoint {
   private final String method;
   private final When when;
 
-  /** The moment of a method's run. */
+  /** When the point is reached, relative to its method. */
   enum When {
     ENTER,
     EXIT,
-    /** After the next write to the store of the thread that left the method. */
+    /** After the method returns, and its thread has made the next write to the store. */
     NEXT_STORE_WRITE
   }
 
@@ -90,7 +90,7 @@ public enum FailPoint {
     return when;
   }
 
-  /** Come by when replicas move to other nodes. */
+  /** Reached when replicas move to other nodes. */
   public boolean ofMovesOnly() {
     return switch (this) {
       case BEFORE_OPENING,
@@ -104,12 +104,12 @@ public enum FailPoint {
     };
   }
 
-  /** Only a leader comes by. */
+  /** Only a leader reaches it. */
   public boolean ofLeadersOnly() {
     return this == BEFORE_ACK || this == AFTER_ACK;
   }
 
-  /** Only a follower comes by. */
+  /** Only a follower reaches it. */
   public boolean ofFollowersOnly() {
     return this == BEFORE_CONFIRM
         || this == AFTER_CONFIRM
@@ -117,7 +117,7 @@ public enum FailPoint {
         || this == AFTER_SWITCH;
   }
 
-  /** Come by seldom: the first pass is waited for. */
+  /** Whether the point is rarely reached. Then the test waits for the first pass. */
   public boolean isRare() {
     return switch (this) {
       case BEFORE_CHECKPOINT,

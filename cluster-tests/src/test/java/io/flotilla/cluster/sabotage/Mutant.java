@@ -5,7 +5,7 @@ package io.flotilla.cluster.sabotage;
  * or it proves nothing.
  */
 public enum Mutant {
-  /** What Raft has confirmed is not on the disk. */
+  /** Entries that Raft has confirmed are not on disk. */
   NO_SYNC,
   /** Publishing is acknowledged when it has been proposed, not when it is committed. */
   ACK_BEFORE_COMMIT,
@@ -15,6 +15,6 @@ public enum Mutant {
   NO_GENERATION_CHECK,
   /** Each replica stamps an event by its own clock. */
   APPLY_DIFFERS,
-  /** Where a log ends is answered from what was known up to a second ago. */
+  /** The reported end of a log is stale by up to a second. */
   STALE_END
 }

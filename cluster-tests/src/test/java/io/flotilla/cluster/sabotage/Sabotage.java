@@ -71,7 +71,7 @@ public final class Sabotage {
     }
   }
 
-  /** Called where a point lies behind the thread's next write. */
+  /** Called for a point that comes after the thread's next write. */
   public static void reachedAfterWrite(String point) {
     if (armed.equals(point)) {
       afterWrite.set(point);
@@ -97,7 +97,7 @@ public final class Sabotage {
     }
   }
 
-  /** Where a process says at which point it died. */
+  /** The file in which a process records the point at which it crashed. */
   static Path crossed(Path orders) {
     return orders.resolveSibling(orders.getFileName() + ".crossed");
   }

@@ -28,9 +28,9 @@ public final class SabotageAgent {
   private SabotageAgent() {}
 
   /**
-   * Called by Java.
+   * Called by the JVM.
    *
-   * @param options the file with orders for {@link Sabotage}, and behind a comma a mutant, if any
+   * @param options the command file for {@link Sabotage}, then optionally a comma and a mutant
    */
   public static void premain(String options, Instrumentation instrumentation)
       throws ClassNotFoundException {
@@ -59,7 +59,7 @@ public final class SabotageAgent {
     agent.installOn(instrumentation);
   }
 
-  /** Changes one class and leaves: a node starts much slower while each class passes an agent. */
+  /** Transforms one class, then unregisters, because an active agent slows a node's start. */
   private static void makeOlder(AgentBuilder agent, Instrumentation instrumentation)
       throws ClassNotFoundException {
     String type = "io.flotilla.node.model.FeatureLevel";
@@ -90,9 +90,7 @@ public final class SabotageAgent {
     return Advice.to(described(code), ClassFileLocator.ForClassLoader.ofSystemLoader());
   }
 
-  /**
-   * Without loading the classes of a node that it mentions: those could not be changed any more.
-   */
+  /** Does not load the node's classes that it refers to: they could not be changed later. */
   private static TypeDescription described(Class<?> code) {
     return TypePool.Default.ofSystemLoader().describe(code.getName()).resolve();
   }
@@ -129,7 +127,7 @@ public final class SabotageAgent {
     };
   }
 
-  /** A class that could not be changed is said in the node's log. */
+  /** Logs a class that could not be transformed. */
   private static final class Loud extends AgentBuilder.Listener.Adapter {
     @Override
     public void onError(

@@ -31,7 +31,7 @@ public final class Saboteur {
     return List.of("-javaagent:" + jar() + "=" + ORDERS);
   }
 
-  /** Options for nodes that break a promise. */
+  /** Options for nodes that violate a guarantee. */
   public static List<String> options(Mutant mutant) {
     return List.of("-javaagent:" + jar() + "=" + ORDERS + "," + mutant);
   }
@@ -41,7 +41,7 @@ public final class Saboteur {
     return List.of("-javaagent:" + jar() + "=" + ORDERS, "-D" + Sabotage.LEVEL + "=" + level);
   }
 
-  /** Has a node die the nth time that it comes by the point. */
+  /** Makes a node crash the nth time that it reaches the point. */
   public static void arm(NodeProcess node, FailPoint point, int pass) {
     try {
       Files.deleteIfExists(Sabotage.crossed(orders(node)));
@@ -53,7 +53,7 @@ public final class Saboteur {
     }
   }
 
-  /** Nothing happens to the node any more. */
+  /** Disarms the node's failpoint. */
   public static void disarm(NodeProcess node) {
     try {
       Files.deleteIfExists(orders(node));

@@ -20,13 +20,13 @@ import java.util.concurrent.TimeUnit;
  * waits long.
  */
 final class Asker extends Client {
-  /** Each by an asker of its own: one that waits for an answer must not keep the other waiting. */
+  /** Each value has its own asker, so that one slow response does not delay the other. */
   enum Question {
     BOUNDS,
     COMMITS
   }
 
-  /** Each question costs the leader an entry of its log. */
+  /** Each request costs the leader a log entry. */
   private static final int PAUSES = 5;
 
   private static final long ANSWER_MS_MAX = 1_000;
@@ -74,7 +74,7 @@ final class Asker extends Client {
     long begin = System.nanoTime();
     long start = offset(StartFrom.START_FROM_EARLIEST);
     long end = offset(StartFrom.START_FROM_LATEST);
-    // Each bound is of some moment within: a sound, if loose, account of both.
+    // Each bound was read at some time in this interval, so the record is loose but correct.
     history.saw(new Fact.BoundsSeen(partition, start, end, begin, System.nanoTime()));
     if (start > end) {
       history.saw(

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 abstract class Client implements AutoCloseable {
   private static final long STOP_SECONDS_MAX = 90;
 
-  /** Answers that say: nothing was done, or perhaps it was; try again. */
+  /** Retryable errors: the call had no effect, or its outcome is unknown. */
   private static final Set<Status.Code> PASSING =
       EnumSet.of(
           Status.Code.UNAVAILABLE,
@@ -66,10 +66,10 @@ abstract class Client implements AutoCloseable {
     }
   }
 
-  /** Does it once. */
+  /** Performs one step. */
   abstract void step();
 
-  /** Waits; whether the client has been stopped. */
+  /** Waits; returns whether the client has been stopped. */
   final boolean pause(long millis) {
     try {
       return stopped.await(millis, TimeUnit.MILLISECONDS);
@@ -96,12 +96,12 @@ abstract class Client implements AutoCloseable {
     return wire(1 + random.nextInt(wires.size()));
   }
 
-  /** True for what faults bring about; anything else is a bug. */
+  /** True for errors that faults can cause; any other error is a bug. */
   static boolean isPassing(StatusRuntimeException refused) {
     return PASSING.contains(refused.getStatus().getCode());
   }
 
-  /** Returns when the step at hand has ended; throws what the client failed with. */
+  /** Returns when the current step has ended; rethrows the client's failure. */
   final void stop() {
     stopped.countDown();
     try {

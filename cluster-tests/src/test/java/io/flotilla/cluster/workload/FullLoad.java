@@ -80,7 +80,7 @@ public final class FullLoad implements AutoCloseable {
     return new StubWriter(cluster, target, id, idempotent, random.nextLong(), workload.history());
   }
 
-  /** Begins all of it on a topic, which must be there. */
+  /** Starts all clients on an existing topic. */
   public static FullLoad start(TestCluster cluster, Target target, long seed) {
     FullLoad load = new FullLoad(cluster, target, new Random(seed));
     load.followers.forEach(Client::start);
@@ -144,8 +144,8 @@ public final class FullLoad implements AutoCloseable {
   }
 
   /**
-   * Records what every replica holds, for a load that cannot be finished: what is written after a
-   * replica was looked at would be missed in it.
+   * Records every replica's contents when the load cannot be finished. Events written after a
+   * replica was read would appear to be missing from it.
    */
   public void breakOff() {
     others.forEach(Client::stop);
@@ -153,7 +153,7 @@ public final class FullLoad implements AutoCloseable {
     dump();
   }
 
-  /** As soon as all hold the same. */
+  /** As soon as all replicas are equal. */
   private void dump() {
     cluster.awaitCaughtUp();
     ReplicaDump.record(cluster.anyWire(), cluster::wire, target.topic(), history());

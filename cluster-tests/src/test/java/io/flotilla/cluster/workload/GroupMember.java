@@ -75,7 +75,7 @@ final class GroupMember extends Client {
     }
   }
 
-  /** What the dead had is with others now: whatever they say must be refused. */
+  /** The dead members' partitions were reassigned, so their commits must be rejected. */
   private void haunt() {
     for (Map.Entry<Integer, Long> had : haunting.entrySet()) {
       Fact.Assigned newest = newest(had.getKey());
@@ -96,7 +96,7 @@ final class GroupMember extends Client {
     return newest;
   }
 
-  /** An offset that would do no harm, if it were taken, but for being taken. */
+  /** Commits a harmless offset. The only possible violation is that it is accepted. */
   private void commitAsGhost(int partition, long generation) {
     boolean accepted = false;
     try {
@@ -138,7 +138,7 @@ final class GroupMember extends Client {
     private volatile boolean over;
     private volatile @Nullable ClientCallStreamObserver<ConsumeRequest> stream;
 
-    /** An acknowledgement under way: everything below the offset. */
+    /** An acknowledgement in flight, for everything below the offset. */
     private record Sent(long offset, long generation, long atNanos) {}
 
     Life(String member) {
@@ -186,7 +186,7 @@ final class GroupMember extends Client {
       return own;
     }
 
-    /** The membership was ended: whoever says its token again is refused for ever. */
+    /** The membership has ended, so its token is rejected permanently. */
     boolean isOver() {
       return over;
     }

@@ -68,7 +68,7 @@ public final class RawFetch implements AutoCloseable {
     return Optional.ofNullable(take(answers, atMost));
   }
 
-  /** Waits for the end of the stream and answers its status. */
+  /** Waits for the end of the stream and returns its status. */
   public Status awaitEnd() {
     Status status = take(end, ANSWER_MAX);
     if (status == null) {

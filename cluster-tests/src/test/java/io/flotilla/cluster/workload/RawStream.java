@@ -57,9 +57,7 @@ public final class RawStream implements AutoCloseable {
     requests.onNext(request);
   }
 
-  /**
-   * Sends a batch, and again as often as it is refused only for the moment; answers the last word.
-   */
+  /** Sends a batch and retries after temporary rejections; returns the final response. */
   public PublishStreamResponse settle(PublishBatch batch) {
     return Await.value(
         "batch " + batch.getBatchId() + " is settled",
@@ -87,7 +85,7 @@ public final class RawStream implements AutoCloseable {
     }
   }
 
-  /** Waits for the end of the stream and answers its status. */
+  /** Waits for the end of the stream and returns its status. */
   public Status awaitEnd() {
     Answer answer = take();
     while (answer.response() != null) {

@@ -31,7 +31,7 @@ public record Refusal(
     throw new AssertionError("the call was not refused");
   }
 
-  /** Reads a refusal out of its exception. */
+  /** Extracts the error from an exception. */
   public static Refusal from(StatusRuntimeException e) {
     String message = String.valueOf(e.getStatus().getDescription());
     com.google.rpc.Status status = StatusProto.fromThrowable(e);

@@ -45,7 +45,7 @@ final class StubWriter extends Client {
   private @Nullable ProducerSession before;
   private int written;
 
-  /** A batch, and where it was told that it begins. */
+  /** A batch and its acknowledged first offset. */
   private record Answered(PublishRequest request, long offset) {}
 
   StubWriter(
@@ -140,7 +140,7 @@ final class StubWriter extends Client {
     }
   }
 
-  /** Only an identity has its writes kept in order; without one each stands for itself. */
+  /** Only writes with an identity are ordered. Without one, each write is independent. */
   private int orderedAs() {
     return idempotent ? id : -(written * PLAIN_WRITERS_MAX + id);
   }
@@ -153,7 +153,7 @@ final class StubWriter extends Client {
         demandPassing(e);
       }
     } while (!pause(RETRY_MS));
-    session = null; // Whether the last batch was written is not known: never go on behind it.
+    session = null; // The last batch's outcome is unknown, so do not continue its sequence.
     return null;
   }
 
@@ -186,7 +186,7 @@ final class StubWriter extends Client {
     tryForbidden(Invariant.OLD_EPOCH_IS_REFUSED, partition, old, 0);
   }
 
-  /** Its value is one that nobody wrote, so it must not turn up either. */
+  /** Its value is not recorded as a write, so it must not appear in the log either. */
   private void tryForbidden(Invariant invariant, int partition, ProducerSession as, int sequence) {
     String value = "forbidden/" + invariant + "/" + id + "/" + sequence + "/" + System.nanoTime();
     PublishRequest request =

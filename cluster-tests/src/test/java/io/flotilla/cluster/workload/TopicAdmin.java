@@ -88,7 +88,7 @@ final class TopicAdmin extends Client {
     there.remove(topic);
   }
 
-  /** Also past the stop: what was begun must be known to have been done. */
+  /** Retries even after the stop, so that the outcome of every started call is known. */
   private void insist(Runnable call) {
     for (int attempt = 0; attempt < 600; attempt++) {
       try {
@@ -130,8 +130,8 @@ final class TopicAdmin extends Client {
   }
 
   /**
-   * Asks each node for each name, again while it does not know the last answer but still may (M1);
-   * then, untold, deletes what is left.
+   * Queries each node for each name, and retries while M1 still allows it to be behind. Then
+   * deletes the remaining topics without recording that.
    */
   void settle() {
     List<String> names = IntStream.range(0, NAMES).mapToObj(n -> prefix + n).toList();

@@ -16,7 +16,7 @@ public final class Verdict {
 
   private Verdict() {}
 
-  /** Ends the load, reads every replica and demands that no promise was broken. */
+  /** Stops the load, reads every replica and asserts that no guarantee was violated. */
   public static History sound(TestCluster cluster, Workload workload) {
     History history = workload.finish();
     cluster.awaitCaughtUp();

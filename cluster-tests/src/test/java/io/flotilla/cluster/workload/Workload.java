@@ -76,7 +76,7 @@ public final class Workload implements AutoCloseable {
         .begin(TICK.multipliedBy(TICKS_AT_ONCE), EVENTS_PER_TICK * TICKS_AT_ONCE);
   }
 
-  /** The same with requests under way at nearly every moment, also by day. */
+  /** The same with requests almost always in flight, even outside nightly runs. */
   public static Workload startDense(String servers, String topic, int writerCount, long seed) {
     return start(servers, topic, writerCount, TICK, seed);
   }
@@ -129,7 +129,7 @@ public final class Workload implements AutoCloseable {
     Await.until("every write is answered", FINISH_MAX, () -> answered.get() == invoked.get());
   }
 
-  /** True, unless the client threw at a writer instead of answering: then that is the failure. */
+  /** Returns true. Rethrows if the client threw at a writer instead of responding. */
   private boolean writersAreWell() {
     for (Future<?> writer : ticking) {
       if (writer.isDone() && !writer.isCancelled()) {

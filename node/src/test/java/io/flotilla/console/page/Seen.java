@@ -41,7 +41,9 @@ final class Seen {
   private final int down;
   private final ClusterDescription cluster;
 
-  /** @param down a node that does not answer, or 0 for none */
+  /**
+   * @param down a node that does not answer, or 0 for none
+   */
   Seen(int topics, int partitions, int down) {
     this.topics = topics;
     this.partitions = partitions;

@@ -9,6 +9,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,7 @@ public final class PeerChannels implements AutoCloseable {
 
   private static final long KEEP_ALIVE_SECONDS = 10;
   private static final long KEEP_ALIVE_TIMEOUT_SECONDS = 5;
+  private static final long PLAINTEXT_GRACE_SECONDS = 5;
 
   /** The number of session channels per node. One connection allows too few concurrent calls. */
   private static final int SESSION_LANES = 8;
@@ -54,6 +56,9 @@ public final class PeerChannels implements AutoCloseable {
         encryption.computeIfAbsent(
             host + ":" + port, address -> new PeerEncryption(address, security));
     NodeTls tls = peer.encrypted() ? security.tls() : null;
+    if (tls != null && security.observes()) {
+      closeLater(channels.remove(key));
+    }
     ManagedChannel channel =
         channels.computeIfAbsent(
             tls == null ? key : key + "/tls", missing -> open(host, port, tls, peer));
@@ -63,6 +68,16 @@ public final class PeerChannels implements AutoCloseable {
       channel.resetConnectBackoff();
     }
     return channel;
+  }
+
+  /**
+   * Lets unary calls finish, then ends the plaintext streams. Their owners reopen them with TLS.
+   */
+  private static void closeLater(@Nullable ManagedChannel plain) {
+    if (plain != null) {
+      CompletableFuture.delayedExecutor(PLAINTEXT_GRACE_SECONDS, TimeUnit.SECONDS)
+          .execute(plain::shutdownNow);
+    }
   }
 
   private ManagedChannel open(String host, int port, @Nullable NodeTls tls, PeerEncryption peer) {

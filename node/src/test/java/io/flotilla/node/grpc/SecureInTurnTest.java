@@ -8,11 +8,18 @@ import io.flotilla.certs.ClusterFile;
 import io.flotilla.cli.settings.Logins;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
+import io.flotilla.node.config.ConfigLoader;
 import io.flotilla.node.config.FreePorts;
+import io.flotilla.node.router.PeerChannels;
+import io.flotilla.node.security.NodeSecurity;
+import io.flotilla.proto.internal.v1.HelloRequest;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.internal.v1.ProposeMetadataRequest;
 import io.flotilla.proto.state.v1.AlterAccess;
 import io.flotilla.proto.state.v1.MetadataCommand;
+import io.grpc.ManagedChannel;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthGrpc;
 import java.io.InputStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -36,6 +43,33 @@ class SecureInTurnTest {
   private static final Map<String, String> ENFORCE = Map.of();
 
   @TempDir Path folder;
+
+  @Test
+  void aStreamBetweenNodesDoesNotStayUnencryptedOnceBothCanEncrypt() throws Exception {
+    try (SecuredNodes nodes = SecuredNodes.of(1, folder, id -> OBSERVE);
+        PeerChannels channels = new PeerChannels(1 << 20, observing(nodes))) {
+      int port = nodes.address(1).grpcPort();
+      ManagedChannel plain = channels.to("127.0.0.1", port);
+      var stream = HealthGrpc.newBlockingStub(plain).watch(HealthCheckRequest.getDefaultInstance());
+      stream.next();
+
+      PeerServiceGrpc.newBlockingStub(plain).hello(HelloRequest.getDefaultInstance());
+
+      assertThat(channels.to("127.0.0.1", port)).isNotSameAs(plain);
+      await().atMost(SOON).until(plain::isTerminated);
+    }
+  }
+
+  private NodeSecurity observing(SecuredNodes nodes) {
+    Map<String, String> settings =
+        Map.of(
+            "FLOTILLA_NODE_ID", "1",
+            "FLOTILLA_NODE_DIR", folder.resolve("other").toString(),
+            "FLOTILLA_CLUSTER_NODES", nodes.address(1).toString(),
+            "FLOTILLA_SECURITY_MODE", "observe",
+            "FLOTILLA_SECURITY_CLUSTER_FILE", nodes.file.toString());
+    return new NodeSecurity(ConfigLoader.read(null, settings).config());
+  }
 
   @Test
   void anOpenClusterIsSecuredByTwoRollingRestartsAndNoPublishFails() throws Exception {

@@ -8,6 +8,7 @@ import io.flotilla.cluster.workload.Refusal;
 import io.flotilla.cluster.workload.Seeds;
 import io.flotilla.cluster.workload.Verdict;
 import io.flotilla.cluster.workload.Workload;
+import io.flotilla.proto.internal.v1.HelloRequest;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.proto.v1.DescribeTopicRequest;
@@ -18,8 +19,11 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -71,6 +75,55 @@ class TotalLossTest {
 
       Verdict.sound(cluster, workload);
     }
+  }
+
+  @Test
+  void aWipedNodeThatStartsFirstFormsNoClusterAndNothingIsLost() throws IOException {
+    cluster.createTopic("invoices", 3);
+    long seed = Seeds.next("TotalLossTest");
+    List<Integer> order = new ArrayList<>(cluster.ids().toList());
+    Collections.shuffle(order, new Random(seed));
+    System.out.println("nodes start in the order " + order);
+    int wiped = order.get(0);
+    String clusterId = clusterIdOf(wiped);
+    try (Workload workload = Workload.start(cluster.servers(), "invoices", 2, seed)) {
+      workload.awaitAcknowledged(SOME, SOON);
+      cluster.killAll();
+      cluster.wipe(wiped);
+
+      startAlone(wiped);
+      assertThat(clusterIdOf(wiped)).as("the cluster of the wiped node").isEmpty();
+      for (int node : order.subList(1, order.size())) {
+        cluster.start(node);
+        assertThat(clusterIdOf(node)).isEqualTo(clusterId);
+      }
+
+      cluster.awaitReady();
+      cluster.awaitWhole();
+      assertThat(clusterIdOf(wiped)).isEqualTo(clusterId);
+      workload.awaitAcknowledged(SOME, SOON);
+      Verdict.sound(cluster, workload);
+    }
+  }
+
+  /** Returns when the node says that it waits, which it does after ten seconds without answers. */
+  private static void startAlone(int node) throws IOException {
+    Path log = cluster.node(node).log();
+    int before = Files.readString(log).length();
+    cluster.start(node);
+    Await.until(
+        "node " + node + " waits for the others",
+        SOON,
+        () -> Files.readString(log).substring(before).contains("cluster is not formed yet"));
+  }
+
+  /** Waits until the node answers. Empty if it belongs to no cluster. */
+  private static String clusterIdOf(int node) {
+    HelloRequest hello = HelloRequest.getDefaultInstance();
+    return Await.value(
+        "node " + node + " answers",
+        SOON,
+        () -> Optional.of(cluster.wire(node).peers().hello(hello).getClusterId()));
   }
 
   /**

@@ -45,6 +45,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -145,6 +146,17 @@ class PartitionSetTest {
         revision, topic(true).nodes(), topics, byId, new TreeMap<>(Map.of(1000L, group)), 3, 1001);
   }
 
+  private static MetadataImage with(MetadataImage image, RaftGroupInfo onlyGroup) {
+    return new MetadataImage(
+        image.revision(),
+        image.nodes(),
+        image.topics(),
+        image.topicsById(),
+        new TreeMap<>(Map.of(onlyGroup.group(), onlyGroup)),
+        image.nextTopicId(),
+        image.nextGroup());
+  }
+
   private void publishMetadata(MetadataImage next) {
     image = next;
     partitions.metadataChanged();
@@ -193,15 +205,7 @@ class PartitionSetTest {
   private LogCleaner hourly(Map<Integer, Long> others, long hereMs) {
     RaftGroupInfo group =
         new RaftGroupInfo(1000, List.of("1.aa", "2.bb", "3.cc"), List.of(ORDERS), 1, 1);
-    MetadataImage three =
-        new MetadataImage(
-            image.revision(),
-            image.nodes(),
-            image.topics(),
-            image.topicsById(),
-            new TreeMap<>(Map.of(1000L, group)),
-            image.nextTopicId(),
-            image.nextGroup());
+    MetadataImage three = with(image, group);
     StoredTopicSettings hour =
         StoredTopicSettings.newBuilder().setRetentionMs(HOUR_MS).setRetentionBytes(-1).build();
     return new LogCleaner(
@@ -348,6 +352,29 @@ class PartitionSetTest {
     await().atMost(SOON).until(() -> partitions.get(ORDERS) == null);
     assertThat(CarriedPartitions.all(store).get(1000L)).containsExactly(other);
     assertThat(led(other).append(batch("c"))).succeedsWithin(SOON);
+  }
+
+  @Test
+  void metadataOlderThanAMoveRemovesNoReplicaUntilTheNodeHasCaughtUp() throws Exception {
+    raft.addGroup(1000, List.of()); // A replica that is moving here, and has no vote yet.
+    image = with(topic(true), new RaftGroupInfo(1000, List.of("2.bb"), List.of(ORDERS), 2, 1));
+    restart();
+
+    AtomicInteger passes = new AtomicInteger();
+    partitions.leaveWhen(
+        () -> {
+          passes.incrementAndGet();
+          return false;
+        });
+    // Each call queues a pass. With metadataChanged, the first would put its removals off.
+    partitions.resume(1000);
+    partitions.resume(1000);
+    await("the first pass has ended").atMost(SOON).until(() -> passes.get() >= 2);
+    assertThat(raft.groups()).containsExactly(1000L);
+
+    partitions.leaveWhen(() -> true); // Now the same metadata means that the move was given up.
+    partitions.metadataChanged();
+    await().atMost(SOON).until(() -> raft.groups().isEmpty());
   }
 
   @Test

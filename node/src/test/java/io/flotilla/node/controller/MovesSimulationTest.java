@@ -8,6 +8,8 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Simulated clusters grow, shrink and lose nodes, for hours of virtual time. Metadata, placement
@@ -34,9 +36,7 @@ class MovesSimulationTest {
       }
       for (int i = 0; i < 20; i++) {
         world.happen();
-        for (int until = world.now + random.nextInt(20 * 60); world.now < until; ) {
-          world.step();
-        }
+        world.run(random.nextInt(20 * 60));
       }
       world.revive();
       world.rest();
@@ -45,6 +45,36 @@ class MovesSimulationTest {
 
       world.demandQuietHour();
     }
+  }
+
+  /** The imbalance is only printed; docs/decisions/testing.md says why. */
+  @ParameterizedTest(name = "{0} nodes, and ten more")
+  @ValueSource(ints = {30, 90})
+  @Tag("campaign")
+  void largeClustersSettleTooAndThenNothingMovesForAnHour(int nodes) {
+    long seed = Long.getLong("flotilla.seed", System.nanoTime());
+    System.out.println("-Dflotilla.seed=" + seed);
+    MovesWorld world = atRest(new Random(seed), nodes, 3 * nodes);
+    world.idleSkip = 60; // Plans of large clusters are slow.
+    for (int i = 0; i < 10; i++) {
+      world.join();
+      world.happen();
+      world.happen();
+      world.run(world.random.nextInt(5 * 60));
+    }
+    world.revive();
+    world.drain(requireNonNull(world.metadata.image().node(1)), false);
+    world.kill(2);
+    world.run(20 * 60); // Long enough for its replicas to be rebuilt elsewhere.
+    world.revive();
+    world.rest();
+    System.out.printf(
+        "%d nodes, %d moves: a node's load is up to %.0f %% off the average%n",
+        world.metadata.image().nodes().size(), world.moves, 100 * world.imbalance());
+    world.demandWhole();
+    world.demandBalanced();
+
+    world.demandQuietHour();
   }
 
   /** Little is copied except the replicas that the new node gets. */
@@ -119,11 +149,15 @@ class MovesSimulationTest {
   }
 
   private static MovesWorld fourNodesAtRest(Random random) {
+    return atRest(random, 4, 60);
+  }
+
+  private static MovesWorld atRest(Random random, int nodes, int topics) {
     MovesWorld world = new MovesWorld(random);
-    for (int node = 0; node < 4; node++) {
+    for (int node = 0; node < nodes; node++) {
       world.join();
     }
-    for (int topic = 0; topic < 60; topic++) {
+    for (int topic = 0; topic < topics; topic++) {
       world.create();
     }
     world.rest();

@@ -9,6 +9,7 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.proto.state.v1.AlterTopic;
@@ -55,6 +56,7 @@ final class MovesWorld {
   final Map<Integer, Integer> joinedAt = new HashMap<>();
   final boolean racks;
   int now = HOUR;
+  int idleSkip; // seconds without a plan after one that found nothing to do
   int topics;
   long index;
   int moves;
@@ -73,6 +75,7 @@ final class MovesWorld {
                 RegisterNode.newBuilder()
                     .setNodeId(id)
                     .setIncarnation("a")
+                    .setFeatureLevel(FeatureLevel.newest())
                     .setRack(racks ? "r" + id % 4 : "")));
     changedAt.put(id, now);
     joinedAt.put(id, now);
@@ -256,8 +259,8 @@ final class MovesWorld {
         }
       }
       case 1 -> {
-        if (down.size() < (nodes.size() - 1) / 2 && down.add(any.nodeId())) {
-          changedAt.put(any.nodeId(), now);
+        if (down.size() < (nodes.size() - 1) / 2) {
+          kill(any.nodeId());
         }
       }
       case 2, 3 -> revive();
@@ -286,9 +289,27 @@ final class MovesWorld {
                 DrainNodes.newBuilder().addNodeIds(node.nodeId()).setCancelled(cancelled)));
   }
 
+  void kill(int node) {
+    if (down.add(node)) {
+      changedAt.put(node, now);
+    }
+  }
+
   void revive() {
     down.forEach(node -> changedAt.put(node, now));
     down.clear();
+  }
+
+  private boolean isMoving() {
+    return metadata.image().groups().values().stream().anyMatch(g -> g.moves());
+  }
+
+  void run(int seconds) {
+    for (int until = now + seconds; now < until; ) {
+      int before = moves;
+      step();
+      now += moves > before || isMoving() ? 0 : idleSkip;
+    }
   }
 
   /** Runs until nothing has moved for a while. */
@@ -297,8 +318,7 @@ final class MovesWorld {
     for (int quiet = 0; quiet < 120; quiet += STEP) {
       assertThat(now).as("it comes to rest").isLessThan(100 * HOUR);
       step();
-      boolean going = metadata.image().groups().values().stream().anyMatch(g -> g.moves());
-      quiet = going || moves > before ? 0 : quiet;
+      quiet = isMoving() || moves > before ? 0 : quiet;
       before = moves;
     }
   }
@@ -331,9 +351,7 @@ final class MovesWorld {
 
   void demandQuietHour() {
     int moved = moves;
-    for (int until = now + HOUR; now < until; ) {
-      step();
-    }
+    run(HOUR);
     assertThat(moves).isEqualTo(moved);
   }
 

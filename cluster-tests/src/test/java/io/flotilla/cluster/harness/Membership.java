@@ -54,6 +54,13 @@ public final class Membership {
     forget(node);
   }
 
+  /** Rebuilds a dead node's replicas on the others and removes it, as {@code node replace} does. */
+  public void replace(int node) {
+    drain(List.of(node), SOON);
+    admin.removeNode(node);
+    forget(node);
+  }
+
   /** Stops waiting for a node that was removed. */
   public void forget(int node) {
     cluster.machines().remove(node);

@@ -6,7 +6,7 @@ import io.flotilla.batch.BatchLimits;
 import io.flotilla.cli.bench.Payloads;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.log.LogReader;
-import io.flotilla.node.core.log.PartitionGroupMachine;
+import io.flotilla.node.core.log.PartitionRaftGroupMachine;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.node.store.rocks.RocksSettings;
@@ -64,7 +64,7 @@ public class HotPath {
   private ByteString entry;
   private Path folder;
   private RocksStore store;
-  private PartitionGroupMachine machine;
+  private PartitionRaftGroupMachine machine;
   private long index;
 
   @Setup
@@ -93,7 +93,7 @@ public class HotPath {
             (what, why) -> {
               throw new IllegalStateException(what, why);
             });
-    machine = new PartitionGroupMachine(1_000, store, (partition, start, end) -> {});
+    machine = new PartitionRaftGroupMachine(1_000, store, (partition, start, end) -> {});
     apply();
   }
 

@@ -15,7 +15,7 @@ import io.flotilla.node.coordinator.GroupTime;
 import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.core.group.ConsumerGroupMachine;
 import io.flotilla.node.core.log.LogListener;
-import io.flotilla.node.core.log.PartitionGroupMachine;
+import io.flotilla.node.core.log.PartitionRaftGroupMachine;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.SettingRules;
@@ -258,7 +258,7 @@ public final class FlotillaNode implements AutoCloseable {
       coordinators.opened(group, machine);
       return machine;
     }
-    return new PartitionGroupMachine(group, store, LogListener.late(() -> partitions));
+    return new PartitionRaftGroupMachine(group, store, LogListener.late(() -> partitions));
   }
 
   /** Sets the listener for this node's removal. The node must then stop. */

@@ -6,7 +6,7 @@ import io.flotilla.batch.BatchLimits;
 import io.flotilla.cli.bench.Percentiles;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.log.LogReader;
-import io.flotilla.node.core.log.PartitionGroupMachine;
+import io.flotilla.node.core.log.PartitionRaftGroupMachine;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.WriteBatch;
@@ -44,13 +44,13 @@ public final class LogFigures {
   private static final int LOOKUPS = 10_000;
 
   private final Store store;
-  private final PartitionGroupMachine machine;
+  private final PartitionRaftGroupMachine machine;
   private final Random random = new Random(7);
   private long index;
 
   private LogFigures(Store store) {
     this.store = store;
-    this.machine = new PartitionGroupMachine(1000, store, (partition, start, end) -> {});
+    this.machine = new PartitionRaftGroupMachine(1000, store, (partition, start, end) -> {});
   }
 
   public static void main(String[] args) throws IOException {

@@ -13,7 +13,7 @@ import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.StoreRows;
 import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.LogListener;
-import io.flotilla.node.core.log.PartitionGroupMachine;
+import io.flotilla.node.core.log.PartitionRaftGroupMachine;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
@@ -77,7 +77,8 @@ class PartitionSetTest {
             "1.aa",
             RaftConfigs.addresses(List.of(self)),
             store,
-            group -> new PartitionGroupMachine(group, store, LogListener.late(() -> partitions)),
+            group ->
+                new PartitionRaftGroupMachine(group, store, LogListener.late(() -> partitions)),
             RaftConfigs.QUIET,
             NodeSecurity.none());
     partitions =

@@ -11,7 +11,7 @@ import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.core.log.LogReader;
-import io.flotilla.node.core.log.PartitionGroupMachine;
+import io.flotilla.node.core.log.PartitionRaftGroupMachine;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.MetadataMachine;
 import io.flotilla.node.core.metadata.NodeInfo;
@@ -124,7 +124,7 @@ final class RebuildCluster implements AutoCloseable {
         metadata = machine;
         return machine;
       }
-      return new PartitionGroupMachine(
+      return new PartitionRaftGroupMachine(
           group, store, (id, start, end) -> partitions.advanced(id, start, end));
     }
 

@@ -8,7 +8,7 @@ import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.LogPlace;
 import io.flotilla.node.core.log.LogStaging;
-import io.flotilla.node.core.log.PartitionGroupMachine;
+import io.flotilla.node.core.log.PartitionRaftGroupMachine;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.MetadataMachine;
@@ -154,7 +154,7 @@ final class SimNode {
       coordinators.put(group, machine);
       return machine;
     }
-    return new PartitionGroupMachine(group, store(), replica);
+    return new PartitionRaftGroupMachine(group, store(), replica);
   }
 
   private void heard(MetadataImage next) {

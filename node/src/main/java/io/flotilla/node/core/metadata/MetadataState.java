@@ -158,7 +158,7 @@ final class MetadataState {
   }
 
   void putGroup(RaftGroupState row, List<PartitionId> partitions, WriteBatch batch) {
-    ownGroups();
+    ownRaftGroups();
     groups.put(row.getRaftGroup(), MetadataReader.group(row, partitions));
     batch.put(Table.METADATA, MetadataKeys.group(row.getRaftGroup()), row.toByteArray());
   }
@@ -237,7 +237,7 @@ final class MetadataState {
     List<PartitionId> all = new ArrayList<>(group.partitions());
     all.addAll(more);
     Collections.sort(all); // Same order as when read from the store.
-    ownGroups();
+    ownRaftGroups();
     groups.put(number, group.carrying(all));
   }
 
@@ -248,14 +248,14 @@ final class MetadataState {
       removeGroup(number, batch);
       return;
     }
-    ownGroups();
+    ownRaftGroups();
     groups.put(
         number,
         group.carrying(group.partitions().stream().filter(id -> id.topicId() != topicId).toList()));
   }
 
   void removeGroup(long number, WriteBatch batch) {
-    ownGroups();
+    ownRaftGroups();
     groups.remove(number);
     batch.delete(Table.METADATA, MetadataKeys.group(number));
   }
@@ -277,7 +277,7 @@ final class MetadataState {
     }
   }
 
-  private void ownGroups() {
+  private void ownRaftGroups() {
     if (!groupsOwned) {
       groups = new TreeMap<>(groups);
       groupsOwned = true;

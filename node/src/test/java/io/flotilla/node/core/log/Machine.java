@@ -36,7 +36,7 @@ public final class Machine {
   final List<String> announced = new ArrayList<>();
 
   final Store store;
-  private PartitionGroupMachine machine;
+  private PartitionRaftGroupMachine machine;
   private long index;
   long timeMs = 1_000_000;
 
@@ -49,8 +49,8 @@ public final class Machine {
     this.machine = open();
   }
 
-  private PartitionGroupMachine open() {
-    return new PartitionGroupMachine(1000, store, new Hearing());
+  private PartitionRaftGroupMachine open() {
+    return new PartitionRaftGroupMachine(1000, store, new Hearing());
   }
 
   /** Records the notifications to readers, as text. */

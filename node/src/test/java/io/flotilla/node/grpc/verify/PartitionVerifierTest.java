@@ -9,7 +9,7 @@ import io.flotilla.node.core.log.BatchRows;
 import io.flotilla.node.core.log.LogDigest;
 import io.flotilla.node.core.log.LogPlace;
 import io.flotilla.node.core.log.LogReader;
-import io.flotilla.node.core.log.PartitionGroupMachine;
+import io.flotilla.node.core.log.PartitionRaftGroupMachine;
 import io.flotilla.node.grpc.verify.ReplicaSource.Response;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
@@ -49,8 +49,8 @@ class PartitionVerifierTest {
   /** One replica's store, filled by commands as Raft would. */
   private static final class Replica {
     final MemoryStore store = new MemoryStore();
-    private final PartitionGroupMachine machine =
-        new PartitionGroupMachine(1000, store, (partition, start, end) -> {});
+    private final PartitionRaftGroupMachine machine =
+        new PartitionRaftGroupMachine(1000, store, (partition, start, end) -> {});
     private long index;
     private int appended;
 

@@ -29,7 +29,7 @@ import java.util.TreeSet;
  * command, and released when its partition is dropped. Payload bytes are not copied between the
  * entry and the row.
  */
-public final class PartitionGroupMachine implements StateMachine {
+public final class PartitionRaftGroupMachine implements StateMachine {
 
   /** If a dropped partition has at least this many bytes, its space is reclaimed immediately. */
   private static final long RECLAIM_BYTES_MIN = 1 << 20;
@@ -44,7 +44,7 @@ public final class PartitionGroupMachine implements StateMachine {
   /** The key prefixes of dropped partitions, and the size of their events in bytes. */
   private final Map<LogPlace, Long> dropped = new LinkedHashMap<>();
 
-  public PartitionGroupMachine(long group, Store store, LogListener listener) {
+  public PartitionRaftGroupMachine(long group, Store store, LogListener listener) {
     this.group = group;
     this.store = store;
     this.listener = listener;

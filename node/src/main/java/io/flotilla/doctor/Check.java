@@ -26,7 +26,7 @@ public enum Check {
   PARTITIONS_LEADERLESS(
       "PartitionsLeaderless",
       true,
-      "bring back a node that is down; nobody can publish there until most replicas are up."
+      "bring back a node that is down; publishing fails until most replicas are up."
           + " If their disks are permanently lost: flotilla cluster recover"),
   REPLICA_DAMAGED(
       "ReplicaDamaged",

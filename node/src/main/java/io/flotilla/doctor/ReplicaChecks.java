@@ -54,7 +54,7 @@ public final class ReplicaChecks {
             if (found.isEmpty()) {
               found.shownBy("flotilla", "explain", "partition", name(partition));
             }
-            found.fail(name(partition) + " has no leader: nobody can publish there");
+            found.fail(name(partition) + " has no leader: publishing fails");
           }
         });
     return found.orOk(seen);

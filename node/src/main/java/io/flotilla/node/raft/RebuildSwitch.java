@@ -79,7 +79,7 @@ final class RebuildSwitch {
     try {
       switchTo(group, at, staging);
     } catch (RuntimeException e) {
-      listener.fatal("group " + group + " could not be switched to its rebuilt state", e);
+      listener.fatal("Raft group " + group + " could not be switched to its rebuilt state", e);
       throw e;
     } finally {
       listener.rebuilt(group);

@@ -87,7 +87,7 @@ final class Rebuilds implements AutoCloseable {
     if (from == null || peers.isEmpty() || closed()) {
       return CompletableFuture.failedFuture(
           new IllegalStateException(
-              "group " + group + " cannot be rebuilt: no source replica is available"));
+              "Raft group " + group + " cannot be rebuilt: no source replica is available"));
     }
     CompletableFuture<Applied> result = new CompletableFuture<>();
     CompletableFuture<Applied> before = running.putIfAbsent(group, result);
@@ -119,7 +119,7 @@ final class Rebuilds implements AutoCloseable {
         result.complete(at);
       } else {
         result.completeExceptionally(
-            new IllegalStateException("group " + group + " could not be rebuilt yet"));
+            new IllegalStateException("Raft group " + group + " could not be rebuilt yet"));
       }
     }
   }
@@ -155,7 +155,7 @@ final class Rebuilds implements AutoCloseable {
       synchronized (rebuildSwitch) { // excludes a concurrent deletion of the replica
         if (outdated.contains(group)) {
           throw new RebuildSource.RebuildSourceException(
-              "group " + group + " is no longer on this node");
+              "Raft group " + group + " is no longer on this node");
         }
         rebuildSwitch.run(group, at, staging);
       }

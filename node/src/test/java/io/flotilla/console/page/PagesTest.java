@@ -100,7 +100,7 @@ class PagesTest {
       assertThat(sum.warn()).isEqualTo(2);
       Headline health = Headline.of(sample, DoctorPage.findings(sample, monitor));
       assertThat(health.level()).isEqualTo(Headline.Level.BAD);
-      assertThat(health.sentence()).endsWith("has no leader: nobody can publish there");
+      assertThat(health.sentence()).endsWith("has no leader: publishing fails");
       assertThat(health.more()).contains("Node 2 at node-2:9095 does not answer the others");
     }
   }

@@ -18,14 +18,15 @@ class ErrorsReferenceTest {
       """
       Every refusal has a reason. A unary call, or a whole stream, fails with a gRPC status whose
       details hold `google.rpc.ErrorInfo` with this reason and the domain `flotilla`. Inside a
-      stream the same facts come as a `flotilla.v1.Failure`, and the stream goes on. The Java client
-      throws a `FlotillaClientException` with it. `flotilla explain error REASON` shows an entry.
+      stream the same facts come as a `flotilla.v1.Failure`, and the stream continues. The Java
+      client throws a `FlotillaClientException` with it. `flotilla explain error REASON` shows an
+      entry.
 
       **Retry** says what a client may do:
       - *elsewhere*: nothing was written; retry on another node, or on this one a little later.
       - *later*: nothing was written; retry after the delay in `google.rpc.RetryInfo`.
       - *same sequence*: it may have been written; retry with the same producer id and sequence.
-      - *no*: the same call fails again until somebody changes something.
+      - *no*: the same call fails again until its cause is fixed.
 
       | Reason | gRPC status | Retry | Cause | What to do |
       |---|---|---|---|---|

@@ -1,6 +1,7 @@
 package io.flotilla.testing;
 
 import io.flotilla.certs.SavedLogin;
+import io.flotilla.node.config.AdvertisedConfig;
 import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.DiskConfig;
 import io.flotilla.node.config.FreePorts;
@@ -57,7 +58,7 @@ final class NodeSettings {
         "",
         addresses,
         List.of(),
-        "",
+        AdvertisedConfig.defaults(),
         NodeConfig.BATCH_BYTES_MAX_DEFAULT,
         GrpcConfig.defaults().at(self.host(), self.grpcPort()),
         raft(self, addresses.size()),

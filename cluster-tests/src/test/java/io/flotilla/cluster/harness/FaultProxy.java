@@ -55,6 +55,11 @@ public final class FaultProxy implements AutoCloseable {
     return listener.getLocalPort();
   }
 
+  /** Whether a connection through this proxy is open. */
+  public boolean isUsed() {
+    return !sockets.isEmpty();
+  }
+
   /** Resets every connection and refuses new ones until {@link #heal}. */
   public void cut() {
     change(() -> cut = true);

@@ -22,9 +22,18 @@ public final class Membership {
     this.admin = admin;
   }
 
+  /** A new node that is not started yet, so a test can change its configuration. */
+  public NodeProcess prepare() {
+    return cluster.machines().joiner(cluster.servers());
+  }
+
   /** Starts a node by {@code --join}; returns its id once the cluster knows it. */
   public int join() {
-    NodeProcess joiner = cluster.machines().joiner(cluster.servers());
+    return join(prepare());
+  }
+
+  /** Starts a node from {@link #prepare}; returns its id once the cluster knows it. */
+  public int join(NodeProcess joiner) {
     joiner.start();
     Await.until(
         "node " + joiner.id() + " has joined",

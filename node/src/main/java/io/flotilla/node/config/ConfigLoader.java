@@ -73,10 +73,15 @@ public final class ConfigLoader {
     }
     int id = s.integer("node.id", 0);
     List<String> join = s.list("cluster.join");
+    AdvertisedConfig advertised =
+        new AdvertisedConfig(
+            s.text("node.host", ""),
+            s.integer("node.grpc-port", 0),
+            s.integer("node.raft-port", 0));
     if (nodes.stream().anyMatch(node -> node.id() == id)) {
       join = List.of(); // This node is a founder, so it does not join.
     } else if (!join.isEmpty()) {
-      nodes = List.of(joining(s, id, join));
+      nodes = List.of(joining(s, id, join, advertised));
     }
     ClusterNode self = nodes.stream().filter(n -> n.id() == id).findFirst().orElse(null);
     HttpConfig http = http(s);
@@ -86,7 +91,7 @@ public final class ConfigLoader {
         s.text("node.rack", ""),
         List.copyOf(nodes),
         join,
-        s.text("node.host", ""),
+        advertised,
         s.sizeInt("batch.max-bytes", NodeConfig.BATCH_BYTES_MAX_DEFAULT),
         grpc(s, self),
         raft(s, self),
@@ -103,13 +108,18 @@ public final class ConfigLoader {
   }
 
   /** A joining node's own entry. Its id and host may be unknown until the cluster responds. */
-  private static ClusterNode joining(SettingsReader s, int id, List<String> join) {
+  private static ClusterNode joining(
+      SettingsReader s, int id, List<String> join, AdvertisedConfig given) {
     boolean local = join.stream().allMatch(ClusterNode::isLoopback);
     return new ClusterNode(
         id,
         s.text("node.host", local ? "127.0.0.1" : ""),
-        s.integer("grpc.port", GrpcConfig.defaults().port()),
-        s.integer("raft.port", RaftConfig.defaults().port()));
+        given.grpcPort() != 0
+            ? given.grpcPort()
+            : s.integer("grpc.port", GrpcConfig.defaults().port()),
+        given.raftPort() != 0
+            ? given.raftPort()
+            : s.integer("raft.port", RaftConfig.defaults().port()));
   }
 
   private static GrpcConfig grpc(SettingsReader s, @Nullable ClusterNode self) {

@@ -10,8 +10,9 @@ import java.util.List;
  * @param host Address to listen on for clients and other nodes. They connect to the host that
  *     {@code cluster.nodes} names. Default: {@code 0.0.0.0}, every interface; the loopback
  *     interface if {@code cluster.nodes} names that. Set it to listen on one interface only.
- * @param port Port to listen on; 0 = any free one. Default: the gRPC port in {@code cluster.nodes}.
- *     Set it if the port that clients connect to is mapped to another one, as with containers.
+ * @param port Port to listen on; 0 = any free one. Default: the gRPC port in {@code cluster.nodes};
+ *     for a node that joins, {@code node.grpc-port} or else 9095. Set it if the port that clients
+ *     connect to is mapped to another one, as with containers.
  * @param messageBytesMax Largest message that is received, after decompression. Default 16 MiB.
  *     Raise it for larger unary publishes; one caller may then take more memory.
  * @param headerBytesMax Maximum size of a call's metadata (headers). A call that far exceeds it

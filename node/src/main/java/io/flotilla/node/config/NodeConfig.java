@@ -27,9 +27,6 @@ import java.util.Set;
  *     by commas. One is enough to discover the others. Nodes listed in {@code cluster.nodes} ignore
  *     this setting, so all nodes can share the same configuration. Key {@code cluster.join}.
  *     Default: empty. Set it to add a node to a cluster.
- * @param host Advertised host name or address of a node that joins. Key {@code node.host}. Default:
- *     the address from which it reaches {@code cluster.join}. Set it if others must use a different
- *     address, as behind a proxy, or if the address changes but a host name is stable.
  * @param batchBytesMax Largest payload of a batch, and largest event before compression. Use the
  *     same value on each node. Key {@code batch.max-bytes}. Default 1 MiB. Raise it together with
  *     {@code raft.entry-bytes-max} for larger events.
@@ -40,7 +37,7 @@ public record NodeConfig(
     String rack,
     List<ClusterNode> nodes,
     List<String> join,
-    String host,
+    AdvertisedConfig advertised,
     int batchBytesMax,
     GrpcConfig grpc,
     RaftConfig raft,
@@ -65,7 +62,7 @@ public record NodeConfig(
         rack,
         all,
         join,
-        host,
+        advertised,
         batchBytesMax,
         grpc,
         raft,
@@ -105,13 +102,17 @@ public record NodeConfig(
       if (!seen.add(node.id())) {
         faults.add("cluster.nodes: id " + node.id() + " occurs twice");
       }
-      if (!seen.add(DisplayFormat.address(node.host(), node.grpcPort()))
+      if (!join.isEmpty() && node.grpcPort() == node.raftPort()) {
+        faults.add("this node would advertise port " + node.grpcPort() + " for both gRPC and Raft");
+      } else if (!seen.add(DisplayFormat.address(node.host(), node.grpcPort()))
           || !seen.add(DisplayFormat.address(node.host(), node.raftPort()))) {
         faults.add("cluster.nodes: node " + node.id() + " uses an address that is taken");
       }
     }
     if (nodes.stream().noneMatch(node -> node.id() == id)) {
       faults.add("node.id is " + id + ", which is not in cluster.nodes");
+    } else {
+      faults.addAll(advertised.validate(self()));
     }
     if (batchBytesMax < 1 << 10 || batchBytesMax > raft.entryBytesMax() - ENTRY_OVERHEAD) {
       faults.add("batch.max-bytes must be 1KiB to 64KiB less than raft.entry-bytes-max");

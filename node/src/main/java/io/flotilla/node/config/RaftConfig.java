@@ -10,8 +10,9 @@ import java.util.List;
  * @param host Address to listen on for other nodes. They connect to the host that {@code
  *     cluster.nodes} names. Default: {@code 0.0.0.0}, every interface; the loopback interface if
  *     {@code cluster.nodes} names that. Set it to listen on one interface only.
- * @param port Port to listen on for other nodes. Default: the Raft port in {@code cluster.nodes}.
- *     Set it if the port that others connect to is mapped to another one, as with containers.
+ * @param port Port to listen on for other nodes. Default: the Raft port in {@code cluster.nodes};
+ *     for a node that joins, {@code node.raft-port} or else 9097. Set it if the port that others
+ *     connect to is mapped to another one, as with containers.
  * @param electionTimeoutMin Shortest time without a heartbeat after which a follower starts an
  *     election. The leader sends heartbeats at half this interval. Default 800 ms. Lower it for
  *     faster fail-over when a leader hangs; raise it if garbage collection or a busy machine

@@ -36,6 +36,7 @@ class ConfigurationReferenceTest {
   private static final List<Class<?>> RECORDS =
       List.of(
           NodeConfig.class,
+          AdvertisedConfig.class,
           GrpcConfig.class,
           RaftConfig.class,
           PartitionConfig.class,

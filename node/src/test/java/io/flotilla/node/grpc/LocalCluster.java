@@ -11,6 +11,7 @@ import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
 import io.flotilla.node.FlotillaNode;
 import io.flotilla.node.Joining;
+import io.flotilla.node.config.AdvertisedConfig;
 import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.GroupsConfig;
@@ -128,7 +129,7 @@ final class LocalCluster implements AutoCloseable {
         "",
         all,
         List.of(),
-        "",
+        AdvertisedConfig.defaults(),
         NodeConfig.BATCH_BYTES_MAX_DEFAULT,
         grpc.at("127.0.0.1", self.grpcPort()),
         LocalSettings.hasty().at("127.0.0.1", self.raftPort()),
@@ -262,7 +263,7 @@ final class LocalCluster implements AutoCloseable {
                 "",
                 List.of(self),
                 servers(),
-                "",
+                AdvertisedConfig.defaults(),
                 like.batchBytesMax(),
                 like.grpc().at(self.host(), self.grpcPort()),
                 like.raft().at(self.host(), self.raftPort()),
@@ -344,7 +345,7 @@ final class LocalCluster implements AutoCloseable {
         before.rack(),
         known,
         List.of(),
-        "",
+        AdvertisedConfig.defaults(),
         before.batchBytesMax(),
         before.grpc().at(self.host(), self.grpcPort()),
         before.raft().at(self.host(), self.raftPort()),

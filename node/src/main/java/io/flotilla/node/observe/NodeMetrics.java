@@ -1,6 +1,7 @@
 package io.flotilla.node.observe;
 
 import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.disk.DiskLevel;
 import io.flotilla.node.metrics.Metric;
 import io.flotilla.node.metrics.NodeMeters;
@@ -14,6 +15,18 @@ final class NodeMetrics {
           "flotilla_nodes_expected",
           "Nodes that the cluster should have: those that formed or joined it and were not"
               + " removed.");
+  private static final Metric DRAINING =
+      Metric.gauge(
+          "flotilla_nodes_draining",
+          "Nodes of the cluster that are draining, or drained but not yet removed. The value is"
+              + " the same on all nodes.");
+  private static final Metric LEVEL =
+      Metric.gauge("flotilla_feature_level", "The cluster's current feature level.");
+  private static final Metric LEVEL_SUPPORTED =
+      Metric.gauge(
+          "flotilla_feature_level_supported",
+          "The highest feature level that all nodes support. flotilla cluster upgrade raises the"
+              + " cluster to this level.");
   private static final Metric DISK_FREE =
       Metric.gauge(
           "flotilla_disk_free_bytes",
@@ -38,7 +51,17 @@ final class NodeMetrics {
               + " counts each time it is found.");
 
   static final List<Metric> METRICS =
-      List.of(EXPECTED, DISK_FREE, DISK_SIZE, DISK_FULL, CORRUPT, SCRUBBED, SCRUB_DAMAGED);
+      List.of(
+          EXPECTED,
+          DRAINING,
+          LEVEL,
+          LEVEL_SUPPORTED,
+          DISK_FREE,
+          DISK_SIZE,
+          DISK_FULL,
+          CORRUPT,
+          SCRUBBED,
+          SCRUB_DAMAGED);
 
   private NodeMetrics() {}
 
@@ -51,6 +74,11 @@ final class NodeMetrics {
 
   static void register(NodeMeters meters, MetricSources of) {
     meters.gauge(EXPECTED, () -> expected(of));
+    meters.gauge(
+        DRAINING,
+        () -> of.images().get().nodes().values().stream().filter(NodeInfo::draining).count());
+    meters.gauge(LEVEL, () -> of.images().get().featureLevel());
+    meters.gauge(LEVEL_SUPPORTED, () -> of.images().get().knownFeatureLevel());
     meters.gauge(DISK_FREE, () -> of.disk().get().freeBytes());
     meters.gauge(DISK_SIZE, () -> of.disk().get().totalBytes());
     meters.gauge(DISK_FULL, () -> of.disk().get().state() == DiskLevel.FULL ? 1 : 0);

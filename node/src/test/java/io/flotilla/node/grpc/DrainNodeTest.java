@@ -8,9 +8,21 @@ import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.NodeDescription;
 import io.flotilla.client.Producer;
+import io.flotilla.node.config.ClusterNode;
+import io.flotilla.node.config.ConsoleConfig;
+import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.GrpcConfig;
+import io.flotilla.node.config.HttpConfig;
+import io.flotilla.node.config.NodeConfig;
+import io.flotilla.node.config.TracingConfig;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -24,17 +36,14 @@ class DrainNodeTest {
   private static final Duration SOON = Duration.ofMinutes(3);
 
   @TempDir Path folder;
+  private final List<Integer> httpPorts = FreePorts.take(4);
   private LocalCluster cluster;
   private FlotillaClient client;
 
   @BeforeEach
   void form() throws Exception {
-    cluster =
-        LocalCluster.of(
-            4,
-            folder,
-            GrpcConfig.defaults(),
-            LocalSettings.moving(Duration.ofSeconds(10), Duration.ofSeconds(2)));
+    List<ClusterNode> all = LocalCluster.addresses(4);
+    cluster = LocalCluster.of(all, self -> config(self, all));
     client = FlotillaClient.connect(String.join(",", cluster.servers()));
   }
 
@@ -42,6 +51,42 @@ class DrainNodeTest {
   void close() {
     client.close();
     cluster.close();
+  }
+
+  private NodeConfig config(ClusterNode self, List<ClusterNode> all) {
+    ConsoleConfig noConsole = new ConsoleConfig(false, false, 0, List.of());
+    return LocalCluster.config(
+        self,
+        all,
+        folder,
+        GrpcConfig.defaults(),
+        LocalSettings.moving(Duration.ofSeconds(10), Duration.ofSeconds(2)),
+        TracingConfig.defaults(),
+        new HttpConfig("127.0.0.1", httpPorts.get(self.id() - 1), noConsole));
+  }
+
+  /** The value of a gauge on each running node. */
+  private List<Integer> gauge(String name) throws IOException {
+    List<Integer> values = new ArrayList<>();
+    for (int id = 1; id <= httpPorts.size(); id++) {
+      if (cluster.runs(id)) {
+        URI metrics = URI.create("http://127.0.0.1:" + httpPorts.get(id - 1) + "/metrics");
+        try (InputStream in = metrics.toURL().openStream()) {
+          new String(in.readAllBytes(), StandardCharsets.UTF_8)
+              .lines()
+              .filter(line -> line.startsWith(name + "{"))
+              .map(line -> line.substring(line.lastIndexOf(' ') + 1))
+              .forEach(value -> values.add((int) Double.parseDouble(value)));
+        }
+      }
+    }
+    return values;
+  }
+
+  private void awaitGauge(String name, Integer... values) {
+    await()
+        .atMost(SOON)
+        .untilAsserted(() -> assertThat(gauge(name)).as(name).containsExactlyInAnyOrder(values));
   }
 
   private NodeDescription node(int id) {
@@ -63,6 +108,7 @@ class DrainNodeTest {
             .contains("holds nothing, and can be removed");
         assertThat(node(node).replicaCount()).isZero();
         assertThat(cluster.flotilla(0, "cluster", "describe")).contains("up, draining");
+        awaitGauge("flotilla_nodes_draining", 1, 1, 1, 1);
         assertThat(cluster.flotilla(0, "operation", "list"))
             .containsPattern("drain-" + id + " .* done");
         assertThat(
@@ -70,6 +116,7 @@ class DrainNodeTest {
                     ? cluster.flotilla(0, "node", "drain", id, "--cancel")
                     : cluster.flotilla(0, "operation", "cancel", "drain-" + id))
             .contains("accepts replicas again");
+        awaitGauge("flotilla_nodes_draining", 0, 0, 0, 0);
         int back = node;
         await().atMost(SOON).until(() -> node(back).replicaCount() > 0);
       }
@@ -80,6 +127,8 @@ class DrainNodeTest {
   void replicasOfADeadNodeAreRebuiltOnOthersAndItComesBackEmpty() throws Exception {
     client.admin().createTopic(NewTopic.of("orders", 1));
     int dead = client.admin().describeTopic("orders").partitions().get(0).replicas().get(0);
+    // No node is free to take a replica of this topic.
+    client.admin().createTopic(NewTopic.of("audit", 1).withReplicationFactor(4));
     cluster.kill(dead);
     await()
         .atMost(SOON)
@@ -96,7 +145,9 @@ class DrainNodeTest {
     try (Producer producer = client.producer()) {
       producer.publish("orders", Event.of("kept")).join();
     }
+    awaitGauge("flotilla_raft_groups_stuck", 1, 0, 0); // Only the metadata leader reports it.
     cluster.begin(dead).join();
+    awaitGauge("flotilla_raft_groups_stuck", 0, 0, 0, 0);
     assertThat(LocalCluster.read(client, "orders")).containsExactly("kept");
   }
 
@@ -112,6 +163,11 @@ class DrainNodeTest {
         await()
             .atMost(SOON)
             .until(() -> !client.admin().describeCluster(true).runningMoves().isEmpty());
+        await()
+            .atMost(SOON)
+            .untilAsserted(
+                () ->
+                    assertThat(gauge("flotilla_raft_groups_moving")).hasSize(4).doesNotContain(0));
       }
       await()
           .atMost(SOON)
@@ -121,6 +177,7 @@ class DrainNodeTest {
                       .allMatch(partition -> partition.replicas().size() == replicas));
       assertThat(LocalCluster.read(client, "orders")).containsExactly("kept");
     }
+    awaitGauge("flotilla_raft_groups_moving", 0, 0, 0, 0);
     assertThat(cluster.flotilla(2, "topic", "alter", "orders", "--replicas", "5"))
         .contains("this cluster of 4 nodes allows 1 to 4");
   }

@@ -41,6 +41,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /** A formed cluster of real nodes in this process, with a channel to each. */
@@ -69,12 +70,17 @@ final class LocalCluster implements AutoCloseable {
       TracingConfig tracing,
       TopicConfig topics)
       throws Exception {
+    List<ClusterNode> all = addresses(size);
+    HttpConfig http = HttpConfig.defaults();
+    return of(all, self -> config(self, all, dir, grpc, partitions, tracing, http, topics));
+  }
+
+  static LocalCluster of(List<ClusterNode> addresses, Function<ClusterNode, NodeConfig> settings)
+      throws Exception {
     LocalCluster cluster = new LocalCluster();
-    List<ClusterNode> addresses = addresses(size);
     List<CompletableFuture<Void>> starting = new ArrayList<>();
     for (ClusterNode address : addresses) {
-      NodeConfig config =
-          config(address, addresses, dir, grpc, partitions, tracing, HttpConfig.defaults(), topics);
+      NodeConfig config = settings.apply(address);
       FlotillaNode node = node(config);
       cluster.configs.put(address.id(), config);
       cluster.nodes.put(address.id(), node);

@@ -221,6 +221,8 @@ export interface NodesPage {
   metadataLeader: number;
   metadataTerm: number;
   revision: number;
+  featureLevel: number;
+  supportedFeatureLevel: number;
   replicas: ReplicaSum[];
   runningMoves: string[];
   stuckMoves: string[];

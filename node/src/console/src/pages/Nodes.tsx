@@ -57,11 +57,17 @@ function Whole({ page }: { page: NodesPage }) {
           <p>
             {number(up)} of {plural(page.nodes.length, 'node')} answer ·{' '}
             {page.metadataLeader ? `node ${page.metadataLeader} leads the metadata` : 'nobody leads the metadata'}, term{' '}
-            {number(page.metadataTerm)}, revision {number(page.revision)}
+            {number(page.metadataTerm)}, revision {number(page.revision)} · feature level {page.featureLevel}
           </p>
         </div>
       </div>
       <Table label="Nodes" columns={NODES} rows={page.nodes} rowKey={(node) => node.id} empty="None." />
+      {page.supportedFeatureLevel > page.featureLevel && (
+        <p>
+          All nodes support feature level {page.supportedFeatureLevel}. To enable it, run <code>flotilla cluster upgrade</code>. After
+          that, no node can be rolled back.
+        </p>
+      )}
       {page.runningMoves.length + page.stuckMoves.length > 0 && <h2>Replica moves</h2>}
       {page.stuckMoves.map((move) => (
         <p key={move}>

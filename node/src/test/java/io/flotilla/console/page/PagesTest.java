@@ -91,6 +91,7 @@ class PagesTest {
       assertThat(row(page, "PartitionsLeaderless").command())
           .containsExactly("flotilla", "explain", "partition", Seen.topic(0) + "-1");
       assertThat(row(page, "GroupLagging").command()).startsWith("flotilla", "explain", "group");
+      assertThat(row(page, "VersionMix").what()).containsExactly("all nodes run 1");
       DoctorPage.Row well = row(page, "Connection");
       assertThat(well.result()).isEqualTo("ok");
       assertThat(well.remedy()).isEmpty();
@@ -113,6 +114,20 @@ class PagesTest {
       assertThat(health.sentence())
           .startsWith("Healthy: ")
           .endsWith("all with a leader and replicated");
+    }
+  }
+
+  @Test
+  void drainsMovesAndAPendingUpgradeAreShown() throws Exception {
+    try (ClusterMonitor monitor = new ClusterMonitor(Seen.inMaintenance()::admin)) {
+      Pages.Nodes page = (Pages.Nodes) new Pages(monitor).page("nodes", Params.parse(""));
+      assertThat(page.nodes()).extracting(NodeRow::draining).containsExactly(false, false, true);
+      assertThat(page.runningMoves()).containsExactly("a running move");
+      assertThat(page.stuckMoves()).containsExactly("a stuck move");
+      assertThat(page.featureLevel()).isEqualTo(1);
+      assertThat(page.supportedFeatureLevel()).isEqualTo(2);
+      assertThat(row(DoctorPage.of(monitor.now(), monitor), "VersionMix").what())
+          .containsExactly("all nodes run 1; its new features wait for flotilla cluster upgrade");
     }
   }
 

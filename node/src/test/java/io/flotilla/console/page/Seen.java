@@ -39,16 +39,27 @@ final class Seen {
   private final int topics;
   private final int partitions;
   private final int down;
+  private final boolean changing;
   private final ClusterDescription cluster;
 
   /**
    * @param down a node that does not answer, or 0 for none
    */
   Seen(int topics, int partitions, int down) {
+    this(topics, partitions, down, false);
+  }
+
+  private Seen(int topics, int partitions, int down, boolean changing) {
+    this.changing = changing;
     this.topics = topics;
     this.partitions = partitions;
     this.down = down;
     cluster = cluster();
+  }
+
+  /** Node 3 is draining, one move runs, one is stuck, and the feature level can be raised. */
+  static Seen inMaintenance() {
+    return new Seen(2, 3, 0, true);
   }
 
   static String topic(int number) {
@@ -76,7 +87,7 @@ final class Seen {
         "cluster",
         1,
         IntStream.rangeClosed(1, NODES)
-            .mapToObj(id -> node(id, id == down ? null : LIGHT))
+            .mapToObj(id -> node(id, id == down ? null : LIGHT, changing && id == 3))
             .toList(),
         1,
         2,
@@ -87,13 +98,17 @@ final class Seen {
         false,
         List.of(1, 2, 3),
         Instant.EPOCH,
-        new FeatureLevels(1, 1),
-        List.of(),
-        List.of(),
+        new FeatureLevels(1, changing ? 2 : 1),
+        changing ? List.of("a running move") : List.of(),
+        changing ? List.of("a stuck move") : List.of(),
         List.of());
   }
 
   static NodeDescription node(int id, @Nullable Load load) {
+    return node(id, load, false);
+  }
+
+  private static NodeDescription node(int id, @Nullable Load load, boolean draining) {
     return new NodeDescription(
         id,
         "node-" + id,
@@ -109,7 +124,7 @@ final class Seen {
         load == null ? 0 : 100,
         load,
         null,
-        false,
+        draining,
         false);
   }
 

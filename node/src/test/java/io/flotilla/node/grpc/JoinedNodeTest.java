@@ -8,11 +8,15 @@ import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.NodeDescription;
+import io.flotilla.node.Joining;
+import io.flotilla.node.config.ConfigLoader;
+import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.config.PartitionConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -80,6 +84,7 @@ class JoinedNodeTest {
       client.producer().publish(TOPIC, Event.of("kept")).join();
       assertThat(cluster.flotilla(2, "node", "replace", "2"))
           .contains("it answers", "flotilla node remove 2");
+      aTakenIdIsRejected(cluster, client);
       cluster.kill(2);
       assertThat(cluster.flotilla(1, "node", "replace", "2"))
           .contains("add a node first: flotilla node --join");
@@ -96,6 +101,26 @@ class JoinedNodeTest {
       cluster.flotilla(0, "cluster", "health", "--wait", "--timeout", "2m");
       assertThat(LocalCluster.read(client, TOPIC)).containsExactly("kept");
     }
+  }
+
+  /** Tries the ids of the metadata leader and of its followers. */
+  private void aTakenIdIsRejected(LocalCluster cluster, FlotillaClient client) {
+    for (NodeDescription node : client.admin().describeCluster(false).nodes()) {
+      Map<String, String> environment =
+          Map.of(
+              "FLOTILLA_CLUSTER_JOIN", cluster.servers().get(0),
+              "FLOTILLA_NODE_ID", String.valueOf(node.nodeId()),
+              "FLOTILLA_NODE_DIR", folder.resolve("taken-" + node.nodeId()).toString(),
+              "FLOTILLA_GRPC_PORT", String.valueOf(FreePorts.take()),
+              "FLOTILLA_RAFT_PORT", String.valueOf(FreePorts.take()));
+      assertThatThrownBy(() -> Joining.complete(ConfigLoader.read(null, environment).config()))
+          .hasMessageContainingAll(
+              "node " + node.nodeId() + " is already running at 127.0.0.1:" + node.port(),
+              "omit node.id");
+    }
+    assertThat(client.admin().describeCluster(false).nodes())
+        .extracting(node -> node.host() + ":" + node.port())
+        .containsExactlyElementsOf(cluster.servers());
   }
 
   @Test

@@ -12,26 +12,54 @@ import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.LevelProto;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.RaftGroupCommand;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Nothing is written that a node of an older version could not read. */
 class FeatureLevelTest {
 
-  private static MetadataCommand alter(int replicas) {
-    return MetadataCommand.newBuilder()
-        .setAlterTopic(AlterTopic.newBuilder().setName("orders").setReplicationFactor(replicas))
-        .build();
-  }
+  /** Written by hand, so that a lost option is noticed. All other fields have level 1. */
+  private static final Map<String, Integer> LEVELS =
+      Map.of(
+          "MetadataCommand.alter_access", 2,
+          "MetadataCommand.add_join_token", 2,
+          "MetadataCommand.claim_join_token", 2,
+          "MetadataCommand.change_voters", 2,
+          "AlterTopic.replication_factor", 2);
 
   @Test
-  void aFieldOfALaterLevelIsRefusedBelowIt() {
-    assertThatThrownBy(() -> FeatureLevel.demand(alter(5), 1))
-        .isInstanceOf(FlotillaException.class)
-        .hasMessageContaining("needs feature level 2, and the cluster works at 1");
-    assertThatCode(() -> FeatureLevel.demand(alter(0), 1)).doesNotThrowAnyException();
-    assertThatCode(() -> FeatureLevel.demand(alter(5), 2)).doesNotThrowAnyException();
+  void eachCommandIsRefusedOnlyBelowItsLevel() {
+    for (FieldDescriptor field : MetadataCommand.getDescriptor().getOneofs().get(0).getFields()) {
+      Object empty = MetadataCommand.getDefaultInstance().getField(field);
+      checkAtEachLevel(name(field), MetadataCommand.newBuilder().setField(field, empty).build());
+    }
+    checkAtEachLevel(
+        "AlterTopic.replication_factor",
+        MetadataCommand.newBuilder()
+            .setAlterTopic(AlterTopic.newBuilder().setReplicationFactor(5))
+            .build());
+  }
+
+  private static void checkAtEachLevel(String field, MetadataCommand command) {
+    int needed = LEVELS.getOrDefault(field, 1);
+    for (int level = FeatureLevel.oldest(); level <= FeatureLevel.newest(); level++) {
+      int inForce = level;
+      var outcome =
+          assertThatCode(() -> FeatureLevel.demand(command, inForce))
+              .as("%s at level %d", field, level);
+      if (level < needed) {
+        outcome
+            .isInstanceOf(FlotillaException.class)
+            .hasMessageContaining(
+                "needs feature level %d, and the cluster works at %d", needed, level);
+      } else {
+        outcome.doesNotThrowAnyException();
+      }
+    }
   }
 
   @Test
@@ -47,22 +75,29 @@ class FeatureLevelTest {
    */
   @Test
   void fieldsOfLaterLevelsExistOnlyWhereTheLevelIsChecked() {
-    assertThat(highest(MetadataCommand.getDescriptor(), new HashSet<>()))
-        .isEqualTo(FeatureLevel.newest());
-    assertThat(highest(RaftGroupCommand.getDescriptor(), new HashSet<>())).isZero();
-    assertThat(highest(ConsumerGroupCommand.getDescriptor(), new HashSet<>())).isZero();
+    assertThat(levels(MetadataCommand.getDescriptor(), new HashSet<>())).isEqualTo(LEVELS);
+    assertThat(Collections.max(LEVELS.values())).isEqualTo(FeatureLevel.newest());
+    assertThat(levels(RaftGroupCommand.getDescriptor(), new HashSet<>())).isEmpty();
+    assertThat(levels(ConsumerGroupCommand.getDescriptor(), new HashSet<>())).isEmpty();
   }
 
-  private static int highest(Descriptor type, Set<Descriptor> seen) {
-    int highest = 0;
+  /** The fields that declare a level, at any depth. */
+  private static Map<String, Integer> levels(Descriptor type, Set<Descriptor> seen) {
+    Map<String, Integer> levels = new HashMap<>();
     if (seen.add(type)) {
       for (FieldDescriptor field : type.getFields()) {
-        highest = Math.max(highest, field.getOptions().getExtension(LevelProto.sinceLevel));
+        if (field.getOptions().hasExtension(LevelProto.sinceLevel)) {
+          levels.put(name(field), field.getOptions().getExtension(LevelProto.sinceLevel));
+        }
         if (field.getJavaType() == JavaType.MESSAGE) {
-          highest = Math.max(highest, highest(field.getMessageType(), seen));
+          levels.putAll(levels(field.getMessageType(), seen));
         }
       }
     }
-    return highest;
+    return levels;
+  }
+
+  private static String name(FieldDescriptor field) {
+    return field.getContainingType().getName() + "." + field.getName();
   }
 }

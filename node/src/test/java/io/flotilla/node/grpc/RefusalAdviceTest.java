@@ -59,7 +59,11 @@ class RefusalAdviceTest {
   private void aRuleThatDeniesIsNamed(SecuredNodes nodes) throws IOException {
     Map<String, String> login = logIn(nodes, "emil");
     nodes.flotilla("acl", "allow", "emil", "publish", "orders");
+    String[] check = {"acl", "check", "emil", "publish", "orders"};
+    assertThat(nodes.flotilla(check)).contains("yes: a rule of emil allows write topic:orders");
     nodes.flotilla("acl", "deny", "emil", "write", "topic:ord*");
+    assertThat(nodes.flotilla(ExitCode.NO.number(), Map.of(), check))
+        .contains("no: a rule of emil denies write topic:ord*");
     int forbidden = ExitCode.FORBIDDEN.number();
 
     assertThat(nodes.flotilla(forbidden, login, "publish", "orders", "--value", "books"))

@@ -10,6 +10,7 @@ import io.flotilla.cluster.check.Write.Outcome;
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.Build;
 import io.flotilla.cluster.harness.TestCluster;
+import io.flotilla.cluster.monitoring.Scrape;
 import io.flotilla.cluster.sabotage.Saboteur;
 import io.flotilla.cluster.workload.Seeds;
 import io.flotilla.cluster.workload.Verdict;
@@ -59,6 +60,17 @@ class UpgradeTest {
     }
   }
 
+  private static void awaitMetrics(TestCluster cluster, int level, int supported) {
+    Await.until(
+        "metrics show feature level " + level + " of " + supported,
+        SOON,
+        () -> {
+          Scrape metrics = Scrape.of(cluster);
+          return metrics.max("flotilla_feature_level") == level
+              && metrics.max("flotilla_feature_level_supported") == supported;
+        });
+  }
+
   /** Writes the Java argument file that selects the build for the next node start. */
   private Path install(int level) throws IOException {
     boolean other = level == OLDER && !OLDER_LIB.isEmpty();
@@ -85,12 +97,13 @@ class UpgradeTest {
   @Test
   void nodesAreUpgradedInTurnAndCanBeDowngradedUntilFeaturesAreEnabled() throws Exception {
     List<String> options = List.of("@" + install(OLDER));
-    try (TestCluster cluster = TestCluster.of(3).withJava(options).start()) {
+    try (TestCluster cluster = TestCluster.of(3).withHttp().withJava(options).start()) {
       cluster.createTopic("orders", 3);
       long seed = Seeds.next("UpgradeTest");
       try (Workload workload = Workload.start(cluster.servers(), "orders", 2, seed)) {
         workload.awaitAcknowledged(SOME, SOON);
         restart(cluster, 1, NEWER);
+        awaitMetrics(cluster, OLDER, OLDER);
         run(cluster, 1, "node 2 runs", "cluster", "upgrade");
         workload.awaitAcknowledged(SOME, SOON);
         restart(cluster, 1, OLDER);
@@ -104,9 +117,11 @@ class UpgradeTest {
             "all nodes have told that they know more",
             SOON,
             () -> features(cluster).known() == NEWER);
+        awaitMetrics(cluster, OLDER, NEWER);
         run(cluster, 1, "FEATURE_LEVEL", "topic", "alter", "orders", "--replicas", "1");
         run(cluster, 3, "Nothing changed.", "cluster", "upgrade", "--dry-run");
         run(cluster, 0, "can be used now", "cluster", "upgrade");
+        awaitMetrics(cluster, NEWER, NEWER);
         run(cluster, 0, "replicas", "topic", "alter", "orders", "--replicas", "2");
 
         cluster.node(1).terminate(STOP_MAX);

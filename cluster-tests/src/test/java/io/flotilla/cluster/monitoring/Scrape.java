@@ -19,7 +19,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The metrics of nodes at one moment, as Prometheus would scrape them. Immutable. */
-final class Scrape {
+public final class Scrape {
   private static final Duration CALL_MAX = Duration.ofSeconds(10);
   private static final Pattern LINE =
       Pattern.compile("([a-zA-Z_:][a-zA-Z0-9_:]*)(?:\\{(.*)})? ([-+0-9.eEInfNa]+)");
@@ -32,7 +32,7 @@ final class Scrape {
   private final List<Series> series = new ArrayList<>();
 
   /** Of all nodes. */
-  static Scrape of(TestCluster cluster) {
+  public static Scrape of(TestCluster cluster) {
     Scrape all = new Scrape();
     cluster.ids().forEach(node -> all.series.addAll(of(cluster, node, "/metrics").series));
     return all;
@@ -98,7 +98,7 @@ final class Scrape {
     return of(name, labels).stream().mapToDouble(Series::value).sum();
   }
 
-  double max(String name, String... labels) {
+  public double max(String name, String... labels) {
     return of(name, labels).stream().mapToDouble(Series::value).max().orElse(Double.NaN);
   }
 }

@@ -8,6 +8,7 @@ import io.flotilla.work.TaskThread;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
+import java.net.Proxy;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.HashMap;
@@ -15,7 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -72,7 +73,7 @@ public final class LeaderWatch implements AutoCloseable {
 
   private final AddressBook addresses;
   private final PreVote preVote = new PreVote();
-  private final AtomicBoolean checking = new AtomicBoolean();
+  private final AtomicInteger checksLeft = new AtomicInteger();
   private volatile @Nullable RaftServer server;
 
   /** Groups with a recent pre-vote. Confined to the watcher's thread. */
@@ -106,7 +107,7 @@ public final class LeaderWatch implements AutoCloseable {
     }
   }
 
-  private void electWhenOpen(RaftServer here, RaftGroupId group, int checksLeft) {
+  private void electWhenOpen(RaftServer here, RaftGroupId group, int attempts) {
     try {
       var unused =
           preVote
@@ -115,8 +116,8 @@ public final class LeaderWatch implements AutoCloseable {
                   open -> {
                     if (open) {
                       elect(group, false);
-                    } else if (checksLeft > 1) {
-                      thread.after(ASK_AGAIN, () -> electWhenOpen(here, group, checksLeft - 1));
+                    } else if (attempts > 1) {
+                      thread.after(ASK_AGAIN, () -> electWhenOpen(here, group, attempts - 1));
                     }
                   },
                   thread);
@@ -164,9 +165,13 @@ public final class LeaderWatch implements AutoCloseable {
       }
 
       @Override
-      public void transportTerminated(Attributes attributes) {
-        reconnect();
-        connectionEnded();
+      public void transportTerminated(@Nullable Attributes attributes) {
+        // Null means that the connection had no HTTP/2 handshake, like another node's probe.
+        // If that started probes here, two nodes would probe each other forever.
+        if (attributes != null) {
+          reconnect();
+          connectionEnded();
+        }
       }
     };
   }
@@ -179,34 +184,30 @@ public final class LeaderWatch implements AutoCloseable {
     }
   }
 
+  /** Starts several checks: a killed process may close its port after its connections. */
   private void connectionEnded() {
-    if (server != null && checking.compareAndSet(false, true)) {
-      scheduleCheck(CHECKS);
+    if (checksLeft.getAndSet(CHECKS) == 0) {
+      thread.execute(this::check);
     }
   }
 
-  /** Schedules several checks: a killed process may close its port after its connections. */
-  private void scheduleCheck(int checksLeft) {
-    if (checksLeft == 0) {
-      checking.set(false);
-      return;
+  /** The checks continue while a leader is down, because a pre-vote may fail. */
+  private void check() {
+    boolean down = false;
+    try {
+      down = checkLeaders();
+    } finally {
+      if (down || checksLeft.decrementAndGet() > 0) {
+        thread.after(CHECK_INTERVAL, this::check);
+      }
     }
-    thread.after(
-        CHECK_INTERVAL,
-        () -> {
-          try {
-            checkLeaders();
-          } finally {
-            scheduleCheck(checksLeft - 1);
-          }
-        });
   }
 
-  /** Checks the leaders of all groups in which this node is a follower. */
-  private void checkLeaders() {
+  /** Checks the leaders of all groups in which this node is a follower. True if one is down. */
+  private boolean checkLeaders() {
     RaftServer here = server;
     if (here == null) {
-      return;
+      return false;
     }
     Map<RaftPeerId, Boolean> gone = new HashMap<>();
     for (RaftGroupId group : here.getGroupIds()) {
@@ -223,6 +224,7 @@ public final class LeaderWatch implements AutoCloseable {
         LOG.debug("replica was closed meanwhile raftGroup={}", RaftGroupIds.fromRatis(group), e);
       }
     }
+    return gone.containsValue(true);
   }
 
   private static @Nullable RaftPeer followed(RaftServer.Division division) {
@@ -243,7 +245,7 @@ public final class LeaderWatch implements AutoCloseable {
     if (node == null) {
       return false;
     }
-    try (Socket socket = new Socket()) {
+    try (Socket socket = new Socket(Proxy.NO_PROXY)) {
       socket.connect(new InetSocketAddress(node.host(), node.raftPort()), PROBE_MS_MAX);
       return false;
     } catch (ConnectException e) {

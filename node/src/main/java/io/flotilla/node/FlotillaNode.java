@@ -76,7 +76,7 @@ import org.slf4j.LoggerFactory;
 public final class FlotillaNode implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(FlotillaNode.class);
-  private static final Duration HAND_OVER_MAX = Duration.ofSeconds(2);
+  private static final Duration HAND_OVER_MAX = Duration.ofSeconds(3);
   private static final Duration REPORT_MAX = Duration.ofSeconds(5);
   private static final Duration DRAIN_MAX = Duration.ofSeconds(6);
 

@@ -126,6 +126,7 @@ public final class Main {
       note(config.dir());
       throw e;
     }
+    WarmUp.run();
     stopped.await();
   }
 

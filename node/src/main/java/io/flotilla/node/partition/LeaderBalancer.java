@@ -4,6 +4,7 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.raft.Replica;
+import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.work.TaskThread;
 import java.time.Duration;
 import java.util.HashMap;
@@ -123,8 +124,18 @@ public final class LeaderBalancer implements AutoCloseable {
    */
   public void handOver(Duration limit) {
     close();
+    Map<Boolean, List<Replica>> isMetadata =
+        partitions.groups().stream()
+            .collect(Collectors.partitioningBy(one -> one.group() == RaftGroupIds.METADATA));
+    // Publishers wait only for partitions. So the metadata's election must not slow theirs down.
+    Duration first = limit.dividedBy(3);
+    handOver(isMetadata.getOrDefault(true, List.of()), first);
+    handOver(isMetadata.getOrDefault(false, List.of()), limit.minus(first));
+  }
+
+  private static void handOver(List<Replica> replicas, Duration limit) {
     CompletableFuture<?>[] transfers =
-        partitions.groups().stream().map(Replica::handOver).toArray(CompletableFuture<?>[]::new);
+        replicas.stream().map(Replica::handOver).toArray(CompletableFuture<?>[]::new);
     CompletableFuture.allOf(transfers)
         .completeOnTimeout(null, limit.toMillis(), TimeUnit.MILLISECONDS)
         .join();

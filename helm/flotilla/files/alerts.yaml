@@ -21,7 +21,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: Partitions of {{ $labels.job }} have no leader.
-          description: "{{ $value }} partitions have no leader: nobody can publish to them."
+          description: "{{ $value }} partitions have no leader: publishing to them fails."
           runbook_url: docker/monitoring/ALERTS.md#flotillapartitionsleaderless
 
       - alert: FlotillaReplicaDamaged

@@ -2,6 +2,8 @@ package io.flotilla.cluster.chart;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.marcnuri.helm.Helm;
 import com.marcnuri.helm.TemplateCommand;
 import io.fabric8.kubernetes.api.model.HasMetadata;
@@ -175,5 +177,12 @@ final class Chart {
         .filter(one -> one.getMetadata().getName().equals(name))
         .findFirst()
         .orElseThrow(() -> new AssertionError("there is no " + type.getSimpleName() + " " + name));
+  }
+
+  /** The first resource of a kind that has no Java class. */
+  static JsonNode json(String kind, List<HasMetadata> all) {
+    return new ObjectMapper()
+        .valueToTree(
+            all.stream().filter(one -> one.getKind().equals(kind)).findFirst().orElseThrow());
   }
 }

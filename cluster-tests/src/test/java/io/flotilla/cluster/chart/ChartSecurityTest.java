@@ -1,5 +1,6 @@
 package io.flotilla.cluster.chart;
 
+import static io.flotilla.cluster.chart.Chart.json;
 import static io.flotilla.cluster.chart.Chart.only;
 import static io.flotilla.cluster.chart.Chart.render;
 import static io.flotilla.cluster.chart.ValuesTest.refused;
@@ -7,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.HasMetadata;
@@ -73,12 +73,6 @@ class ChartSecurityTest {
         .findFirst()
         .orElseThrow()
         .getSecret();
-  }
-
-  private static JsonNode json(String kind, List<HasMetadata> all) {
-    return new ObjectMapper()
-        .valueToTree(
-            all.stream().filter(one -> one.getKind().equals(kind)).findFirst().orElseThrow());
   }
 
   @Test

@@ -77,9 +77,13 @@ final class Pods implements AutoCloseable {
     network.create();
   }
 
-  /** The contents of the Secret. */
+  /** The folder with the contents of the Secret. */
+  Path secret() {
+    return folder.resolve("secret");
+  }
+
   Path clusterFile() {
-    return folder.resolve("secret").resolve(ClusterFile.NAME);
+    return secret().resolve(ClusterFile.NAME);
   }
 
   private PodSpec pod() {

@@ -18,6 +18,7 @@ import io.flotilla.proto.v1.DescribeClusterRequest;
 import io.flotilla.proto.v1.Node;
 import io.flotilla.proto.v1.PublishRequest;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -70,15 +71,49 @@ class RenderedPodsTest {
         awaitPass(pods, node, container, "readiness");
       }
       usedByAClient(pods);
-      Pods.Ended firstEvent = pods.run(only(Pod.class, resources));
-      assertThat(firstEvent.exitCode()).as(firstEvent.output()).isZero();
-      assertThat(firstEvent.output()).contains("published and read: The first event of helm-test");
+      passHelmTest(pods, resources);
 
       assertThat(pods.preStop(2)).isZero();
       assertThat(pods.stop(2)).as(pods.log(2)).isZero();
       pods.start(2);
       awaitPass(pods, 2, container, "readiness");
     }
+  }
+
+  @Test
+  @Tag("campaign")
+  void podsUseTheCertificateThatTheChartOrdersAndTakeItsRenewal(@TempDir Path folder)
+      throws Exception {
+    List<HasMetadata> resources = Chart.render(Map.of("security.certManager.issuer", "own"));
+    StatefulSet set = only(StatefulSet.class, resources);
+    Container container = set.getSpec().getTemplate().getSpec().getContainers().get(0);
+    try (Pods pods = new Pods(set, only(ConfigMap.class, resources), folder)) {
+      Files.delete(pods.clusterFile());
+      OpenSslIssuer issuer =
+          new OpenSslIssuer(
+              folder, pods.secret(), Chart.json("Certificate", resources).path("spec"));
+      issuer.issue(1);
+      Pods.Ended check = pods.runInit(1);
+      assertThat(check.exitCode()).as(check.output()).isZero();
+      List<Integer> nodes = List.of(1, 2, 3);
+      nodes.forEach(pods::start);
+      nodes.forEach(node -> awaitPass(pods, node, container, "readiness"));
+      assertThat(issuer.serialAt(pods.address(1), GRPC)).isEqualTo(1);
+
+      issuer.issue(2);
+
+      Await.until(
+          "all pods present the new certificate",
+          SOON,
+          () -> nodes.stream().allMatch(node -> issuer.serialAt(pods.address(node), GRPC) == 2));
+      passHelmTest(pods, resources);
+    }
+  }
+
+  private static void passHelmTest(Pods pods, List<HasMetadata> resources) {
+    Pods.Ended firstEvent = pods.run(only(Pod.class, resources));
+    assertThat(firstEvent.exitCode()).as(firstEvent.output()).isZero();
+    assertThat(firstEvent.output()).contains("published and read: The first event of helm-test");
   }
 
   /** An upgrade with which a node could not start fails before the node starts. */

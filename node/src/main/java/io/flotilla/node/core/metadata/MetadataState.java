@@ -124,18 +124,18 @@ final class MetadataState {
   }
 
   void putNode(RegisterNode row, WriteBatch batch) {
-    ownNodes();
+    copyNodesOnWrite();
     nodes.put(row.getNodeId(), MetadataReader.node(row));
     batch.put(Table.METADATA, MetadataKeys.node(row.getNodeId()), row.toByteArray());
   }
 
   void removeNode(int nodeId, WriteBatch batch) {
-    ownNodes();
+    copyNodesOnWrite();
     nodes.remove(nodeId);
     batch.delete(Table.METADATA, MetadataKeys.node(nodeId));
   }
 
-  private void ownNodes() {
+  private void copyNodesOnWrite() {
     if (!nodesOwned) {
       nodes = new TreeMap<>(nodes);
       nodesOwned = true;
@@ -143,7 +143,7 @@ final class MetadataState {
   }
 
   void putTopic(TopicState row, WriteBatch batch) {
-    ownTopics();
+    copyTopicsOnWrite();
     TopicInfo topic = MetadataReader.topic(row);
     topics.put(topic.name(), topic);
     topicsById.put(topic.topicId(), topic);
@@ -151,14 +151,14 @@ final class MetadataState {
   }
 
   void removeTopic(TopicInfo topic, WriteBatch batch) {
-    ownTopics();
+    copyTopicsOnWrite();
     topics.remove(topic.name());
     topicsById.remove(topic.topicId());
     batch.delete(Table.METADATA, MetadataKeys.topic(topic.topicId()));
   }
 
   void putGroup(RaftGroupState row, List<PartitionId> partitions, WriteBatch batch) {
-    ownRaftGroups();
+    copyRaftGroupsOnWrite();
     groups.put(row.getRaftGroup(), MetadataReader.group(row, partitions));
     batch.put(Table.METADATA, MetadataKeys.group(row.getRaftGroup()), row.toByteArray());
   }
@@ -237,7 +237,7 @@ final class MetadataState {
     List<PartitionId> all = new ArrayList<>(group.partitions());
     all.addAll(more);
     Collections.sort(all); // Same order as when read from the store.
-    ownRaftGroups();
+    copyRaftGroupsOnWrite();
     groups.put(number, group.carrying(all));
   }
 
@@ -248,14 +248,14 @@ final class MetadataState {
       removeGroup(number, batch);
       return;
     }
-    ownRaftGroups();
+    copyRaftGroupsOnWrite();
     groups.put(
         number,
         group.carrying(group.partitions().stream().filter(id -> id.topicId() != topicId).toList()));
   }
 
   void removeGroup(long number, WriteBatch batch) {
-    ownRaftGroups();
+    copyRaftGroupsOnWrite();
     groups.remove(number);
     batch.delete(Table.METADATA, MetadataKeys.group(number));
   }
@@ -269,7 +269,7 @@ final class MetadataState {
     return group;
   }
 
-  private void ownTopics() {
+  private void copyTopicsOnWrite() {
     if (!topicsOwned) {
       topics = new TreeMap<>(topics);
       topicsById = new HashMap<>(topicsById);
@@ -277,7 +277,7 @@ final class MetadataState {
     }
   }
 
-  private void ownRaftGroups() {
+  private void copyRaftGroupsOnWrite() {
     if (!groupsOwned) {
       groups = new TreeMap<>(groups);
       groupsOwned = true;

@@ -23,7 +23,7 @@ final class WarmUp {
     try {
       // Ratis saves a vote this way. That writes the date, which loads the names of time zones.
       new Properties().store(Writer.nullWriter(), "");
-      // Only leaders decompress batches, to check them.
+      // A leader decompresses each published batch, to check it.
       BatchCodec.demand(Compression.COMPRESSION_ZSTD);
     } catch (IOException | RuntimeException e) {
       LOG.warn("could not load a library in advance; retrying when it is needed", e);

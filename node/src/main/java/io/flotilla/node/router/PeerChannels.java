@@ -46,9 +46,13 @@ public final class PeerChannels implements AutoCloseable {
   }
 
   /** One of the channels for sessions. The same key always gets the same channel. */
-  ManagedChannel forSession(String host, int port, String key) {
+  public ManagedChannel forSession(String host, int port, String key) {
     int lane = Math.floorMod(key.hashCode(), SESSION_LANES);
-    return channel(host + ":" + port + "/" + lane, host, port);
+    return channel(sessionKey(host, port, lane), host, port);
+  }
+
+  private static String sessionKey(String host, int port, int lane) {
+    return host + ":" + port + "/" + lane;
   }
 
   private ManagedChannel channel(String key, String host, int port) {
@@ -57,7 +61,10 @@ public final class PeerChannels implements AutoCloseable {
             host + ":" + port, address -> new PeerEncryption(address, security));
     NodeTls tls = peer.encrypted() ? security.tls() : null;
     if (tls != null && security.observes()) {
-      closeLater(channels.remove(key));
+      closeLater(channels.remove(host + ":" + port));
+      for (int lane = 0; lane < SESSION_LANES; lane++) {
+        closeLater(channels.remove(sessionKey(host, port, lane)));
+      }
     }
     ManagedChannel channel =
         channels.computeIfAbsent(

@@ -52,11 +52,14 @@ class SecureInTurnTest {
       ManagedChannel plain = channels.to("127.0.0.1", port);
       var stream = HealthGrpc.newBlockingStub(plain).watch(HealthCheckRequest.getDefaultInstance());
       stream.next();
+      ManagedChannel session = channels.forSession("127.0.0.1", port, "a group member");
+      HealthGrpc.newBlockingStub(session).watch(HealthCheckRequest.getDefaultInstance()).next();
 
       PeerServiceGrpc.newBlockingStub(plain).hello(HelloRequest.getDefaultInstance());
 
       assertThat(channels.to("127.0.0.1", port)).isNotSameAs(plain);
       await().atMost(SOON).until(plain::isTerminated);
+      await("the session's channel ends, too").atMost(SOON).until(session::isTerminated);
     }
   }
 

@@ -3,9 +3,8 @@ package io.flotilla.node.observe;
 import io.flotilla.certs.NodeTls;
 import io.flotilla.node.metrics.Metric;
 import io.flotilla.node.metrics.NodeMeters;
+import io.flotilla.node.model.Time;
 import io.flotilla.node.security.NodeSecurity;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -44,10 +43,9 @@ final class SecurityMetrics {
   private static double secondsLeft(@Nullable NodeTls tls) {
     return Stream.ofNullable(tls)
         .flatMap(files -> files.keys().chain().stream())
-        .mapToDouble(
-            each ->
-                (double)
-                    Duration.between(Instant.now(), each.getNotAfter().toInstant()).toSeconds())
+        .mapToLong(
+            each -> (each.getNotAfter().toInstant().toEpochMilli() - Time.SYSTEM.unixMs()) / 1_000)
+        .asDoubleStream()
         .min()
         .orElse(Double.POSITIVE_INFINITY);
   }

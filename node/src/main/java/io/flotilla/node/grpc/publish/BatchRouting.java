@@ -8,6 +8,7 @@ import io.flotilla.node.grpc.call.EventTraces;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.model.Time;
 import io.flotilla.node.partition.Appended;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.LeaderCall;
@@ -193,8 +194,7 @@ final class BatchRouting implements PublishProxy.Owner {
         batch.hasEncoded()
             ? batch.getEncoded()
             : Encoding.encode(
-                Encoding.stamp(batch.getEvents().getEventsList(), System.currentTimeMillis()),
-                limits);
+                Encoding.stamp(batch.getEvents().getEventsList(), Time.SYSTEM.unixMs()), limits);
     AppendBatch.Builder command = AppendBatch.newBuilder().setBatch(content).setFirstSequence(-1);
     if (batch.hasFirstSequence()) {
       command

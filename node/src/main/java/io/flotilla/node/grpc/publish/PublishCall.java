@@ -7,6 +7,7 @@ import io.flotilla.node.grpc.admin.TopicsOnDemand;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.EventTraces;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.model.Time;
 import io.flotilla.node.partition.Appended;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.TraceContext;
@@ -77,7 +78,7 @@ record PublishCall(
    * left out if the events would no longer fit, so it never causes a rejection.
    */
   private List<Event> traced(PublishRequest request) {
-    List<Event> events = Encoding.stamp(request.getEventsList(), System.currentTimeMillis());
+    List<Event> events = Encoding.stamp(request.getEventsList(), Time.SYSTEM.unixMs());
     TraceContext trace = scope.trace();
     if (trace == null) {
       return events;

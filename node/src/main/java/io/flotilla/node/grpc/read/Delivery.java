@@ -1,6 +1,7 @@
 package io.flotilla.node.grpc.read;
 
 import io.flotilla.node.metrics.TopicTraffic;
+import io.flotilla.node.model.Time;
 import io.flotilla.proto.types.v1.ReceivedEvent;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.List;
@@ -12,7 +13,7 @@ import java.util.List;
 final class Delivery {
 
   private final TopicTraffic traffic;
-  private final long beginMs = System.currentTimeMillis();
+  private final long beginMs = Time.SYSTEM.unixMs();
 
   Delivery(TopicTraffic traffic) {
     this.traffic = traffic;
@@ -42,7 +43,7 @@ final class Delivery {
 
   private void arrived(long appendTimeMs) {
     if (appendTimeMs >= beginMs) {
-      traffic.arrived(System.currentTimeMillis() - appendTimeMs);
+      traffic.arrived(Time.SYSTEM.unixMs() - appendTimeMs);
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.node.store.rocks;
 
+import io.flotilla.node.model.Time;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -89,7 +90,7 @@ final class BlobCollector {
   /** Frees some blob files. Returns whether more work may remain. */
   boolean step() throws RocksDBException, IOException {
     long oldestSnapshot = database.getLongProperty("rocksdb.oldest-snapshot-time");
-    if (oldestSnapshot > 0 && System.currentTimeMillis() / 1_000 - oldestSnapshot > SNAPSHOT_OLD) {
+    if (oldestSnapshot > 0 && Time.SYSTEM.unixMs() / 1_000 - oldestSnapshot > SNAPSHOT_OLD) {
       return false; // A replica is being copied, and its snapshot pins the files.
     }
     long garbage = database.getLongProperty(table, "rocksdb.live-blob-file-garbage-size");

@@ -185,7 +185,7 @@ class VerbsTest {
   }
 
   private static long offMillis(int node) {
-    return cluster.wire(node).peers().hello(HelloRequest.getDefaultInstance()).getTimeUnixMs()
-        - System.currentTimeMillis();
+    var response = cluster.wire(node).peers().hello(HelloRequest.getDefaultInstance());
+    return response.getReports(0).getHello().getTimeUnixMs() - System.currentTimeMillis();
   }
 }

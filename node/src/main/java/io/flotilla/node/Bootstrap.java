@@ -7,8 +7,8 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.raft.group.AddressBook;
-import io.flotilla.node.router.AddressExchange;
 import io.flotilla.node.router.PeerChannels;
+import io.flotilla.node.router.ReportExchange;
 import io.flotilla.proto.internal.v1.HelloRequest;
 import io.flotilla.proto.internal.v1.HelloResponse;
 import io.flotilla.proto.internal.v1.NodeAddress;
@@ -275,7 +275,7 @@ final class Bootstrap {
    */
   private Map<ClusterNode, HelloResponse> askAll(boolean strict) throws InterruptedException {
     HelloRequest hello =
-        AddressExchange.hello(self, addresses).toBuilder().setStarting(true).build();
+        ReportExchange.hello(self, addresses).toBuilder().setStarting(true).build();
     Map<ClusterNode, ListenableFuture<HelloResponse>> asked = new LinkedHashMap<>();
     for (ClusterNode node : nodes) {
       asked.put(
@@ -299,7 +299,7 @@ final class Bootstrap {
         FeatureLevel.demandKnown(answer.getFeatureLevel());
         if (strict && node.id() != self.nodeId()) {
           demandExpected(node, answer);
-          AddressExchange.onReport(answer, addresses);
+          ReportExchange.onReport(answer, addresses);
         }
         answers.put(node, answer);
       } catch (ExecutionException e) {

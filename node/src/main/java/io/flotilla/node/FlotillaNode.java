@@ -43,9 +43,7 @@ import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftListener;
-import io.flotilla.node.router.AddressExchange;
 import io.flotilla.node.router.CoordinatorRoutes;
-import io.flotilla.node.router.LeaderReports;
 import io.flotilla.node.router.MetadataFeed;
 import io.flotilla.node.router.MetadataImages;
 import io.flotilla.node.router.MetadataObserver;
@@ -56,6 +54,7 @@ import io.flotilla.node.router.PeerReports;
 import io.flotilla.node.router.RaftGroupSizes;
 import io.flotilla.node.router.Recovery;
 import io.flotilla.node.router.Registration;
+import io.flotilla.node.router.ReportExchange;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.Store;
@@ -100,12 +99,12 @@ public final class FlotillaNode implements AutoCloseable {
   private final LogCleaner cleaner;
   private final PeerChannels channels;
   private final AddressBook book;
-  private final AddressExchange addresses;
+  private final ReportExchange reports;
   private final MetadataObserver observer;
   private final Router router;
   private final MemberRepair members;
   private final ReplicaBalancer replicas;
-  private final LeaderReports reports;
+  private final PeerReports peers;
   private final Registration registration;
   private final Scrubber scrubber;
   private final GrpcServer grpc;
@@ -163,7 +162,7 @@ public final class FlotillaNode implements AutoCloseable {
         new PartitionSet(
             raft, store, raftConfig, partitionConfig, limits, Time.SYSTEM, images::get);
     FullDisks disks = new FullDisks(config.id(), diskGuard::status);
-    PeerReports peers = new PeerReports(disks, Time.SYSTEM);
+    peers = new PeerReports(disks, Time.SYSTEM);
     TrustedTime trusted = new TrustedTime(config.id(), Time.SYSTEM, peers::clocks);
     GroupTime time = new GroupTime(trusted, Time.SYSTEM);
     coordinators = new CoordinatorSet(raft, images::get, config.groups().offsetRetention(), time);
@@ -186,12 +185,11 @@ public final class FlotillaNode implements AutoCloseable {
     members = new MemberRepair(raft, images::get, command -> router.propose(command, REPORT_MAX));
     Recovery recovery = new Recovery(group, partitions);
     replicas = controller.balancer(new RaftGroupSizes(router, recovery));
-    addresses =
-        new AddressExchange(
-            () -> identity, book, group, channels, config.topics(), recovery, peers);
+    reports =
+        new ReportExchange(
+            () -> identity, diskGuard, book, router, channels, config.topics(), recovery, peers);
     raft.rebuildFrom(new PeerRaftGroupSource(router));
     router.readiness().whenReady(health::whole);
-    reports = new LeaderReports(router, raft);
     registration = new Registration(router, config.self(), identity, config.rack(), Version.get());
     StoredTopicSettings defaults =
         SettingRules.defaults(config.topics().retentionTime(), config.topics().retentionBytes());
@@ -213,7 +211,7 @@ public final class FlotillaNode implements AutoCloseable {
             defaults,
             config.topics().autoCreate(),
             () -> identity,
-            addresses,
+            reports,
             diskGuard::status,
             Consoles.facts(config, leaderChanges),
             peers::silence,
@@ -263,7 +261,7 @@ public final class FlotillaNode implements AutoCloseable {
 
   /** Sets the listener for this node's removal. The node must then stop. */
   public void whenRemoved(Runnable listener) {
-    addresses.whenRemoved(listener);
+    reports.whenRemoved(listener);
   }
 
   /** Starts, and returns when this node serves. */
@@ -278,9 +276,9 @@ public final class FlotillaNode implements AutoCloseable {
     MetadataImage known = observer.stored();
     FeatureLevel.demandKnown(known.featureLevel());
     Bootstrap bootstrap = new Bootstrap(identity, Bootstrap.nodes(config, known), book, channels);
-    identity = bootstrap.enter(identityFile, addresses.process());
+    identity = bootstrap.enter(identityFile, reports.process());
     stage = Stage.OPENING;
-    addresses.start(known);
+    reports.start(known);
     raft.start();
     metadata.start(raft, observer, identity, bootstrap.recoveries());
     partitions.start();
@@ -289,7 +287,6 @@ public final class FlotillaNode implements AutoCloseable {
     cleaner.start(config.topics().cleanupInterval());
     members.start();
     replicas.start();
-    reports.start();
     scrubber.start();
     stage = Stage.REGISTERING;
     registration.await();
@@ -321,7 +318,7 @@ public final class FlotillaNode implements AutoCloseable {
     LOG.info("node {} node={}", killed ? "is killed" : "stops", config.id());
     Closing closing = new Closing();
     if (!killed) {
-      closing.step(() -> router.departure().await(config.raft().stopWaitMax(), addresses::silence));
+      closing.step(() -> router.departure().await(config.raft().stopWaitMax(), peers::silence));
     }
     closing.step(registration::close);
     closing.step(web::closeConsole);
@@ -329,9 +326,8 @@ public final class FlotillaNode implements AutoCloseable {
     stage = Stage.LEAVING;
     closing.step(killed ? balancer::close : () -> balancer.handOver(HAND_OVER_MAX));
     closing.step(killed ? grpc::cut : () -> grpc.shutdown(DRAIN_MAX));
-    closing.step(addresses::close);
-    closing.step(observer::close);
     closing.step(reports::close);
+    closing.step(observer::close);
     closing.step(scrubber::close);
     closing.step(replicas::close);
     closing.step(members::close);

@@ -30,8 +30,7 @@ public final class NodeWatch {
   private volatile @Nullable MetadataImage lastImage;
 
   /**
-   * @param silence the time since a node last responded to a Hello; null if it has not since
-   *     startup
+   * @param silence the time since a node last reported and was reachable; null if it never was
    */
   public NodeWatch(RaftHost raft, IntFunction<@Nullable Duration> silence, Time time) {
     this.silence = silence;
@@ -40,8 +39,8 @@ public final class NodeWatch {
   }
 
   /**
-   * Whether the node currently responds: in Raft, or else to Hello. In a cluster without observers,
-   * a node cannot serve before it is a Raft member, so its Hello does not count.
+   * Whether the node currently responds: in Raft, or else by reports. In a cluster without
+   * observers, a node cannot serve before it is a Raft member, so its report does not count.
    */
   boolean answers(NodeInfo node, MetadataImage now) {
     Replica metadata = raft.replica(RaftGroupIds.METADATA);

@@ -45,7 +45,7 @@ import io.flotilla.node.grpc.read.ConsumerService;
 import io.flotilla.node.metrics.RequestMeters;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.model.Time;
-import io.flotilla.node.router.AddressExchange;
+import io.flotilla.node.router.ReportExchange;
 import io.flotilla.node.router.Route;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.security.NodeSecurity;
@@ -122,7 +122,7 @@ public final class GrpcServer {
       StoredTopicSettings defaults,
       boolean topicAutoCreate,
       Supplier<NodeIdentity> identity,
-      AddressExchange addresses,
+      ReportExchange reports,
       Supplier<DiskStatus> disk,
       NodeFacts facts,
       IntFunction<@Nullable Duration> silence,
@@ -202,7 +202,7 @@ public final class GrpcServer {
                 identity,
                 self,
                 silence,
-                addresses.recovery(),
+                reports.recovery(),
                 controller,
                 replicas,
                 threads,
@@ -212,7 +212,7 @@ public final class GrpcServer {
             new GroupAdminService(router, groupCalls, committedOffsets, threads),
             new AccessService(router, report, threads, Time.SYSTEM),
             new CoordinatorService(groups.coordinators(), threads, streams),
-            new PeerService(router, identity, self, threads, local, addresses))) {
+            new PeerService(router, identity, self, threads, local, reports))) {
       var guarded =
           Parsing.guarded(
               ServerInterceptors.interceptForward(

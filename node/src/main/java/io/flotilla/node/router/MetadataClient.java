@@ -53,11 +53,9 @@ final class MetadataClient {
   }
 
   private CompletableFuture<MetadataOutcome> once(MetadataCommand command) {
-    Route known = router.metadataLeader();
-    Route route = known instanceof Route.Nowhere ? router.metadataGuess() : known;
     return new LeaderCall(router, false)
         .on(
-            route,
+            router.likelyMetadataLeader(),
             "the metadata",
             () -> router.proposeHere(command),
             node -> remote(command, node));

@@ -1,12 +1,14 @@
 package io.flotilla.node.router;
 
 import io.flotilla.node.core.metadata.NodeInfo;
+import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftGroupStatus;
+import io.flotilla.proto.state.v1.ReportLeaders;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -76,6 +78,30 @@ public record MetadataRaftGroup(
   Duration catchUpTime() {
     Replica replica = replica();
     return replica == null ? FETCH_TIME : replica.heartbeat();
+  }
+
+  /** This node's leaderships that the metadata does not show yet. They are hints for routing. */
+  ReportLeaders missingLeaders() {
+    int self = NodeIdentity.nodeIdOf(raft.peerId());
+    ReportLeaders.Builder leaders = ReportLeaders.newBuilder();
+    for (long group : raft.groups()) {
+      Replica replica = raft.replica(group);
+      RaftGroupInfo known = images.get().groups().get(group);
+      if (group == RaftGroupIds.METADATA || replica == null || known == null) {
+        continue;
+      }
+      RaftGroupStatus status = replica.status();
+      boolean shown = known.leaderNode() == self && known.leaderTerm() == status.term();
+      if (status.ready() && !shown && raft.recoveries(group) == known.recoveries()) {
+        leaders
+            .addLeadersBuilder()
+            .setRaftGroup(group)
+            .setTerm(status.term())
+            .setNodeId(self)
+            .setRecoveries(known.recoveries());
+      }
+    }
+    return leaders.build();
   }
 
   /** The voters' node ids, in ascending order. */

@@ -100,7 +100,13 @@ public final class PeerChannels implements AutoCloseable {
         .maxInboundMessageSize(messageBytesMax)
         .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
         .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+        .keepAliveWithoutCalls(true)
         .build();
+  }
+
+  /** Whether each channel needs responses to Hello, to choose between TLS and plaintext. */
+  boolean learnsEncryption() {
+    return security.observes();
   }
 
   /** Whether the channels are closed, so that no more calls may be made. */

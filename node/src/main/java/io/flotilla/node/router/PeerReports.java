@@ -4,75 +4,130 @@ import io.flotilla.node.disk.DiskLevel;
 import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.disk.FullDisks;
 import io.flotilla.node.model.Time;
-import io.flotilla.proto.internal.v1.HelloResponse;
+import io.flotilla.proto.internal.v1.HelloRequest;
+import io.flotilla.proto.internal.v1.NodeAddress;
 import io.flotilla.proto.internal.v1.NodeDisk;
+import io.flotilla.proto.internal.v1.NodeReport;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the time and disk status that each of the other nodes last reported. Nodes report in their
- * responses to {@link AddressExchange}, which polls every second. So readers of the cache need no
- * remote call. The disk of a node that is silent for a while counts as not full. That node accepts
- * no writes anyway, and must not block the others. Thread-safe; never blocks.
+ * The newest report of each of the other nodes, as {@link ReportExchange} receives them. A report
+ * expires after some seconds. The disk of its node then counts as not full: that node accepts no
+ * writes anyway, and must not block the others. Thread-safe: its lock guards the maps.
  */
 public final class PeerReports {
 
-  private static final Duration SILENT_AFTER = Duration.ofSeconds(5);
+  static final Duration EXPIRY = Duration.ofSeconds(5);
 
-  private record Report(long unixMs, long nanos) {}
+  private record Report(HelloRequest hello, long nanos) {}
 
   private final FullDisks disks;
   private final Time time;
-  private final Map<Integer, Report> last = new HashMap<>(); // guarded by this
+  private final Map<Integer, Report> last = new HashMap<>();
+  private final Map<Integer, Long> reachedNanos = new HashMap<>();
 
-  /**
-   * @param disks receives the reported disk statuses
-   */
   public PeerReports(FullDisks disks, Time time) {
     this.disks = disks;
     this.time = time;
   }
 
-  /** Records a node's response. */
-  synchronized void onReport(HelloResponse report) { // guards last
-    last.put(report.getNodeId(), new Report(report.getTimeUnixMs(), time.nanos()));
-    NodeDisk disk = report.getDisk();
+  /** Converts a disk's status for other nodes. */
+  public static NodeDisk disk(DiskStatus disk) {
+    return NodeDisk.newBuilder()
+        .setFull(disk.state() == DiskLevel.FULL)
+        .setWarn(disk.state() != DiskLevel.NORMAL)
+        .setFreeBytes(disk.freeBytes())
+        .setTotalBytes(disk.totalBytes())
+        .setRefuseBelowBytes(disk.refuseBelow())
+        .build();
+  }
+
+  /** Records a report made at that time, unless a newer one is known or its id is taken. */
+  synchronized boolean add(HelloRequest hello, long nanos) {
+    Report known = last.get(hello.getNodeId());
+    if ((known != null && nanos - known.nanos < 0) || idTakenAt(hello) != null) {
+      return false;
+    }
+    last.put(hello.getNodeId(), new Report(hello.toBuilder().clearLeaders().build(), nanos));
+    NodeDisk disk = hello.getDisk();
     disks.update(
-        report.getNodeId(),
+        hello.getNodeId(),
         new DiskStatus(
             disk.getFull() ? DiskLevel.FULL : DiskLevel.NORMAL,
             disk.getFreeBytes(),
             disk.getTotalBytes(),
             disk.getRefuseBelowBytes()));
+    return true;
   }
 
-  /** Records that a node did not respond to this poll. */
-  synchronized void missed(int node) { // guards last
-    Duration silence = silence(node);
-    if (silence != null && silence.compareTo(SILENT_AFTER) > 0) {
-      disks.update(node, null);
-    }
+  /**
+   * The address of another process with the sender's node id; null if there is none. Two such
+   * processes could both vote, so the first keeps the id until its report expires.
+   */
+  synchronized @Nullable NodeAddress idTakenAt(HelloRequest sender) {
+    Report owner = last.get(sender.getNodeId());
+    return owner == null
+            || isExpired(owner)
+            || (owner.hello.getIncarnation().equals(sender.getIncarnation())
+                && owner.hello.getAddress().equals(sender.getAddress()))
+        ? null
+        : owner.hello.getAddress();
   }
 
-  /** The time since a node last responded; null if it has not since this node started. */
-  public synchronized @Nullable Duration silence(int node) { // guards last
+  /** Forgets the disks of expired reports. */
+  synchronized void expire() {
+    last.values().stream()
+        .filter(this::isExpired)
+        .forEach(report -> disks.update(report.hello.getNodeId(), null));
+  }
+
+  private boolean isExpired(Report report) {
+    return time.nanos() - report.nanos > EXPIRY.toNanos();
+  }
+
+  /** Records that a node responded to this one. */
+  synchronized void responded(int node) {
+    reachedNanos.put(node, time.nanos());
+  }
+
+  /** Records that the connection to a node is open. That counts once the node has responded. */
+  synchronized void connected(int node) {
+    reachedNanos.replace(node, time.nanos());
+  }
+
+  /**
+   * The time since a node last reported, or since this node could last reach it if that is longer.
+   * Null if it has not responded since this node started.
+   */
+  public synchronized @Nullable Duration silence(int node) {
     Report report = last.get(node);
-    return report == null ? null : Duration.ofNanos(time.nanos() - report.nanos);
+    Long reached = reachedNanos.get(node);
+    return report == null || reached == null
+        ? null
+        : Duration.ofNanos(Math.max(time.nanos() - report.nanos, time.nanos() - reached));
   }
 
-  /** The current time on each responsive node's clock, in milliseconds since 1970. */
-  public synchronized Map<Integer, Long> clocks() { // guards last
-    Map<Integer, Long> clocks = new HashMap<>();
+  /** The reports that have not expired, with their ages. */
+  synchronized List<NodeReport> current() {
     long now = time.nanos();
-    last.forEach(
-        (node, report) -> {
-          Duration age = Duration.ofNanos(now - report.nanos);
-          if (age.compareTo(SILENT_AFTER) <= 0) {
-            clocks.put(node, report.unixMs + age.toMillis());
-          }
-        });
+    return last.values().stream()
+        .filter(report -> !isExpired(report))
+        .map(r -> NodeReport.newBuilder().setHello(r.hello).setAgeNanos(now - r.nanos).build())
+        .toList();
+  }
+
+  /** The current time on each reporting node's clock, in milliseconds since 1970. */
+  public Map<Integer, Long> clocks() {
+    Map<Integer, Long> clocks = new HashMap<>();
+    for (NodeReport report : current()) {
+      long ageMs = TimeUnit.NANOSECONDS.toMillis(report.getAgeNanos());
+      clocks.put(report.getHello().getNodeId(), report.getHello().getTimeUnixMs() + ageMs);
+    }
     return clocks;
   }
 }

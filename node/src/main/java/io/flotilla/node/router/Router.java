@@ -246,14 +246,12 @@ public final class Router {
     return metadataGroup.leader(this);
   }
 
-  /**
-   * Another node that may know the metadata leader, a different one each time. Used by a node that
-   * has not joined yet. Returns Nowhere if there is no other node.
-   */
-  Route metadataGuess() {
+  /** The metadata leader. If none is known: another node, a different one each time. */
+  Route likelyMetadataLeader() {
+    Route known = metadataLeader();
     List<Integer> others = addresses.nodes().stream().filter(node -> node != nodeId).toList();
-    if (others.isEmpty()) {
-      return new Route.Nowhere("there is no other node to ask for the metadata's leader");
+    if (!(known instanceof Route.Nowhere) || others.isEmpty()) {
+      return known;
     }
     int next = Math.floorMod(guesses.getAndIncrement(), others.size());
     return there(others.get(next), 0, "the metadata, perhaps");

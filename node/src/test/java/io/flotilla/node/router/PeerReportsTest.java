@@ -7,7 +7,8 @@ import io.flotilla.node.disk.DiskLevel;
 import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.disk.FullDisks;
 import io.flotilla.node.model.ManualTime;
-import io.flotilla.proto.internal.v1.HelloResponse;
+import io.flotilla.proto.internal.v1.HelloRequest;
+import io.flotilla.proto.internal.v1.NodeAddress;
 import io.flotilla.proto.internal.v1.NodeDisk;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -22,13 +23,24 @@ class PeerReportsTest {
       new FullDisks(1, () -> new DiskStatus(DiskLevel.NORMAL, 10, 100, 5));
   private final PeerReports reports = new PeerReports(disks, time);
 
+  private static HelloRequest report(int node, boolean full) {
+    return HelloRequest.newBuilder()
+        .setNodeId(node)
+        .setTimeUnixMs(NOW)
+        .setDisk(NodeDisk.newBuilder().setFull(full))
+        .build();
+  }
+
+  private static HelloRequest process(String incarnation, String host) {
+    return report(2, false).toBuilder()
+        .setIncarnation(incarnation)
+        .setAddress(NodeAddress.newBuilder().setHost(host))
+        .build();
+  }
+
   private void onReport(int node, boolean full) {
-    reports.onReport(
-        HelloResponse.newBuilder()
-            .setNodeId(node)
-            .setTimeUnixMs(NOW)
-            .setDisk(NodeDisk.newBuilder().setFull(full))
-            .build());
+    reports.add(report(node, full), time.nanos());
+    reports.responded(node);
   }
 
   @Test
@@ -40,10 +52,10 @@ class PeerReportsTest {
     assertThat(disks.isFull(3)).isFalse();
 
     time.pass(Duration.ofSeconds(5));
-    reports.missed(2);
+    reports.expire();
     assertThat(disks.isFull(2)).as("it may have lost one answer").isTrue();
     time.pass(Duration.ofSeconds(1));
-    reports.missed(2);
+    reports.expire();
     assertThat(disks.isFull(2)).isFalse();
   }
 
@@ -58,5 +70,54 @@ class PeerReportsTest {
     assertThat(reports.clocks()).containsOnly(entry(3, NOW + 2_000));
     assertThat(reports.silence(2)).isEqualTo(Duration.ofSeconds(6));
     assertThat(reports.silence(4)).as("never heard").isNull();
+  }
+
+  @Test
+  void aRelayedReportKeepsItsAgeAndNeverReplacesANewerOne() {
+    long made = time.nanos();
+    time.pass(Duration.ofSeconds(2));
+    onReport(3, false);
+
+    reports.add(report(2, true), made);
+    reports.add(report(3, true), made);
+
+    assertThat(reports.clocks()).containsOnly(entry(2, NOW + 2_000), entry(3, NOW));
+    assertThat(disks.isFull(2)).isTrue();
+    assertThat(disks.isFull(3)).isFalse();
+  }
+
+  @Test
+  void aNodeThatReportsIsSilentWhileItCannotBeReached() {
+    reports.add(report(2, false), time.nanos());
+    reports.connected(2);
+    assertThat(reports.silence(2)).as("its address may lead to another process").isNull();
+
+    reports.responded(2);
+    time.pass(Duration.ofSeconds(9));
+    reports.add(report(2, false), time.nanos());
+    assertThat(reports.silence(2)).isEqualTo(Duration.ofSeconds(9));
+
+    reports.connected(2);
+    assertThat(reports.silence(2)).isZero();
+  }
+
+  @Test
+  void theFirstProcessKeepsItsIdAsLongAsItReports() {
+    HelloRequest first = process("a", "one");
+    HelloRequest copy = process("a", "two");
+    HelloRequest newDisk = process("b", "one");
+
+    for (int second = 0; second < 10; second++) {
+      assertThat(reports.add(first, time.nanos())).isTrue();
+      assertThat(reports.add(copy, time.nanos())).isFalse();
+      assertThat(reports.idTakenAt(copy)).isEqualTo(first.getAddress());
+      assertThat(reports.idTakenAt(newDisk)).isEqualTo(first.getAddress());
+      time.pass(Duration.ofSeconds(1));
+    }
+    time.pass(PeerReports.EXPIRY);
+    assertThat(reports.idTakenAt(copy)).isNull();
+    assertThat(reports.idTakenAt(first)).as("asking takes no id").isNull();
+    assertThat(reports.add(copy, time.nanos())).isTrue();
+    assertThat(reports.idTakenAt(first)).isEqualTo(copy.getAddress());
   }
 }

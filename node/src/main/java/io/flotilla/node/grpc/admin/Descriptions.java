@@ -4,8 +4,6 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
-import io.flotilla.node.disk.DiskLevel;
-import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.proto.internal.v1.DescribeReplicasResponse;
 import io.flotilla.proto.internal.v1.NodeDisk;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
@@ -119,17 +117,6 @@ final class Descriptions {
         .setObserver(node.observer())
         .setLeaderCount(leads.getOrDefault(node.nodeId(), 0))
         .setReplicaCount(holds.getOrDefault(node.nodeId(), 0));
-  }
-
-  /** A node's disk status, as reported to other nodes. */
-  static NodeDisk disk(DiskStatus disk) {
-    return NodeDisk.newBuilder()
-        .setFull(disk.state() == DiskLevel.FULL)
-        .setWarn(disk.state() != DiskLevel.NORMAL)
-        .setFreeBytes(disk.freeBytes())
-        .setTotalBytes(disk.totalBytes())
-        .setRefuseBelowBytes(disk.refuseBelow())
-        .build();
   }
 
   /** Describes a node that responded, including its report. */

@@ -9,8 +9,8 @@ import io.flotilla.node.grpc.verify.ReplicaDigests;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.model.PartitionId;
-import io.flotilla.node.router.AddressExchange;
 import io.flotilla.node.router.Recovery;
+import io.flotilla.node.router.ReportExchange;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.security.AuthenticatedUser;
 import io.flotilla.proto.internal.v1.DescribeProtectionRequest;
@@ -68,7 +68,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
   private final ReplicaDigests digests;
   private final SelfDescription self;
   private final LocalOffsets committedOffsets;
-  private final AddressExchange addresses;
+  private final ReportExchange reports;
   private final Recovery recovery;
 
   public PeerService(
@@ -77,9 +77,9 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
       SelfDescription self,
       CallThreads threads,
       LocalOffsets committedOffsets,
-      AddressExchange addresses) {
-    this.recovery = addresses.recovery();
-    this.addresses = addresses;
+      ReportExchange reports) {
+    this.recovery = reports.recovery();
+    this.reports = reports;
     this.committedOffsets = committedOffsets;
     this.router = router;
     this.identity = identity;
@@ -91,25 +91,23 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
   @Override
   public void hello(HelloRequest request, StreamObserver<HelloResponse> observer) {
     NodeIdentity known = identity.get();
-    observer.onNext(
-        addresses
-            .answer(request)
+    HelloResponse state =
+        HelloResponse.newBuilder()
             .setRemoved(isRemoved(request))
             .setObserver(router.image().isObserver(request.getNodeId()))
             .setNodeId(known.nodeId())
             .setIncarnation(known.incarnation())
             .setClusterId(known.clusterId())
             .addAllFounders(known.founders())
-            .setTimeUnixMs(self.clockMs())
-            .setDisk(self.disk())
             .setSecurityMode(self.security().security().mode().word())
             .setSettled(router.readiness().isSettled())
             .setLeaving(router.departure().begun())
             .setStopping(router.departure().isDecided())
             .setFeatureLevel(router.image().featureLevel())
             .setMetadataRecoveries(recovery.metadataRecoveries())
-            .build());
-    observer.onCompleted();
+            .build();
+    var answer = reports.answer(request).thenApply(rest -> rest.mergeFrom(state).build());
+    UnaryAnswer.answer(observer, answer, CallScope.current(), threads);
   }
 
   /**
@@ -147,7 +145,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
                     .propose(joining(request, self), scope.left())
                     .thenApply(outcome -> known.setNodeId(outcome.getNodeId()))
                 : CompletableFuture.completedFuture(known))
-            .thenApply(builder -> builder.addAllNodes(addresses.all()).build());
+            .thenApply(builder -> builder.addAllNodes(reports.all()).build());
     UnaryAnswer.answer(observer, answer, scope, threads);
   }
 
@@ -184,7 +182,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
       throw AuthenticatedUser.refusal("only nodes with a certificate may change users and rules");
     }
     if (command.hasRegisterNode() && command.getRegisterNode().getJoinsAbove() == 0) {
-      addresses.demandMember(command.getRegisterNode().getNodeId());
+      reports.demandMember(command.getRegisterNode().getNodeId());
     }
     var answer =
         router

@@ -5,9 +5,9 @@ import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.grpc.access.SecurityReport;
 import io.flotilla.node.model.Time;
+import io.flotilla.node.router.PeerReports;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.DescribeReplicasResponse;
-import io.flotilla.proto.internal.v1.NodeDisk;
 import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.function.Supplier;
@@ -50,7 +50,7 @@ public final class SelfDescription {
             .addAllStuckMoves(stuckMoves.get())
             .addAllReplicas(Replicas.here(router.image(), router.nodeId(), router.replicas()))
             .addAllSecurityWarnings(security.security().warnings())
-            .setDisk(disk())
+            .setDisk(PeerReports.disk(disk.get()))
             .setRaftGroupMax(limits.groupsMax())
             .setReplicaMax(limits.maxPerNode())
             .setElections(facts.elections().getAsLong())
@@ -66,10 +66,6 @@ public final class SelfDescription {
 
   SecurityReport security() {
     return security;
-  }
-
-  NodeDisk disk() {
-    return Descriptions.disk(disk.get());
   }
 
   long clockMs() {

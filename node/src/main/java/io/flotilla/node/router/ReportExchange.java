@@ -1,0 +1,380 @@
+package io.flotilla.node.router;
+
+import com.google.common.util.concurrent.FutureCallback;
+import com.google.common.util.concurrent.Futures;
+import com.google.common.util.concurrent.MoreExecutors;
+import io.flotilla.node.config.ClusterNode;
+import io.flotilla.node.config.TopicConfig;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.NodeInfo;
+import io.flotilla.node.disk.DiskGuard;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.NodeIdentity;
+import io.flotilla.node.model.Time;
+import io.flotilla.node.raft.group.AddressBook;
+import io.flotilla.proto.internal.v1.HelloRequest;
+import io.flotilla.proto.internal.v1.HelloResponse;
+import io.flotilla.proto.internal.v1.NodeAddress;
+import io.flotilla.proto.internal.v1.NodeReport;
+import io.flotilla.proto.internal.v1.PeerServiceGrpc;
+import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.state.v1.ReportLeaders;
+import io.flotilla.retry.GrowingPause;
+import io.flotilla.work.TaskThread;
+import io.grpc.ConnectivityState;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends this node's report (a Hello) to the metadata leader each second, and at once when this node
+ * becomes a leader. The response has the other nodes' reports, which go to {@link PeerReports}.
+ * Asks a silent node directly, and all nodes while no metadata leader responds. So nodes find each
+ * other even if all addresses have changed. Thread-safe; its thread never waits for another node.
+ */
+public final class ReportExchange implements AutoCloseable {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ReportExchange.class);
+  private static final Duration EVERY = Duration.ofSeconds(1);
+  private static final GrowingPause PAUSE = new GrowingPause(50, 150);
+
+  /** A report waits up to a second on the metadata leader, and is then used here for a second. */
+  private static final Duration SILENT_AFTER = Duration.ofMillis(2_500);
+
+  private final AddressBook addresses;
+  private final Router router;
+  private final PeerChannels channels;
+  private final Supplier<NodeIdentity> identity;
+  private final DiskGuard disk;
+  private final RetentionCheck retention;
+  private final Recovery recovery;
+  private final PeerReports reports;
+  private final AtomicReference<@Nullable Runnable> whenRemoved = new AtomicReference<>();
+  private final long process = ThreadLocalRandom.current().nextLong();
+  private final AtomicBoolean leaderResponded = new AtomicBoolean();
+  private final AtomicBoolean duplicateLogDue = new AtomicBoolean();
+  private final AtomicBoolean otherClusterLogged = new AtomicBoolean();
+  private final TaskThread thread = new TaskThread("flotilla-report", "could not report; retrying");
+  private boolean wasFull; // confined to the thread
+  private boolean leadersInFlight; // confined to the thread
+
+  /** Takes ownership of the recovery, and closes it. */
+  public ReportExchange(
+      Supplier<NodeIdentity> identity,
+      DiskGuard disk,
+      AddressBook addresses,
+      Router router,
+      PeerChannels channels,
+      TopicConfig topics,
+      Recovery recovery,
+      PeerReports reports) {
+    this.recovery = recovery;
+    this.reports = reports;
+    this.identity = identity;
+    this.disk = disk;
+    this.retention = new RetentionCheck(topics);
+    this.addresses = addresses;
+    this.router = router;
+    this.channels = channels;
+  }
+
+  /** Sets the listener that stops this node after its removal. Called once, on a gRPC thread. */
+  public void whenRemoved(Runnable listener) {
+    whenRemoved.set(listener);
+  }
+
+  private void removed() {
+    Runnable listener = whenRemoved.getAndSet(null);
+    if (listener != null) {
+      LOG.warn(
+          "this node was removed from the cluster and exits; with an empty data folder it can"
+              + " join again as a new node");
+      listener.run();
+    }
+  }
+
+  /** The number that distinguishes this process from all others. */
+  public long process() {
+    return process;
+  }
+
+  /** This node's part in a forced recovery. */
+  public Recovery recovery() {
+    return recovery;
+  }
+
+  /**
+   * Records the caller's report, or rejects a node that is not in this cluster. Completes when the
+   * caller's leaderships are committed to the metadata.
+   */
+  public CompletableFuture<HelloResponse.Builder> answer(HelloRequest hello) {
+    NodeIdentity self = identity.get();
+    boolean member = self.formed() && hello.getClusterId().equals(self.clusterId());
+    // An observer that lost its copy of the metadata may know none of the voters.
+    boolean unknowable = member && router.image().revision() == 0;
+    String peerId = hello.getNodeId() + "." + hello.getIncarnation();
+    if (hello.getNodeId() != 0 && !unknowable && !router.image().removed().contains(peerId)) {
+      demandMember(hello.getNodeId());
+    }
+    if (self.founder()
+        && !hello.getClusterId().isEmpty()
+        && !hello.getClusterId().equals(self.clusterId())
+        && otherClusterLogged.compareAndSet(false, true)) {
+      LOG.warn(
+          "node {} of another cluster, {}, expects one of its nodes at this address. If this node"
+              + " was in that cluster and lost its disk: stop it, empty its data folder, and"
+              + " start it with --join",
+          hello.getNodeId(),
+          hello.getClusterId());
+    }
+    HelloRequest own = ownReport();
+    HelloResponse.Builder answer = HelloResponse.newBuilder().setProcess(process);
+    answer.setAddress(own.getAddress()).addReports(NodeReport.newBuilder().setHello(own));
+    if (router.metadataLeader() instanceof Route.Here) {
+      answer.setMetadataLeader(true).addAllReports(reports.current());
+    }
+    if (hello.hasAddress() && (member || hello.getClusterId().isEmpty())) {
+      NodeAddress taken = reports.idTakenAt(hello);
+      if (taken != null) {
+        answer.setIdTakenAt(taken);
+      } else if (member) {
+        onReport(hello, Time.SYSTEM.nanos());
+      }
+    }
+    return member && hello.hasLeaders()
+        ? commit(hello.getLeaders()).thenApply(outcome -> answer)
+        : CompletableFuture.completedFuture(answer);
+  }
+
+  private CompletableFuture<?> commit(ReportLeaders leaders) {
+    return router.proposeHere(MetadataCommand.newBuilder().setReportLeaders(leaders).build());
+  }
+
+  /**
+   * Rejects a node that neither founded nor joined the cluster. Accepts any node until the cluster
+   * is formed.
+   */
+  public void demandMember(int nodeId) {
+    List<Integer> founders = identity.get().nodes();
+    MetadataImage now = router.image();
+    if (!founders.isEmpty() && !founders.contains(nodeId) && now.node(nodeId) == null) {
+      throw FlotillaException.invalid(
+          "node "
+              + nodeId
+              + " is not in this cluster, which was formed by nodes "
+              + founders
+              + "; other nodes join it with cluster.join or flotilla node --join");
+    }
+  }
+
+  /** The addresses of all nodes, in the format of the configuration. */
+  public List<String> all() {
+    return addresses.nodes().stream()
+        .map(addresses::of)
+        .filter(Objects::nonNull)
+        .map(ClusterNode::toString)
+        .toList();
+  }
+
+  /** Builds a Hello request with a node's identity and address. */
+  public static HelloRequest hello(NodeIdentity identity, AddressBook addresses) {
+    return HelloRequest.newBuilder()
+        .setNodeId(identity.nodeId())
+        .setIncarnation(identity.incarnation())
+        .setClusterId(identity.clusterId())
+        .setAddress(address(Objects.requireNonNull(addresses.configured(identity.nodeId()))))
+        .build();
+  }
+
+  private HelloRequest ownReport() {
+    return hello(identity.get(), addresses).toBuilder()
+        .setRetention(retention.own())
+        .setTimeUnixMs(Time.SYSTEM.unixMs())
+        .setDisk(PeerReports.disk(disk.status()))
+        .setMetadataRecoveries(recovery.metadataRecoveries())
+        .build();
+  }
+
+  /** A node that is starting reports only its address, and does not take its id yet. */
+  private void onReport(HelloRequest report, long nanos) {
+    int node = report.getNodeId();
+    if (report.getStarting() || (node != router.nodeId() && reports.add(report, nanos))) {
+      addresses.put(node + "." + report.getIncarnation(), address(node, report.getAddress()));
+      retention.onReport(node, report.getRetention());
+      recovery.onReport(report.getMetadataRecoveries());
+    }
+  }
+
+  /** Records the identity and address from a node's response. */
+  public static void onReport(HelloResponse answer, AddressBook addresses) {
+    int node = answer.getNodeId();
+    addresses.put(node + "." + answer.getIncarnation(), address(node, answer.getAddress()));
+  }
+
+  private static NodeAddress address(ClusterNode node) {
+    return NodeAddress.newBuilder()
+        .setHost(node.host())
+        .setGrpcPort(node.grpcPort())
+        .setRaftPort(node.raftPort())
+        .build();
+  }
+
+  private static ClusterNode address(NodeInfo node) {
+    return new ClusterNode(node.nodeId(), node.host(), node.grpcPort(), node.raftPort());
+  }
+
+  private static ClusterNode address(int nodeId, NodeAddress at) {
+    return new ClusterNode(nodeId, at.getHost(), at.getGrpcPort(), at.getRaftPort());
+  }
+
+  /**
+   * Starts the exchange, once the cluster is formed.
+   *
+   * @param known the metadata from before this node stopped. The other nodes probably still have
+   *     the same peer ids, but the configured addresses are newer.
+   */
+  public void start(MetadataImage known) {
+    for (NodeInfo node : known.nodes().values()) {
+      ClusterNode configured = addresses.configured(node.nodeId());
+      addresses.suggest(node.peerId(), configured == null ? address(node) : configured);
+    }
+    router.onImage(this::registered);
+    thread.repeat(Duration.ZERO, EVERY, this::report);
+    // After a restart at a new address, other nodes remember the old process for a while.
+    thread.after(PeerReports.EXPIRY.multipliedBy(2), () -> duplicateLogDue.set(true));
+  }
+
+  /** Takes addresses from the metadata, for nodes that have not sent a Hello yet. */
+  private void registered() {
+    MetadataImage now = router.image();
+    now.nodes().values().forEach(node -> addresses.suggest(node.peerId(), address(node)));
+    now.removed().forEach(addresses::forget);
+  }
+
+  private void report() {
+    HelloRequest own = ownReport();
+    Route route = router.metadataLeader();
+    int leader = route instanceof Route.There there ? there.leader().nodeId() : 0;
+    boolean led = (leaderResponded.getAndSet(false) && leader != 0) || route instanceof Route.Here;
+    boolean toAll =
+        !led
+            || router.image().node(router.nodeId()) == null // Others may not have its address.
+            || own.getDisk().getFull() != wasFull // Writes must stop or resume soon.
+            || channels.learnsEncryption();
+    wasFull = own.getDisk().getFull();
+    addresses.nodes().stream()
+        .filter(node -> node != router.nodeId())
+        .forEach(node -> contact(node, own, toAll || node == leader));
+    reports.expire();
+    reportLeaders(1);
+  }
+
+  /** Keeps a node's channel connected. Tries a silent node at all addresses that it may have. */
+  private void contact(int node, HelloRequest own, boolean reportDue) {
+    if (router.channel(node).getState(true) == ConnectivityState.READY) {
+      reports.connected(node);
+    }
+    Duration silence = reports.silence(node);
+    if (silence == null || silence.compareTo(SILENT_AFTER) > 0) {
+      NodeInfo info = router.image().node(node);
+      Stream.of(addresses.of(node), addresses.configured(node), info == null ? null : address(info))
+          .filter(Objects::nonNull)
+          .distinct()
+          .forEach(address -> send(address, own, succeeded -> {}));
+    } else if (reportDue) {
+      send(router.address(node), own, succeeded -> {});
+    }
+  }
+
+  /** Reports at once that this node has become a leader. Does not block. */
+  public void rolesChanged() {
+    thread.execute(() -> reportLeaders(1));
+  }
+
+  /** Repeats the report until the metadata shows all leaderships of this node. */
+  private void reportLeaders(int attempt) {
+    ReportLeaders leaders = leadersInFlight ? null : router.metadataGroup().missingLeaders();
+    if (leaders == null || leaders.getLeadersCount() == 0) {
+      return;
+    }
+    Consumer<Boolean> next =
+        succeeded ->
+            thread.after(
+                Duration.ofMillis(succeeded ? 0 : PAUSE.afterMs(attempt)),
+                () -> {
+                  leadersInFlight = false;
+                  reportLeaders(succeeded ? 1 : attempt + 1);
+                });
+    if (router.likelyMetadataLeader() instanceof Route.There there) {
+      HelloRequest own = ownReport().toBuilder().setLeaders(leaders).build();
+      send(router.address(there.leader().nodeId()), own, next);
+    } else {
+      var unused = commit(leaders).whenComplete((outcome, fault) -> next.accept(fault == null));
+    }
+    leadersInFlight = true;
+  }
+
+  private void send(ClusterNode node, HelloRequest own, Consumer<Boolean> succeeded) {
+    long sentNanos = Time.SYSTEM.nanos();
+    Futures.addCallback(
+        PeerServiceGrpc.newFutureStub(channels.to(node.host(), node.grpcPort()))
+            .withDeadlineAfter(EVERY)
+            .hello(own),
+        new FutureCallback<>() {
+          @Override
+          public void onSuccess(@Nullable HelloResponse answer) {
+            if (answer != null
+                && answer.getNodeId() == node.id()
+                && answer.getClusterId().equals(own.getClusterId())) {
+              succeeded.accept(true);
+              onResponse(answer, sentNanos);
+            } else {
+              succeeded.accept(false);
+            }
+          }
+
+          @Override
+          public void onFailure(Throwable fault) {
+            LOG.debug("could not report to node {}", node, fault);
+            succeeded.accept(false);
+          }
+        },
+        MoreExecutors.directExecutor());
+  }
+
+  /** Ages count from the request, so that a delayed response makes no report appear newer. */
+  private void onResponse(HelloResponse answer, long sentNanos) {
+    answer.getReportsList().forEach(r -> onReport(r.getHello(), sentNanos - r.getAgeNanos()));
+    reports.responded(answer.getNodeId());
+    leaderResponded.compareAndSet(false, answer.getMetadataLeader());
+    if (answer.getObserver()) {
+      router.metadataGroup().observer().wake();
+    }
+    if (answer.getRemoved()) {
+      removed();
+    }
+    if (answer.hasIdTakenAt() && duplicateLogDue.getAndSet(false)) {
+      LOG.error(
+          "another process has this node's id, at {}:{}: stop one of the two, and give each node"
+              + " its own id and its own data folder",
+          answer.getIdTakenAt().getHost(),
+          answer.getIdTakenAt().getGrpcPort());
+    }
+  }
+
+  @Override
+  public void close() {
+    thread.close();
+    recovery.close();
+  }
+}

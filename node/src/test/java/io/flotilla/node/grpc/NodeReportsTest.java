@@ -1,0 +1,160 @@
+package io.flotilla.node.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.flotilla.node.config.ClusterNode;
+import io.flotilla.node.config.ConsoleConfig;
+import io.flotilla.node.config.FreePorts;
+import io.flotilla.node.config.GrpcConfig;
+import io.flotilla.node.config.HttpConfig;
+import io.flotilla.node.config.PartitionConfig;
+import io.flotilla.node.config.TracingConfig;
+import io.flotilla.proto.internal.v1.HelloRequest;
+import io.flotilla.proto.internal.v1.HelloResponse;
+import io.flotilla.proto.internal.v1.PeerServiceGrpc;
+import io.flotilla.proto.v1.ClusterServiceGrpc;
+import io.flotilla.proto.v1.DescribeClusterRequest;
+import io.grpc.Server;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Four nodes report to the metadata leader, and to each other only when that is not enough. */
+@Tag("long")
+class NodeReportsTest {
+
+  private static final Duration SOON = Duration.ofSeconds(40);
+  private static final List<Integer> NODES = List.of(1, 2, 3, 4);
+
+  private final List<ClusterNode> addresses = LocalCluster.addresses(NODES.size());
+  private final List<Integer> httpPorts = NODES.stream().map(node -> FreePorts.take()).toList();
+
+  @TempDir Path folder;
+  private LocalCluster cluster;
+
+  @BeforeEach
+  void form() throws Exception {
+    cluster =
+        LocalCluster.of(
+            addresses,
+            self ->
+                LocalCluster.config(
+                    self,
+                    addresses,
+                    folder,
+                    GrpcConfig.defaults(),
+                    PartitionConfig.defaults(),
+                    TracingConfig.defaults(),
+                    new HttpConfig(
+                        "127.0.0.1", httpPorts.get(self.id() - 1), ConsoleConfig.defaults())));
+  }
+
+  @AfterEach
+  void close() {
+    cluster.close();
+  }
+
+  @Test
+  void eachNodeSendsOneReportASecondAndOnlyToTheMetadataLeader() {
+    await().atMost(SOON).untilAsserted(this::assertOnlyTheLeaderIsCalled);
+  }
+
+  @Test
+  void aSilentNodeIsAskedDirectlyAndWithoutALeaderAllNodesAre() throws Exception {
+    int silent = runningExcept(leader()).get(0);
+    cluster.kill(silent);
+    Set<Integer> callers = ConcurrentHashMap.newKeySet();
+    Server listener = listenInPlaceOf(silent, callers);
+    try {
+      await().atMost(SOON).until(() -> callers.containsAll(runningExcept(silent)));
+      await().atMost(SOON).untilAsserted(this::assertOnlyTheLeaderIsCalled);
+    } finally {
+      listener.shutdownNow();
+    }
+
+    int leader = leader();
+    cluster.kill(leader); // Two of four nodes cannot elect another.
+    for (int node : runningExcept(leader)) {
+      awaitHellos(node, 2);
+    }
+  }
+
+  /** Watches five reports of each follower. Any earlier report expires in that time. */
+  private void assertOnlyTheLeaderIsCalled() throws IOException {
+    int leader = leader();
+    List<Integer> followers = runningExcept(leader);
+    long before = hellos(followers);
+    long begin = System.nanoTime();
+
+    awaitHellos(leader, 5 * followers.size());
+
+    assertThat(hellos(followers) - before).as("calls to followers").isZero();
+    assertThat(Duration.ofNanos(System.nanoTime() - begin))
+        .isBetween(Duration.ofSeconds(4), Duration.ofSeconds(7));
+  }
+
+  private void awaitHellos(int node, int more) throws IOException {
+    long before = hellos(List.of(node));
+    await().atMost(SOON).until(() -> hellos(List.of(node)) >= before + more);
+  }
+
+  /** The Hello calls that these nodes have served, according to their metrics. */
+  private long hellos(List<Integer> nodes) throws IOException {
+    long calls = 0;
+    for (int node : nodes) {
+      URI metrics = URI.create("http://127.0.0.1:" + httpPorts.get(node - 1) + "/metrics");
+      try (InputStream text = metrics.toURL().openStream()) {
+        calls +=
+            new String(text.readAllBytes(), StandardCharsets.UTF_8)
+                .lines()
+                .filter(line -> line.matches("flotilla_requests_total.*PeerService/Hello.*"))
+                .mapToLong(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+                .sum();
+      }
+    }
+    return calls;
+  }
+
+  private int leader() {
+    var any = ClusterServiceGrpc.newBlockingStub(cluster.channel(runningExcept(0).get(0)));
+    DescribeClusterRequest request = DescribeClusterRequest.getDefaultInstance();
+    return await()
+        .atMost(SOON)
+        .ignoreExceptions()
+        .until(() -> any.describeCluster(request).getMetadataLeader(), cluster::runs);
+  }
+
+  private List<Integer> runningExcept(int excluded) {
+    return NODES.stream().filter(node -> node != excluded && cluster.runs(node)).toList();
+  }
+
+  /** Records who calls a dead node's address, and fails the calls. */
+  private Server listenInPlaceOf(int node, Set<Integer> callers) throws IOException {
+    return NettyServerBuilder.forPort(addresses.get(node - 1).grpcPort())
+        .addService(
+            new PeerServiceGrpc.PeerServiceImplBase() {
+              @Override
+              public void hello(HelloRequest report, StreamObserver<HelloResponse> answer) {
+                callers.add(report.getNodeId());
+                answer.onError(Status.UNAVAILABLE.asException());
+              }
+            })
+        .build()
+        .start();
+  }
+}

@@ -1,10 +1,14 @@
 package io.flotilla.node.raft.ratis;
 
+import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
+import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.stub.ClientCallStreamObserver;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -26,12 +30,15 @@ final class AppendStreams {
   private static final Logger LOG = LoggerFactory.getLogger(AppendStreams.class);
   private static final String MISSED =
       "removed Raft groups may leak memory: cannot read a Ratis field";
+  private static final long RECONNECT_NANOS = 500_000_000;
+  private static final long POLL_NANOS = 50_000_000;
 
   private final GrpcLogAppender appender;
   private final @Nullable Field present = field(GrpcLogAppender.class, "appendLogRequestObserver");
   // Weak references, so that streams that ended with a lost connection can be collected.
   private final List<WeakReference<Object>> opened = new ArrayList<>();
   private @Nullable Object last;
+  private long attemptNanos = System.nanoTime();
 
   AppendStreams(GrpcLogAppender appender) {
     this.appender = appender;
@@ -45,6 +52,31 @@ final class AppendStreams {
       opened.add(new WeakReference<>(now));
     }
     last = now;
+  }
+
+  /**
+   * Waits while there are no streams and the last attempt to connect to the follower has failed,
+   * for at most half a second since the previous call.
+   */
+  void awaitConnection() {
+    while (value(present, appender) == null
+        && System.nanoTime() - attemptNanos < RECONNECT_NANOS
+        && !Thread.currentThread().isInterrupted()
+        && isUnreachable()) {
+      LockSupport.parkNanos(POLL_NANOS);
+    }
+    attemptNanos = System.nanoTime();
+  }
+
+  private boolean isUnreachable() {
+    try {
+      Object client = appender.getServerRpc().getProxies().getProxy(appender.getFollowerId());
+      return value(field(client.getClass(), "channel"), client) instanceof ManagedChannel channel
+          && channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE;
+    } catch (IOException e) {
+      LOG.debug("the server is being closed", e);
+      return false;
+    }
   }
 
   /** Cancels all recorded pairs. Called when the appender has ended. */

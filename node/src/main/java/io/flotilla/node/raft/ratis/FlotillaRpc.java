@@ -105,7 +105,9 @@ public final class FlotillaRpc implements RpcType {
    * and the follower syncs a file each time.
    *
    * <p>An appender whose stream broke waits until it has something to send. In Ratis it spins until
-   * the next heartbeat is due, in every group, just when leaders have to be elected.
+   * the next heartbeat is due, in every group, just when leaders have to be elected. While the
+   * follower cannot be reached, the appender reconnects twice a second. Ratis would first use up
+   * the quick retries that are meant for other errors.
    *
    * <p>A wake-up is not lost when the appender is not waiting yet; see {@link WakeupSignal}.
    */
@@ -266,8 +268,10 @@ public final class FlotillaRpc implements RpcType {
       return Math.min(super.getWaitTimeMs(), commitDueInMs());
     }
 
+    /** Ratis calls this before each request, and holds no lock. So it may wait. */
     @Override
     public @Nullable TermIndex shouldNotifyToInstallSnapshot() {
+      streams.awaitConnection();
       if (firstAvailable() == null) {
         return null;
       }

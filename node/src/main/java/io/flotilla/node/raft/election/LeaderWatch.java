@@ -57,8 +57,14 @@ public final class LeaderWatch implements AutoCloseable {
   /** On loopback or within a data centre, a connection is refused within a few milliseconds. */
   private static final int PROBE_MS_MAX = 300;
 
-  private static final int CHECKS = 10;
-  private static final Duration CHECK_INTERVAL = Duration.ofMillis(30);
+  /** The checks after a broken connection. Each costs a live leader a new connection. */
+  private static final int CHECKS = 4;
+
+  /** The pause after the first check. */
+  private static final Duration CHECK_SOON = Duration.ofMillis(30);
+
+  /** How often the members of a new group are asked whether they have opened it. */
+  private static final int OPEN_ATTEMPTS = 10;
 
   /** The pause before a group's members are polled again. */
   private static final Duration ASK_AGAIN = Duration.ofMillis(150);
@@ -103,7 +109,8 @@ public final class LeaderWatch implements AutoCloseable {
     RaftServer here = server;
     if (here != null && !members.isEmpty() && members.get(0).equals(here.getId().toString())) {
       thread.after(
-          members.size() == 1 ? Duration.ZERO : OPEN_MAX, () -> electWhenOpen(here, group, CHECKS));
+          members.size() == 1 ? Duration.ZERO : OPEN_MAX,
+          () -> electWhenOpen(here, group, OPEN_ATTEMPTS));
     }
   }
 
@@ -198,7 +205,7 @@ public final class LeaderWatch implements AutoCloseable {
       down = checkLeaders();
     } finally {
       if (down || checksLeft.decrementAndGet() > 0) {
-        thread.after(CHECK_INTERVAL, this::check);
+        thread.after(down || checksLeft.get() < CHECKS - 1 ? ASK_AGAIN : CHECK_SOON, this::check);
       }
     }
   }

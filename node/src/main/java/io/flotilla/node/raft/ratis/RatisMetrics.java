@@ -38,6 +38,9 @@ public final class RatisMetrics extends MetricRegistries {
   private static final List<Consumer<Metric>> LISTENERS = new CopyOnWriteArrayList<>();
   private static final Map<String, Metric> METRICS = new ConcurrentHashMap<>();
 
+  /** A cache, because each new leader registers its metrics before it serves. */
+  private static final Map<String, String> SNAKE_CASE = new ConcurrentHashMap<>();
+
   private final Map<MetricRegistryInfo, RatisMetricRegistry> registries = new ConcurrentHashMap<>();
 
   /**
@@ -126,10 +129,14 @@ public final class RatisMetrics extends MetricRegistries {
   }
 
   private static String snake(String name) {
-    return name.replaceAll("([a-z0-9])([A-Z])", "$1_$2")
-        .toLowerCase(Locale.ROOT)
-        .replaceAll("[^a-z0-9]+", "_")
-        .replaceAll("^_|_$", "");
+    return SNAKE_CASE.computeIfAbsent(
+        name,
+        camel ->
+            camel
+                .replaceAll("([a-z0-9])([A-Z])", "$1_$2")
+                .toLowerCase(Locale.ROOT)
+                .replaceAll("[^a-z0-9]+", "_")
+                .replaceAll("^_|_$", ""));
   }
 
   /** The registry of one Ratis component. Its metrics are shared by the whole process. */

@@ -27,12 +27,13 @@ import org.apache.ratis.util.function.CheckedConsumer;
 final class BufferedWriteChannel implements Closeable {
 
   private static final int LARGE_BYTES = 64 << 10;
+  static final int SMALL_WRITES_MIN = 16;
 
   private final String name;
   private final FileChannel channel;
   private final ByteBuffer buffer;
   private boolean synced = true;
-  private boolean lastWasSmall;
+  private long smallWrites; // consecutive
   private boolean broken;
 
   private BufferedWriteChannel(String name, FileChannel channel, ByteBuffer buffer) {
@@ -117,16 +118,14 @@ final class BufferedWriteChannel implements Closeable {
   /**
    * Extends the file with zeros if the buffered bytes plus {@code size} would not fit. Most small
    * syncs then need not update the file's size. Large writes skip this, because zeros would be
-   * nearly half of all bytes written. Two consecutive small writes are required: a single one may
-   * be a file header, or fall between large writes.
+   * nearly half of all bytes written. A series of small writes is required, since a few may fall
+   * between large ones. Each term also starts a file, and publishers wait for its first entries.
    */
   void preallocateIfNecessary(
       long size, CheckedBiFunction<FileChannel, Long, Long, IOException> grow) throws IOException {
     long outstanding = buffer.position() + size;
-    boolean small = outstanding < LARGE_BYTES;
-    boolean both = small && lastWasSmall;
-    lastWasSmall = small;
-    if (both && channel.position() + outstanding > channel.size()) {
+    smallWrites = outstanding < LARGE_BYTES ? smallWrites + 1 : 0;
+    if (smallWrites >= SMALL_WRITES_MIN && channel.position() + outstanding > channel.size()) {
       guarded(() -> grow.apply(channel, outstanding));
     }
   }

@@ -23,7 +23,7 @@ class BufferedWriteChannelTest {
   void flushedDataIsInTheFileAndTheRestIsTruncated() throws IOException {
     Path file = folder.resolve("log_inprogress_0");
     try (BufferedWriteChannel channel = BufferedWriteChannel.open(file.toFile(), false, buffer)) {
-      channel.preallocateIfNecessary(8, (to, size) -> (long) to.write(ByteBuffer.allocate(1), 0));
+      announceTooFewSmallWrites(channel);
       channel.preallocateIfNecessary(3, (to, size) -> (long) to.write(ByteBuffer.allocate(100), 0));
       channel.writeToBuffer(3, bytes -> bytes.put(new byte[] {1, 2, 3}));
       channel.writeToBuffer(6, bytes -> bytes.put(new byte[] {4, 5, 6, 7, 8, 9}));
@@ -40,15 +40,23 @@ class BufferedWriteChannelTest {
   }
 
   @Test
-  void spaceIsPreallocatedBeforeTheSecondSmallWriteInARow() throws IOException {
+  void spaceIsPreallocatedOnlyForASeriesOfSmallWrites() throws IOException {
     Path file = folder.resolve("log_inprogress_0");
     List<Long> asked = new ArrayList<>();
     try (BufferedWriteChannel channel = BufferedWriteChannel.open(file.toFile(), false, buffer)) {
-      for (int size : List.of(8, 100 << 10, 1, 100 << 10, 2, 3)) {
+      for (int size : List.of(100 << 10, 100 << 10, 3)) {
+        announceTooFewSmallWrites(channel);
         channel.preallocateIfNecessary(size, (to, wanted) -> note(asked, wanted));
       }
     }
     assertThat(asked).containsExactly(3L);
+  }
+
+  /** Fails if space is preallocated. The next small write needs it. */
+  private static void announceTooFewSmallWrites(BufferedWriteChannel channel) throws IOException {
+    for (int i = 1; i < BufferedWriteChannel.SMALL_WRITES_MIN; i++) {
+      channel.preallocateIfNecessary(8, (to, size) -> full());
+    }
   }
 
   private static Long note(List<Long> asked, long size) {
@@ -60,7 +68,7 @@ class BufferedWriteChannelTest {
   void afterAFailureNothingIsWrittenAnyMore() throws IOException {
     Path file = folder.resolve("log_inprogress_0");
     try (BufferedWriteChannel channel = BufferedWriteChannel.open(file.toFile(), false, buffer)) {
-      channel.preallocateIfNecessary(3, (to, size) -> full());
+      announceTooFewSmallWrites(channel);
       assertThatThrownBy(() -> channel.preallocateIfNecessary(3, (to, size) -> full()))
           .hasMessage("no space left");
 

@@ -131,14 +131,19 @@ public final class Topology implements AutoCloseable {
     leaders.merge(partition, leader, (a, b) -> b.term() >= a.term() ? b : a);
   }
 
-  /** Updates the cached leader after an error, using the error's leader hint if there is one. */
-  public void correct(String topic, int partition, ServerRoute asked, @Nullable Leader hint) {
+  /**
+   * Updates the cached leader after an error, using the error's leader hint if there is one. True
+   * if that has a later term than the cached leader.
+   */
+  public boolean correct(String topic, int partition, ServerRoute asked, @Nullable Leader hint) {
     Known known = topics.get(topic);
     if (known == null) {
-      return;
+      return false;
     }
     if (hint != null && !address(hint).equals(asked.address())) {
+      Leader cached = known.leaders().get(partition);
       learn(known.leaders(), partition, hint);
+      return cached != null && hint.term() > cached.term();
     } else if (asked.direct()) {
       known
           .leaders()
@@ -148,6 +153,7 @@ public final class Topology implements AutoCloseable {
       // The node may be isolated. Do not avoid it: during an election no node has a hint.
       servers.skip(asked.address());
     }
+    return false;
   }
 
   /** Uses other nodes for a while, because this one is unreachable or asked clients to leave. */
@@ -222,6 +228,7 @@ public final class Topology implements AutoCloseable {
     private final ServerRoute route;
     private final long beganNanos = System.nanoTime();
     private volatile @Nullable ClientCallStreamObserver<WatchTopologyRequest> call;
+    private volatile boolean cancelled;
 
     Watcher(ServerRoute route) {
       this.route = route;
@@ -236,6 +243,7 @@ public final class Topology implements AutoCloseable {
     void cancel() {
       ClientCallStreamObserver<WatchTopologyRequest> now = call;
       if (now != null) {
+        cancelled = true;
         now.cancel("its server does not answer", null);
       }
     }
@@ -254,7 +262,10 @@ public final class Topology implements AutoCloseable {
       CallError error = CallErrors.read(thrown);
       LOG.debug("topology watch lost server={} why={}", route.address(), error.message());
       avoid(route);
-      again(error.retryAfterMs());
+      // A new watch describes all topics again. With thousands, that would slow the elections after
+      // a node has ended. Errors name the new leaders meanwhile, unless that node only hangs.
+      long pauseMs = cancelled ? 0 : Math.min(Backoff.LAST_MS, topics.size());
+      again(Math.max(error.retryAfterMs(), pauseMs));
     }
 
     @Override

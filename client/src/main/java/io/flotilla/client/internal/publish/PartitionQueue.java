@@ -39,7 +39,8 @@ import org.jspecify.annotations.Nullable;
  *       flight, because a partition accepts any first sequence from an unknown producer.
  *   <li><b>Retriable error</b> (no leader, throttled), or <b>lost</b>: later batches are rejected
  *       with SEQUENCE_GAP or lost too. When all responses are in, all batches are resent with the
- *       same sequences to the current leader. Lost batches are then {@code uncertain}.
+ *       same sequences to the current leader, the first one alone. Lost batches are then {@code
+ *       uncertain}.
  *   <li><b>Permanent error</b>: the batch's futures fail, which leaves a gap. If nothing is in
  *       flight and no later batch is uncertain, later batches are renumbered to close it. Otherwise
  *       they are resent unchanged. SEQUENCE_GAP then proves that they are not written, and they
@@ -208,7 +209,7 @@ final class PartitionQueue {
   private void pump() {
     while (!draining
         && !paused
-        && unacked.inFlight() < (acknowledged ? options.inFlightBatches() : 1)) {
+        && unacked.inFlight() < (acknowledged && failures == 0 ? options.inFlightBatches() : 1)) {
       Batch repeat = unacked.nextRepeat();
       Batch batch = repeat == null ? pending.next(unacked.isEmpty()) : repeat;
       if (batch == null) {
@@ -378,9 +379,8 @@ final class PartitionQueue {
   }
 
   private void pause(ServerRoute asked, CallError error) {
-    context.correct(topic, partition, asked, error);
-    failures++;
-    if (!paused && (failures > 1 || error.leader() == null)) {
+    boolean newLeader = context.correct(topic, partition, asked, error, ++failures);
+    if (!paused && !newLeader) {
       paused = true;
       context.later(() -> locked(this::resume), Backoff.pauseMs(failures, error));
     }

@@ -52,6 +52,12 @@ final class ProducerContext implements AutoCloseable {
   /** After this long without a response, the stream to a former leader is cancelled. */
   private static final long DEPOSED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
+  /**
+   * How often the cached leader is asked again while it knows no leader. In a leadership transfer
+   * it soon names its successor. That is faster than forwarding through another node.
+   */
+  private static final int SAME_NODE_MAX = 10;
+
   private static final long OPEN_TIMEOUT_SECONDS = 5;
 
   /** The batch size limit until a server has reported its own limit. */
@@ -176,10 +182,19 @@ final class ProducerContext implements AutoCloseable {
     return closeFailure;
   }
 
-  void correct(String topic, int partition, ServerRoute asked, CallError error) {
-    if (error.code() == io.grpc.Status.Code.UNAVAILABLE) {
-      topology.correct(topic, partition, asked, error.leader());
+  /**
+   * Updates the cached leader after an error.
+   *
+   * @param inRow the partition's consecutive errors
+   * @return whether the error names a leader that should be tried without a pause
+   */
+  boolean correct(String topic, int partition, ServerRoute asked, CallError error, int inRow) {
+    boolean electing = asked.direct() && error.is(ErrorReason.ERROR_REASON_LEADER_UNKNOWN);
+    if (error.code() != io.grpc.Status.Code.UNAVAILABLE || (electing && inRow <= SAME_NODE_MAX)) {
+      return false;
     }
+    boolean laterTerm = topology.correct(topic, partition, asked, error.leader());
+    return laterTerm || (inRow == 1 && error.leader() != null);
   }
 
   /** Runs a task of a queue later. */

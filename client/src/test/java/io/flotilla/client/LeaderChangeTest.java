@@ -1,0 +1,105 @@
+package io.flotilla.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.flotilla.client.internal.connection.Address;
+import io.flotilla.client.internal.connection.ClusterConnection;
+import io.flotilla.client.internal.connection.Credentials;
+import io.flotilla.client.toy.ToyCluster;
+import io.flotilla.client.toy.ToyCluster.Fault;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A client adds little load while nodes elect a leader. */
+@Timeout(60)
+class LeaderChangeTest {
+
+  private static final Fault ELECTING = new Fault.Refuse(ErrorReason.ERROR_REASON_LEADER_UNKNOWN);
+
+  private final ToyCluster cluster = new ToyCluster(2);
+  private final FlotillaClient client = FlotillaClient.connect(cluster.servers());
+  private final Producer producer =
+      client.producer(ProducerOptions.builder().batchBytes(120).build());
+
+  @BeforeEach
+  void learnTheLeader() {
+    cluster.create("t", 1);
+    publish().join();
+  }
+
+  @AfterEach
+  void close() {
+    producer.close();
+    client.close();
+    cluster.close();
+  }
+
+  /** Each event fills a batch. */
+  private CompletableFuture<Position> publish() {
+    return producer.publish("t", Event.of("x".repeat(10_000)));
+  }
+
+  @Test
+  void aProducerAsksTheLastLeaderAgainDuringAShortElection() {
+    cluster.next(ELECTING, ELECTING, ELECTING);
+
+    assertThat(publish().join().offset()).isEqualTo(1);
+
+    assertThat(cluster.forwardedBatches).hasValue(0);
+  }
+
+  @Test
+  void itGoesThroughAnyNodeIfTheLastLeaderLearnsNothing() {
+    IntStream.range(0, 11).forEach(i -> cluster.next(ELECTING));
+
+    assertThat(publish().join().offset()).isEqualTo(1);
+
+    assertThat(cluster.forwardedBatches).hasValue(1);
+  }
+
+  @Test
+  void onlyTheFirstBatchIsRepeatedUntilItIsAcknowledged() {
+    cluster.answerDelayMs = 100;
+    cluster.next(ELECTING, ELECTING, ELECTING, ELECTING);
+
+    List.of(publish(), publish(), publish()).forEach(CompletableFuture::join);
+
+    // Batches sent after the rejected repeat would be rejected, too, for a gap in the sequence.
+    assertThat(cluster.refusedBatches).hasValue(4);
+  }
+
+  @Test
+  void aWatchOfManyTopicsIsNotReopenedAtOnce() {
+    try (ToyCluster large = new ToyCluster(2)) {
+      IntStream.range(0, 1_000).forEach(i -> large.create("t" + i, 1));
+      try (ClusterConnection connection =
+          ClusterConnection.open(
+              List.of(new Address("localhost", large.node(1).port())),
+              "",
+              new Credentials(null, null, null, null),
+              Duration.ofSeconds(5),
+              true)) {
+        await()
+            .until(
+                () ->
+                    IntStream.range(0, 1_000)
+                        .allMatch(i -> connection.topology().partitions("t" + i) == 1));
+        long stopped = System.nanoTime();
+        large.node(1).stop();
+
+        await().until(() -> large.watches.get() == 2);
+
+        assertThat(Duration.ofNanos(System.nanoTime() - stopped))
+            .isGreaterThan(Duration.ofSeconds(1));
+      }
+    }
+  }
+}

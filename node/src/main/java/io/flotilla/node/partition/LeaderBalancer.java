@@ -38,6 +38,9 @@ public final class LeaderBalancer implements AutoCloseable {
 
   private static final int TRANSFERS_PER_CHECK_MAX = 8;
 
+  /** The time for producers to learn the new leader from the old one, and to resume. */
+  private static final long SETTLE_MS = 200;
+
   private final String peerId;
   private final PartitionSet partitions;
   private final Supplier<MetadataImage> image;
@@ -49,6 +52,12 @@ public final class LeaderBalancer implements AutoCloseable {
 
   /** Confined to the thread. */
   private final LeaderTransfers requested = new LeaderTransfers();
+
+  /** Group → its applied index at the last check. Confined to the thread. */
+  private Map<Long, Long> applied = Map.of();
+
+  /** The same at the check before that. */
+  private volatile Map<Long, Long> appliedBefore = Map.of();
 
   private final TaskThread thread =
       new TaskThread("flotilla-balance", "balancing leaders failed; retrying");
@@ -73,7 +82,11 @@ public final class LeaderBalancer implements AutoCloseable {
   private void checkLeaders() {
     int transfers = 0;
     List<Replica> replicas = partitions.groups();
-    Set<Long> here = replicas.stream().map(Replica::group).collect(Collectors.toSet());
+    appliedBefore = applied;
+    applied =
+        replicas.stream()
+            .collect(Collectors.toMap(Replica::group, one -> one.status().appliedIndex()));
+    Set<Long> here = applied.keySet();
     fitSince.keySet().retainAll(here);
     requested.retain(here);
     MetadataImage now = image.get();
@@ -120,25 +133,43 @@ public final class LeaderBalancer implements AutoCloseable {
 
   /**
    * Transfers each leadership of this node to another caught-up replica, for shutdown. Waits no
-   * longer than the limit.
+   * longer than the limit. Concurrent elections slow each other down. So idle groups move first,
+   * all at once. Busy groups follow one at a time, as far as the limit allows.
    */
   public void handOver(Duration limit) {
     close();
-    Map<Boolean, List<Replica>> isMetadata =
-        partitions.groups().stream()
-            .collect(Collectors.partitioningBy(one -> one.group() == RaftGroupIds.METADATA));
-    // Publishers wait only for partitions. So the metadata's election must not slow theirs down.
-    Duration first = limit.dividedBy(3);
-    handOver(isMetadata.getOrDefault(true, List.of()), first);
-    handOver(isMetadata.getOrDefault(false, List.of()), limit.minus(first));
+    long end = time.nanos() + limit.toNanos();
+    List<Replica> busy = partitions.groups().stream().filter(this::isBusyLeader).toList();
+    CompletableFuture<?> all =
+        CompletableFuture.allOf(
+            partitions.groups().stream()
+                .filter(replica -> !busy.contains(replica))
+                .map(Replica::handOver)
+                .toArray(CompletableFuture<?>[]::new));
+    long third = limit.toNanos() / 3;
+    await(all, third);
+    for (Replica replica : busy) {
+      CompletableFuture<?> transfer = replica.handOver().thenCompose(LeaderBalancer::settle);
+      all = CompletableFuture.allOf(all, transfer);
+      await(transfer, third / busy.size());
+    }
+    await(all, end - time.nanos());
   }
 
-  private static void handOver(List<Replica> replicas, Duration limit) {
-    CompletableFuture<?>[] transfers =
-        replicas.stream().map(Replica::handOver).toArray(CompletableFuture<?>[]::new);
-    CompletableFuture.allOf(transfers)
-        .completeOnTimeout(null, limit.toMillis(), TimeUnit.MILLISECONDS)
-        .join();
+  /** Whether this replica leads partitions that were written to in about the last second. */
+  private boolean isBusyLeader(Replica replica) {
+    return replica.group() != RaftGroupIds.METADATA
+        && replica.isLeader()
+        && replica.status().appliedIndex() > appliedBefore.getOrDefault(replica.group(), 0L);
+  }
+
+  private static CompletableFuture<Boolean> settle(boolean transferred) {
+    return new CompletableFuture<Boolean>()
+        .completeOnTimeout(transferred, transferred ? SETTLE_MS : 0, TimeUnit.MILLISECONDS);
+  }
+
+  private static void await(CompletableFuture<?> transfer, long nanosMax) {
+    transfer.thenRun(() -> {}).completeOnTimeout(null, nanosMax, TimeUnit.NANOSECONDS).join();
   }
 
   @Override

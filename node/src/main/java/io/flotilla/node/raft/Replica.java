@@ -57,6 +57,7 @@ public final class Replica {
   private final ClientId clientId;
   private final RaftConfig config;
   private volatile boolean quarantined;
+  private volatile String successor = "";
 
   Replica(RaftServer server, RaftGroupId id, ClientId clientId, RaftConfig config) {
     this.server = server;
@@ -283,11 +284,18 @@ public final class Replica {
         : Math.max(0, division.getRaftLog().getLastCommittedIndex() - lastApplied());
   }
 
+  /** The peer to which this replica is transferring its leadership; empty if there is none. */
+  public String successor() {
+    return successor;
+  }
+
   /** Asks the local leader to transfer leadership to a peer. True if it did. */
   public CompletableFuture<Boolean> transferLeadership(String peerId) {
+    successor = peerId;
     return transfer(RaftPeerId.valueOf(peerId))
         .handle(
             (reply, fault) -> {
+              successor = "";
               boolean done = fault == null && reply.isSuccess();
               if (!done && reply != null && isStuck(reply.getException())) {
                 LOG.warn("leader steps down after a failed transfer raftGroup={}", group);

@@ -208,8 +208,12 @@ public final class Router {
             ? new Route.Here()
             : new Route.Nowhere("the new leader of " + what + " is not ready yet");
       }
-      if (!status.leaderPeer().isEmpty()) {
-        return there(NodeIdentity.nodeIdOf(status.leaderPeer()), status.term(), what);
+      // Clients can connect to the successor while it is being elected.
+      // A leader that steps down still names itself for a moment.
+      boolean known = !status.leaderPeer().isEmpty() && !status.leaderPeer().equals(raft.peerId());
+      String leader = known ? status.leaderPeer() : replica.successor();
+      if (!leader.isEmpty()) {
+        return there(NodeIdentity.nodeIdOf(leader), status.term(), what);
       }
       if (status.term() > group.leaderTerm()) {
         return new Route.Nowhere(what + " has no leader at the moment");

@@ -5,6 +5,7 @@ import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.cli.bench.Payloads;
 import io.flotilla.node.core.Applied;
+import io.flotilla.node.core.group.ConsumerGroupMachine;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.PartitionRaftGroupMachine;
 import io.flotilla.node.model.PartitionId;
@@ -93,7 +94,12 @@ public class HotPath {
             (what, why) -> {
               throw new IllegalStateException(what, why);
             });
-    machine = new PartitionRaftGroupMachine(1_000, store, (partition, start, end) -> {});
+    machine =
+          new PartitionRaftGroupMachine(
+              1_000,
+              store,
+              (partition, start, end) -> {},
+              place -> new ConsumerGroupMachine(place.number(), store, names -> {}));
     apply();
   }
 

@@ -13,7 +13,6 @@ import io.flotilla.node.controller.ReplicaBalancer;
 import io.flotilla.node.coordinator.CoordinatorSet;
 import io.flotilla.node.coordinator.GroupTime;
 import io.flotilla.node.core.StateMachine;
-import io.flotilla.node.core.group.ConsumerGroupMachine;
 import io.flotilla.node.core.log.LogListener;
 import io.flotilla.node.core.log.PartitionRaftGroupMachine;
 import io.flotilla.node.core.metadata.MetadataImage;
@@ -28,7 +27,6 @@ import io.flotilla.node.grpc.verify.Scrubber;
 import io.flotilla.node.metrics.NodeMeters;
 import io.flotilla.node.metrics.RequestMeters;
 import io.flotilla.node.metrics.TrafficMeters;
-import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.model.Time;
@@ -43,7 +41,6 @@ import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftListener;
-import io.flotilla.node.router.CoordinatorRoutes;
 import io.flotilla.node.router.MetadataFeed;
 import io.flotilla.node.router.MetadataImages;
 import io.flotilla.node.router.MetadataObserver;
@@ -165,7 +162,8 @@ public final class FlotillaNode implements AutoCloseable {
     peers = new PeerReports(disks, Time.SYSTEM);
     TrustedTime trusted = new TrustedTime(config.id(), Time.SYSTEM, peers::clocks);
     GroupTime time = new GroupTime(trusted, Time.SYSTEM);
-    coordinators = new CoordinatorSet(raft, images::get, config.groups().offsetRetention(), time);
+    coordinators =
+        new CoordinatorSet(partitions, images::get, config.groups().offsetRetention(), time);
     coordinators.measureBy(MetricsSetup.rebalanceTimes(meters));
     partitions.refuseBy(disks);
     partitions.measureBy(traffic);
@@ -203,11 +201,7 @@ public final class FlotillaNode implements AutoCloseable {
             controller,
             replicas,
             new GroupDependencies(
-                coordinators,
-                new CoordinatorRoutes(router, book, channels),
-                partitions,
-                config.groups().offsetRetention(),
-                time),
+                coordinators, partitions, config.groups().offsetRetention(), time),
             defaults,
             config.topics().autoCreate(),
             () -> identity,
@@ -250,13 +244,8 @@ public final class FlotillaNode implements AutoCloseable {
     if (group == RaftGroupIds.METADATA) {
       return metadata.open(store);
     }
-    if (Coordinators.isCoordinator(group)) {
-      ConsumerGroupMachine machine =
-          new ConsumerGroupMachine(group, store, names -> coordinators.changed(group, names));
-      coordinators.opened(group, machine);
-      return machine;
-    }
-    return new PartitionRaftGroupMachine(group, store, LogListener.late(() -> partitions));
+    return new PartitionRaftGroupMachine(
+        group, store, LogListener.late(() -> partitions), coordinators.opening(group, store));
   }
 
   /** Sets the listener for this node's removal. The node must then stop. */
@@ -356,14 +345,14 @@ public final class FlotillaNode implements AutoCloseable {
       LOG.info("became leader raftGroup={} term={}", group, term);
       leaderChanges.taken();
       reports.rolesChanged();
-      coordinators.rolesChanged(group);
+      coordinators.rolesChanged();
     }
 
     @Override
     public void leaderChanged(long group) {
       LOG.debug("leader changed raftGroup={}", group);
       leaderChanges.changed(group);
-      coordinators.rolesChanged(group);
+      coordinators.rolesChanged();
     }
 
     @Override

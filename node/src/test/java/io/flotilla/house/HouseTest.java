@@ -26,7 +26,8 @@ import java.util.concurrent.ScheduledExecutorService;
  * 5  observe                             → whatever has numbers to tell, grpc too
  * 5  grpc | http                          → router, partition, controller
  * 4  router                               → partition, controller, raft
- * 3  partition | controller | coordinator → raft, core images and readers, store
+ * 3  coordinator                          → partition
+ * 3  partition | controller               → raft, core images and readers, store
  * 2  raft                                 → raft.election, raft.disk → raft.ratis → raft.group
  * 2  raft and the packages in it          → core, store
  * 1  core.log | core.metadata | core.group → store, batch, model
@@ -158,7 +159,7 @@ class HouseTest {
       noClasses()
           .that(resideInAPackage(COORDINATOR))
           .should()
-          .dependOnClassesThat(resideInAnyPackage(PARTITION, CONTROLLER, ROUTER, GRPC, NODE));
+          .dependOnClassesThat(resideInAnyPackage(RAFT, CONTROLLER, ROUTER, GRPC, NODE));
 
   @ArchTest
   static final ArchRule theRouterDoesNotLookUp =

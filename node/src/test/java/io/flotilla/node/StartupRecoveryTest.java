@@ -129,6 +129,14 @@ class StartupRecoveryTest {
   }
 
   @Test
+  void aFolderWithTheCoordinatorsOfAnEarlierBuildIsRefused() throws IOException {
+    StartupRecovery node = node(THREE);
+    Files.createDirectories(metadata().resolveSibling(RaftGroupFolders.folderName(100)));
+    assertThatThrownBy(node::openStore)
+        .hasMessageContaining("an earlier build stored consumer groups in Raft group 100");
+  }
+
+  @Test
   void aNodeThatNobodyCouldRebuildRefusesToStartAndSaysWhy() throws Exception {
     write(formed("1.aa"));
     damage();

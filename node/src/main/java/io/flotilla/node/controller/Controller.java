@@ -9,6 +9,7 @@ import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.SettingRules;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.disk.FullDisks;
+import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Time;
@@ -17,8 +18,6 @@ import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.proto.state.v1.AlterTopic;
-import io.flotilla.proto.state.v1.CoordinatorPlacement;
-import io.flotilla.proto.state.v1.CreateCoordinators;
 import io.flotilla.proto.state.v1.CreateTopic;
 import io.flotilla.proto.state.v1.CreateTopics;
 import io.flotilla.proto.state.v1.DeleteTopic;
@@ -166,32 +165,20 @@ public final class Controller {
     return MetadataCommand.newBuilder().setDeleteTopics(command).build();
   }
 
-  /** The command that creates a coordinator's Raft group. The metadata leader places it. */
-  public static MetadataCommand coordinatorCommand(long group) {
-    return MetadataCommand.newBuilder()
-        .setCreateCoordinators(
-            CreateCoordinators.newBuilder()
-                .addCoordinators(CoordinatorPlacement.newBuilder().setRaftGroup(group)))
-        .build();
-  }
-
-  /** Places new coordinators. Only the leader knows which nodes respond. */
+  /** Places the hidden topic, which any node may request. Only the leader knows who responds. */
   private MetadataCommand placed(MetadataCommand command) {
     if (command.hasRegisterNode()) {
       demandFree(command.getRegisterNode());
     }
     MetadataImage now = image.get();
     FeatureLevel.demand(command, now.featureLevel());
-    if (!command.hasCreateCoordinators()) {
+    List<CreateTopic> topics = command.getCreateTopics().getTopicsList();
+    if (topics.stream().noneMatch(topic -> topic.getName().equals(Coordinators.TOPIC))) {
       return command;
     }
-    int replicas = Math.min(REPLICATION_FACTOR_DEFAULT, eligibleNodes(now, 0).size());
-    Placement placement = placement(now);
-    CreateCoordinators.Builder placed = CreateCoordinators.newBuilder();
-    for (CoordinatorPlacement wanted : command.getCreateCoordinators().getCoordinatorsList()) {
-      placed.addCoordinators(wanted.toBuilder().setReplicas(placement.coordinator(replicas)));
-    }
-    return command.toBuilder().setCreateCoordinators(placed).build();
+    return command.toBuilder()
+        .setCreateTopics(placement(now).hiddenTopic(replicas(now, 0)))
+        .build();
   }
 
   /** A joining node may reuse a node id only if that node does not respond. */

@@ -57,7 +57,7 @@ record Destinations(
   /** Why a node cannot get a replica; empty if it can. */
   private String refusal(NodeLoad load, RaftGroupInfo group) {
     NodeState state = state(load.id());
-    int replicas = load.replicas + NodeLoad.partitions(group);
+    int replicas = load.replicas + NodeLoad.partitions(image, group);
     if (state.drained()) {
       return "is drained";
     }

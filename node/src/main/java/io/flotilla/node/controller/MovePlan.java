@@ -7,7 +7,6 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
-import io.flotilla.node.model.Coordinators;
 import io.flotilla.proto.state.v1.RaftGroupMove;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,7 +27,8 @@ import java.util.stream.Collectors;
  *
  * <ol>
  *   <li>Replicas leave nodes that are drained, and nodes that have been silent for too long.
- *   <li>Groups get as many replicas as their topics specify; group coordinators get three.
+ *   <li>Groups get as many replicas as their topics specify; the hidden topic gets three, as far as
+ *       there are nodes.
  *   <li>No two replicas of a group stay on one rack while another rack is free.
  *   <li>Replicas leave nodes that are short of disk space ({@link DiskRoom}).
  *   <li>Load ({@link Shares}) is balanced. A replica moves only between nodes whose loads differ by
@@ -130,9 +130,9 @@ final class MovePlan {
         NodeLoad to = destinations.best(group, others, node);
         if (to != null) {
           next.set(next.indexOf(node), to.id());
-        } else if (state(node).drained() && !others.isEmpty() && isCoordinator(group)) {
+        } else if (state(node).drained() && !others.isEmpty() && image.isHidden(group)) {
           next.remove(Integer.valueOf(node));
-        } else if (state(node).drained() && group.partitions().isEmpty() && !isCoordinator(group)) {
+        } else if (state(node).drained() && group.partitions().isEmpty()) {
           surplus.add(group.group());
           return;
         } else {
@@ -191,18 +191,18 @@ final class MovePlan {
       next.removeIf(node -> node == spare);
     }
     NodeLoad more = next.size() < wanted ? destinations.best(group, next, 0) : null;
-    while (more != null && (!isCoordinator(group) || destinations.isSettled(more))) {
+    while (more != null && (!image.isHidden(group) || destinations.isSettled(more))) {
       next.add(more.id());
       more = next.size() < wanted ? destinations.best(group, next, 0) : null;
     }
-    if (next.size() < wanted && !isCoordinator(group)) {
+    if (next.size() < wanted && !image.isHidden(group)) {
       obstacles.put(group.group(), "it lacks a replica: " + destinations.refusals(group, next, 0));
     }
   }
 
   /** 0 = keep the count. */
   int replicas(RaftGroupInfo group) {
-    return isCoordinator(group)
+    return image.isHidden(group)
         ? Math.max(COORDINATOR_REPLICAS, group.wanted().size())
         : group.partitions().stream()
             .map(partition -> image.topic(partition.topicId()))
@@ -214,10 +214,6 @@ final class MovePlan {
 
   private boolean sharesRack(int node, List<Integer> all) {
     return destinations.sharesRack(node, all.stream().filter(other -> other != node).toList());
-  }
-
-  private static boolean isCoordinator(RaftGroupInfo group) {
-    return Coordinators.isCoordinator(group.group());
   }
 
   boolean mustLeave(RaftGroupInfo group, int node) {
@@ -360,8 +356,8 @@ final class MovePlan {
     take(placed, next);
     disks.move(group, placed, -1);
     disks.move(group, next, 1);
-    NodeLoad.hold(group, placed, -1, loads, shares.of(group));
-    NodeLoad.hold(group, next, 1, loads, shares.of(group));
+    NodeLoad.hold(NodeLoad.partitions(image, group), placed, -1, loads, shares.of(group));
+    NodeLoad.hold(NodeLoad.partitions(image, group), next, 1, loads, shares.of(group));
     moves.put(
         group.group(),
         RaftGroupMove.newBuilder()

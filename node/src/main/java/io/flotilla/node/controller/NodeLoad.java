@@ -3,7 +3,6 @@ package io.flotilla.node.controller;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
-import io.flotilla.node.model.Coordinators;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -22,7 +21,6 @@ final class NodeLoad {
 
   final NodeInfo node;
   int groups;
-  int partitionGroups;
   int replicas; // partition replicas
   int leaders; // partitions that it is the preferred leader of
   Shares shares = Shares.NONE; // the sum over its groups
@@ -45,7 +43,7 @@ final class NodeLoad {
     Map<Integer, NodeLoad> loads = new TreeMap<>();
     nodes.forEach(node -> loads.put(node.nodeId(), new NodeLoad(node)));
     for (RaftGroupInfo group : image.groups().values()) {
-      hold(group, group.wantedNodes(), 1, loads, shares.apply(group));
+      hold(partitions(image, group), group.wantedNodes(), 1, loads, shares.apply(group));
     }
     return loads;
   }
@@ -56,27 +54,22 @@ final class NodeLoad {
    * @param sign 1 to add, -1 to subtract
    */
   static void hold(
-      RaftGroupInfo group,
-      List<Integer> nodes,
-      int sign,
-      Map<Integer, NodeLoad> loads,
-      Shares shares) {
-    int partitions = partitions(group);
+      int partitions, List<Integer> nodes, int sign, Map<Integer, NodeLoad> loads, Shares shares) {
+
     nodes.stream()
         .map(loads::get)
         .filter(Objects::nonNull)
         .forEach(
             load -> {
               load.groups += sign;
-              load.partitionGroups += Coordinators.isCoordinator(group.group()) ? 0 : sign;
               load.replicas += sign * partitions;
               load.leaders += load.id() == nodes.get(0) ? sign * partitions : 0;
               load.shares = load.shares.plus(shares, sign);
             });
   }
 
-  /** The group's number of partitions. A coordinator counts as one partition. */
-  static int partitions(RaftGroupInfo group) {
-    return Coordinators.isCoordinator(group.group()) ? 1 : group.partitions().size();
+  /** The group's number of partitions. Hidden ones have no events, and together count as one. */
+  static int partitions(MetadataImage image, RaftGroupInfo group) {
+    return image.isHidden(group) ? 1 : group.partitions().size();
   }
 }

@@ -8,6 +8,7 @@ import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.state.v1.CreateTopic;
+import io.flotilla.proto.state.v1.CreateTopics;
 import io.flotilla.proto.state.v1.RaftGroupChoice;
 import io.flotilla.proto.state.v1.ReplicaSet;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -71,6 +72,9 @@ final class Placement {
   /** The limit on new groups per node, if a batch has too many topics for one each. */
   private static final int BULK_GROUPS_PER_NODE = 4;
 
+  /** The hidden topic has this many Raft groups, so that several nodes can lead coordinators. */
+  private static final int HIDDEN_GROUPS = 3;
+
   private static final Shares PARTITION = new Shares(1, 0, 0);
 
   private final PartitionConfig limits;
@@ -91,20 +95,20 @@ final class Placement {
       MetadataImage image, List<NodeInfo> alive, List<NodeInfo> silent, PartitionConfig limits) {
     this.limits = limits;
     List<NodeInfo> all = Stream.concat(alive.stream(), silent.stream()).toList();
-    this.loads = NodeLoad.of(image, all, Placement::shares);
+    this.loads = NodeLoad.of(image, all, group -> shares(image, group));
     this.silent = silent.stream().map(NodeInfo::nodeId).collect(Collectors.toSet());
     image.groups().values().forEach(this::carry);
   }
 
-  private static Shares shares(RaftGroupInfo group) {
-    return Shares.NONE.plus(PARTITION, NodeLoad.partitions(group));
+  private static Shares shares(MetadataImage image, RaftGroupInfo group) {
+    return Shares.NONE.plus(PARTITION, NodeLoad.partitions(image, group));
   }
 
   /** A group with a replica on a full disk rejects events, so it gets no new partitions. */
   private void carry(RaftGroupInfo group) {
     List<NodeLoad> nodes =
         group.wantedNodes().stream().map(loads::get).filter(Objects::nonNull).toList();
-    if (!Coordinators.isCoordinator(group.group()) && nodes.size() == group.wanted().size()) {
+    if (nodes.size() == group.wanted().size()) {
       RaftGroupChoice choice = RaftGroupChoice.newBuilder().setRaftGroup(group.group()).build();
       Carrier carrier = new Carrier(choice, nodes, group.partitions().size());
       carriers.put(group.group(), carrier);
@@ -263,7 +267,7 @@ final class Placement {
    */
   private boolean hasSlots(int replicas) {
     List<NodeLoad> alive = loads.values().stream().filter(load -> answers(load)).toList();
-    int held = alive.stream().mapToInt(load -> load.partitionGroups).sum();
+    int held = alive.stream().mapToInt(load -> load.groups).sum();
     return held + replicas <= alive.size() * limits.groupsPerNode();
   }
 
@@ -279,11 +283,7 @@ final class Placement {
     RaftGroupChoice choice = RaftGroupChoice.newBuilder().setOpened(opened.size()).build();
     Carrier carrier = new Carrier(choice, nodes, 0);
     opened.add(replicaSet(nodes));
-    nodes.forEach(
-        node -> {
-          node.groups++;
-          node.partitionGroups++;
-        });
+    nodes.forEach(node -> node.groups++);
     if (!own) {
       shared.add(carrier);
     }
@@ -292,11 +292,7 @@ final class Placement {
 
   private void takeBack(Carrier carrier) {
     shared.remove(carrier);
-    carrier.nodes.forEach(
-        node -> {
-          node.groups--;
-          node.partitionGroups--;
-        });
+    carrier.nodes.forEach(node -> node.groups--);
   }
 
   private static void mayHold(String what, int held, int max) {
@@ -316,9 +312,7 @@ final class Placement {
    */
   static List<Long> surplus(MetadataImage image, Set<Integer> goneTopics, int groupsPerNode) {
     List<RaftGroupInfo> groups =
-        image.groups().values().stream()
-            .filter(group -> !Coordinators.isCoordinator(group.group()) && !group.exclusive())
-            .toList();
+        image.groups().values().stream().filter(group -> !group.exclusive()).toList();
     int held = groups.stream().mapToInt(group -> group.peers().size()).sum();
     List<Long> surplus = new ArrayList<>();
     for (RaftGroupInfo group : groups) {
@@ -331,11 +325,20 @@ final class Placement {
     return surplus;
   }
 
-  /** The replicas of a group without partitions, the preferred leader first. */
-  ReplicaSet coordinator(int replicas) {
-    List<NodeLoad> nodes = nodes(replicas);
-    weigh(nodes, 1);
-    return replicaSet(nodes);
+  /**
+   * Places the hidden topic. No limit applies, so that the topics of a full cluster can be read.
+   */
+  CreateTopics hiddenTopic(int replicas) {
+    CreateTopics.Builder command = CreateTopics.newBuilder();
+    CreateTopic.Builder topic = command.addTopicsBuilder().setName(Coordinators.TOPIC);
+    topic.setPartitions(Coordinators.COUNT).setReplicationFactor(replicas).setOwnRaftGroups(true);
+    for (int i = 0; i < HIDDEN_GROUPS; i++) {
+      List<NodeLoad> nodes = nodes(replicas);
+      weigh(nodes, 1);
+      command.addRaftGroups(replicaSet(nodes));
+      topic.addRaftGroupsBuilder().setOpened(i);
+    }
+    return command.build();
   }
 
   private static ReplicaSet replicaSet(List<NodeLoad> nodes) {

@@ -20,7 +20,8 @@ final class RaftGroupShares {
 
   RaftGroupShares(MetadataImage image, Map<Long, RaftGroupTraffic.Use> uses) {
     int nodes = image.nodes().size();
-    double partitions = image.groups().values().stream().mapToInt(NodeLoad::partitions).sum();
+    double partitions =
+        image.groups().values().stream().mapToInt(one -> NodeLoad.partitions(image, one)).sum();
     double stored = uses.values().stream().mapToDouble(use -> use.stored()).sum();
     double written = uses.values().stream().mapToDouble(use -> use.written()).sum();
     for (RaftGroupInfo group : image.groups().values()) {
@@ -28,7 +29,7 @@ final class RaftGroupShares {
       shares.put(
           group.group(),
           new Shares(
-              NodeLoad.partitions(group) / partitions,
+              NodeLoad.partitions(image, group) / partitions,
               use.stored() / Math.max(nodes * STORED_MIN, stored),
               use.written() / Math.max(nodes * WRITTEN_MIN, written)));
     }

@@ -379,7 +379,7 @@ public final class ReplicaBalancer implements AutoCloseable {
         held.stream()
             .mapToInt(
                 group ->
-                    group.partitions().size()
+                    now.visiblePartitions(group).size()
                         * (int) nodes.stream().filter(n -> group.isPlacedOn(n.peerId())).count())
             .sum(),
         drained ? obstacles(now, held, plan) : List.of(),

@@ -1,7 +1,6 @@
 package io.flotilla.node.coordinator;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.flotilla.node.core.group.ConsumerGroupMachine;
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.model.FlotillaException;
@@ -27,15 +26,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's replica of a group coordinator. While it leads, it has a session for each connected
+ * A group coordinator. While this node leads its partition, it has a session for each connected
  * member. When a member's stream ends, a timer starts ({@link Expiries}). When that fires, the
- * coordinator proposes to remove the member, and {@link ConsumerGroupMachine} assigns its
+ * coordinator proposes to remove the member, and {@code ConsumerGroupMachine} assigns its
  * partitions to others. After a change of leader, members have {@link #FAIL_OVER} more time to
  * reconnect. Confined to flotilla-coordinator.
  */
@@ -48,9 +48,9 @@ final class Coordinator {
 
   private static final GrowingPause PAUSE = new GrowingPause(250, 1_000);
 
-  private final long group;
-  private final ConsumerGroupMachine machine;
-  private final CommandQueue queue;
+  private final int number;
+  private final Supplier<Map<String, GroupImage>> groups;
+  private final Function<ConsumerGroupCommand, CompletableFuture<ConsumerGroupOutcome>> log;
   private final Supplier<MetadataImage> metadata;
   private final Map<String, Session> sessions = new HashMap<>(); // by member id
   private final Expiries expiries;
@@ -59,14 +59,14 @@ final class Coordinator {
   private volatile boolean leads; // read by any thread
 
   Coordinator(
-      long group,
-      ConsumerGroupMachine machine,
-      CommandQueue queue,
+      int number,
+      Supplier<Map<String, GroupImage>> groups,
+      Function<ConsumerGroupCommand, CompletableFuture<ConsumerGroupOutcome>> log,
       Supplier<MetadataImage> metadata,
       Expiries.Timer timer) {
-    this.group = group;
-    this.machine = machine;
-    this.queue = queue;
+    this.number = number;
+    this.groups = groups;
+    this.log = log;
     this.metadata = metadata;
     this.expiries = new Expiries(timer);
   }
@@ -76,11 +76,7 @@ final class Coordinator {
   }
 
   Map<String, GroupImage> groups() {
-    return machine.images();
-  }
-
-  CommandQueue queue() {
-    return queue;
+    return groups.get();
   }
 
   /** The node that serves a member; 0 = its stream is broken. */
@@ -103,7 +99,7 @@ final class Coordinator {
       }
     }
     int count = groups().size();
-    LOG.info("became the leader of a coordinator raftGroup={} consumerGroups={}", group, count);
+    LOG.info("became the leader of coordinator={} consumerGroups={}", number, count);
     refreshTopics();
   }
 
@@ -113,15 +109,15 @@ final class Coordinator {
       return;
     }
     leads = false;
-    FlotillaException why = notLeader();
+    FlotillaException why = notLeader(number);
     List.copyOf(sessions.values()).forEach(session -> session.end(why));
     sessions.clear();
     expiries.cancelAll();
     updating.clear();
   }
 
-  private FlotillaException notLeader() {
-    return FlotillaException.notLeader("this node does not lead coordinator " + group, null);
+  static FlotillaException notLeader(int number) {
+    return FlotillaException.notLeader("this node does not lead coordinator " + number, null);
   }
 
   /** Opens a member's session. */
@@ -129,7 +125,7 @@ final class Coordinator {
     Session session = new Session(join.getGroup(), join.getNodeId(), link);
     try {
       if (!leads) {
-        throw notLeader();
+        throw notLeader(number);
       }
       enter(session, JoinMember.parseFrom(join.getMember()), join.getFresh());
     } catch (InvalidProtocolBufferException e) {
@@ -169,8 +165,7 @@ final class Coordinator {
             .addAllKnownTopics(Subscriptions.topics(metadata.get(), wanted.getTopicsList()))
             .build();
     var unused =
-        queue
-            .propose(command(session.group()).setJoin(join).build())
+        log.apply(command(session.group()).setJoin(join).build())
             .whenComplete((outcome, fault) -> entered(session, memberId, resumed, fault));
   }
 
@@ -182,7 +177,7 @@ final class Coordinator {
     }
     MemberState member = member(session.group(), memberId);
     if (!leads || member == null) {
-      session.end(notLeader());
+      session.end(notLeader(number));
     } else if (session.over()) {
       gone(session, member); // Ended while joining.
     } else {
@@ -201,7 +196,7 @@ final class Coordinator {
     }
     GroupImage image = groups().get(session.group());
     if (image == null) {
-      session.end(notLeader());
+      session.end(notLeader(number));
       return;
     }
     session.joined(
@@ -290,8 +285,7 @@ final class Coordinator {
   private CompletableFuture<ConsumerGroupOutcome> remove(
       String name, String memberId, RemovalReason reason) {
     RemoveMember remove = RemoveMember.newBuilder().setMemberId(memberId).setReason(reason).build();
-    return queue
-        .propose(command(name).setRemove(remove).build())
+    return log.apply(command(name).setRemove(remove).build())
         .whenComplete(
             (outcome, fault) -> {
               GroupImage image = groups().get(name);
@@ -348,8 +342,7 @@ final class Coordinator {
       boolean none = news.getTopicsCount() == 0 && news.getGoneCount() == 0;
       if (!none && updating.putIfAbsent(entry.getKey(), news) == null) {
         var unused =
-            queue
-                .propose(command(entry.getKey()).setUpdateTopics(news).build())
+            log.apply(command(entry.getKey()).setUpdateTopics(news).build())
                 .whenComplete(
                     (outcome, fault) -> {
                       updating.remove(entry.getKey());
@@ -378,8 +371,7 @@ final class Coordinator {
 
   private void propose(String name, ConsumerGroupCommand command) {
     var unused =
-        queue
-            .propose(command)
+        log.apply(command)
             .whenComplete(
                 (outcome, fault) -> {
                   if (fault != null) {

@@ -1,14 +1,18 @@
 package io.flotilla.node.coordinator;
 
-import com.google.protobuf.ByteString;
+import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.core.group.ConsumerGroupMachine;
 import io.flotilla.node.core.group.GroupImage;
+import io.flotilla.node.core.log.LogPlace;
 import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.metrics.Latency;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.raft.RaftHost;
-import io.flotilla.node.raft.Replica;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.partition.Partition;
+import io.flotilla.node.partition.PartitionSet;
+import io.flotilla.node.store.Store;
 import io.flotilla.proto.internal.v1.GroupSnapshot;
 import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.internal.v1.SessionJoin;
@@ -17,6 +21,7 @@ import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.work.TaskThread;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -25,11 +30,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The coordinators on this node. Thread-safe: all work runs on one thread, flotilla-coordinator,
- * which never blocks.
+ * Runs the coordinators whose partitions of the hidden topic this node leads. Thread-safe: all work
+ * runs on one thread, flotilla-coordinator, which never blocks.
  */
 public final class CoordinatorSet implements AutoCloseable {
 
@@ -41,11 +47,20 @@ public final class CoordinatorSet implements AutoCloseable {
   private static final Duration AGREE_EVERY = Duration.ofSeconds(1);
   private static final Duration FORGET_EVERY_MAX = Duration.ofMinutes(1);
 
-  private final RaftHost raft;
+  /** The limit on unanswered requests to one coordinator's log. Further ones are rejected. */
+  private static final int WAITING_MAX = 10_000;
+
+  private static final Duration RETRY_AFTER = Duration.ofMillis(200);
+
+  private record Hosted(long raftGroup, ConsumerGroupMachine machine) {}
+
+  private final PartitionSet partitions;
   private final Supplier<MetadataImage> metadata;
   private final Duration retention;
   private final GroupTime time;
-  private final Map<Long, Coordinator> coordinators = new ConcurrentHashMap<>();
+  private final List<Coordinator> coordinators = new ArrayList<>(); // by partition number
+  private final Map<PartitionId, Hosted> machines = new ConcurrentHashMap<>();
+  private final int[] waiting = new int[Coordinators.COUNT]; // confined to the thread
   private final TaskThread thread =
       new TaskThread("flotilla-coordinator", "coordinator task failed");
   private final AtomicBoolean topicsDue = new AtomicBoolean();
@@ -61,11 +76,19 @@ public final class CoordinatorSet implements AutoCloseable {
    * @param time the clock for their timestamps and expiry
    */
   public CoordinatorSet(
-      RaftHost raft, Supplier<MetadataImage> metadata, Duration retention, GroupTime time) {
-    this.raft = raft;
+      PartitionSet partitions,
+      Supplier<MetadataImage> metadata,
+      Duration retention,
+      GroupTime time) {
+    this.partitions = partitions;
     this.metadata = metadata;
     this.retention = retention;
     this.time = time;
+    for (int i = 0; i < Coordinators.COUNT; i++) {
+      int number = i;
+      coordinators.add(
+          new Coordinator(number, () -> groups(number), this::replicate, metadata, this::after));
+    }
   }
 
   /** Sets the histogram of how long partitions pause during a rebalance. Call before start. */
@@ -74,10 +97,9 @@ public final class CoordinatorSet implements AutoCloseable {
   }
 
   public void start() {
-    // Check roles again, for groups that got their leader before Raft had finished starting.
-    thread.execute(() -> coordinators.forEach(this::roleChanged));
+    repeat(AGREE_EVERY, this::rolesChanged); // A partition may open after its leader is elected.
     repeat(AGREE_EVERY, () -> time.agree(metadata.get().nodes().keySet()));
-    repeat(CHECK_INTERVAL, () -> coordinators.values().forEach(Coordinator::refreshTopics));
+    repeat(CHECK_INTERVAL, () -> coordinators.forEach(Coordinator::refreshTopics));
     repeat(
         retention.compareTo(FORGET_EVERY_MAX) < 0 ? retention : FORGET_EVERY_MAX,
         this::forgetUnused);
@@ -90,31 +112,67 @@ public final class CoordinatorSet implements AutoCloseable {
   private void forgetUnused() {
     if (time.isAgreed()) {
       long before = time.unixMs() - retention.toMillis();
-      coordinators.values().forEach(one -> one.forgetUnused(before));
+      coordinators.forEach(one -> one.forgetUnused(before));
     }
   }
 
-  /** Called when a coordinator's Raft group is opened here, initially or with replaced data. */
-  public void opened(long group, ConsumerGroupMachine machine) {
-    thread.execute(
-        () -> {
-          Coordinator before = coordinators.get(group);
-          if (before != null) {
-            before.follow();
-          }
-          CommandQueue queue = new CommandQueue(entry -> replicate(group, entry), time, thread);
-          Coordinator opened = new Coordinator(group, machine, queue, metadata, this::after);
-          coordinators.put(group, opened);
-          roleChanged(group, opened);
-        });
+  /**
+   * Called when any Raft group is opened here, initially or with replaced data. Returns the
+   * function with which it opens the state machines of its coordinators.
+   */
+  public Function<LogPlace, StateMachine> opening(long raftGroup, Store store) {
+    machines.values().removeIf(old -> old.raftGroup == raftGroup);
+    rolesChanged();
+    return place -> {
+      int number = place.partition().partition();
+      ConsumerGroupMachine machine =
+          new ConsumerGroupMachine(place.number(), store, names -> changed(number, names));
+      machines.put(place.partition(), new Hosted(raftGroup, machine));
+      return machine;
+    };
   }
 
-  private CompletableFuture<ByteString> replicate(long group, ByteString entry) {
-    Replica open = raft.replica(group);
-    return open == null
-        ? CompletableFuture.failedFuture(
-            FlotillaException.notLeader("the coordinator is not open here", null))
-        : open.propose(entry);
+  private Map<String, GroupImage> groups(int number) {
+    TopicInfo topic = metadata.get().hiddenTopic();
+    Hosted hosted = topic == null ? null : machines.get(topic.partition(number));
+    return hosted == null ? Map.of() : hosted.machine.images();
+  }
+
+  /** A coordinator's partition, if this node leads it. */
+  private @Nullable Partition ledPartition(int number) {
+    TopicInfo topic = metadata.get().hiddenTopic();
+    Partition partition = topic == null ? null : partitions.get(topic.partition(number));
+    return partition != null && partition.leads() ? partition : null;
+  }
+
+  private CompletableFuture<ConsumerGroupOutcome> replicate(ConsumerGroupCommand command) {
+    return submit(
+            Coordinators.of(command.getGroup()),
+            led -> led.committer().consumerGroupCommand(led.id(), command, time.unixMs()))
+        .thenApply(outcome -> accepted(outcome.getConsumerGroup()));
+  }
+
+  private static ConsumerGroupOutcome accepted(ConsumerGroupOutcome outcome) {
+    if (outcome.getError() != ErrorReason.ERROR_REASON_UNSPECIFIED) {
+      throw new FlotillaException(outcome.getError(), outcome.getMessage());
+    }
+    return outcome;
+  }
+
+  /** Passes a request to a coordinator's partition. Runs and completes on the thread. */
+  private <T> CompletableFuture<T> submit(
+      int number, Function<Partition, CompletableFuture<T>> request) {
+    Partition partition = ledPartition(number);
+    if (partition == null) {
+      return CompletableFuture.failedFuture(Coordinator.notLeader(number));
+    }
+    if (waiting[number] >= WAITING_MAX) {
+      return CompletableFuture.failedFuture(
+          FlotillaException.throttled(
+              "too many changes of consumer groups are waiting", RETRY_AFTER));
+    }
+    waiting[number]++;
+    return request.apply(partition).whenCompleteAsync((value, fault) -> waiting[number]--, thread);
   }
 
   private Runnable after(long ms, Runnable task) {
@@ -122,42 +180,31 @@ public final class CoordinatorSet implements AutoCloseable {
   }
 
   /** Called when the leader of any Raft group may have changed. */
-  public void rolesChanged(long group) {
-    if (Coordinators.isCoordinator(group)) {
-      thread.execute(
-          () -> {
-            Coordinator coordinator = coordinators.get(group);
-            if (coordinator != null) {
-              roleChanged(group, coordinator);
-            }
-          });
-    }
+  public void rolesChanged() {
+    thread.execute(() -> IntStream.range(0, Coordinators.COUNT).forEach(this::checkRole));
   }
 
-  private void roleChanged(long group, Coordinator coordinator) {
-    Replica replica = raft.replica(group);
-    if (replica != null && replica.isLeaderReady()) {
-      coordinator.lead();
+  private void checkRole(int number) {
+    if (ledPartition(number) != null) {
+      coordinators.get(number).lead();
     } else {
-      coordinator.follow();
+      coordinators.get(number).follow();
     }
   }
 
-  /** Called when consumer groups of a coordinator have changed. */
-  public void changed(long group, Collection<String> names) {
+  private void changed(int number, Collection<String> names) {
     thread.execute(
         () -> {
-          Coordinator coordinator = coordinators.get(group);
-          if (coordinator != null) {
-            coordinator.changed(names);
-            rebalanceTimes.update(coordinator, names);
-          }
+          checkRole(number); // Its state machine may have been replaced meanwhile.
+          Coordinator coordinator = coordinators.get(number);
+          coordinator.changed(names);
+          rebalanceTimes.update(coordinator, names);
         });
   }
 
   /** The current state of the consumer groups whose coordinators this node leads. */
   public List<GroupImage> led() {
-    return coordinators.values().stream()
+    return coordinators.stream()
         .filter(Coordinator::leads)
         .flatMap(coordinator -> coordinator.groups().values().stream())
         .toList();
@@ -181,56 +228,33 @@ public final class CoordinatorSet implements AutoCloseable {
     if (!now.sharesTopics(checkedImage)) {
       checkedImage = now;
       topicsNanos = System.nanoTime();
-      coordinators.values().forEach(Coordinator::refreshTopics);
+      coordinators.forEach(Coordinator::refreshTopics);
     }
   }
 
   /** Opens a member's session. The link receives the session's messages. */
   public OpenSession open(SessionJoin join, MemberLink link) {
     OpenSession open = new OpenSession();
-    thread.execute(() -> open.begin(of(join.getGroup()), join, link));
+    thread.execute(() -> open.begin(Coordinators.of(join.getGroup()), join, link));
     return open;
-  }
-
-  private @Nullable Coordinator of(String consumerGroup) {
-    return coordinators.get(Coordinators.of(consumerGroup));
   }
 
   /** Runs a consumer group command. Fails with NOT_LEADER on other nodes, or with its own error. */
   public CompletableFuture<ConsumerGroupOutcome> propose(ConsumerGroupCommand command) {
-    return on(
-        Coordinators.of(command.getGroup()), coordinator -> coordinator.queue().propose(command));
+    return onThread(() -> replicate(command));
   }
 
   /** Reads consumer groups. The result includes all changes acknowledged before the call. */
   public CompletableFuture<List<GroupSnapshot>> read(ReadGroupsRequest request) {
-    return on(
-        request.getCoordinator(),
-        led -> led.queue().barrier().thenApply(done -> GroupSnapshots.of(led, request)));
+    int number = request.getCoordinator();
+    return onThread(
+        () ->
+            submit(number, led -> led.committer().barrier())
+                .thenApply(done -> GroupSnapshots.of(coordinators.get(number), request)));
   }
 
-  private <T> CompletableFuture<T> on(
-      long group, Function<Coordinator, CompletableFuture<T>> action) {
-    CompletableFuture<T> result = new CompletableFuture<>();
-    thread.execute(
-        () -> {
-          Coordinator coordinator = coordinators.get(group);
-          CompletableFuture<T> answer =
-              coordinator == null
-                  ? CompletableFuture.failedFuture(
-                      FlotillaException.notLeader("coordinator " + group + " is not here", null))
-                  : action.apply(coordinator);
-          var unused =
-              answer.whenComplete(
-                  (value, fault) -> {
-                    if (fault == null) {
-                      result.complete(value);
-                    } else {
-                      result.completeExceptionally(refusal(fault));
-                    }
-                  });
-        });
-    return result;
+  private <T> CompletableFuture<T> onThread(Supplier<CompletableFuture<T>> action) {
+    return CompletableFuture.completedFuture(action).thenComposeAsync(Supplier::get, thread);
   }
 
   static FlotillaException refusal(Throwable fault) {
@@ -242,7 +266,7 @@ public final class CoordinatorSet implements AutoCloseable {
 
   @Override
   public void close() {
-    thread.execute(() -> coordinators.values().forEach(Coordinator::follow));
+    thread.execute(() -> coordinators.forEach(Coordinator::follow));
     thread.finish();
   }
 
@@ -253,13 +277,10 @@ public final class CoordinatorSet implements AutoCloseable {
     private @Nullable Coordinator coordinator;
     private @Nullable Session session;
 
-    private void begin(@Nullable Coordinator here, SessionJoin join, MemberLink link) {
-      if (here == null) {
-        link.end(FlotillaException.notLeader("the group's coordinator is not here", null));
-      } else {
-        coordinator = here;
-        session = here.open(join, link);
-      }
+    private void begin(int number, SessionJoin join, MemberLink link) {
+      checkRole(number);
+      coordinator = coordinators.get(number);
+      session = coordinator.open(join, link);
     }
 
     /** Reports that the member has released partitions. Each id is a model.PartitionId. */

@@ -159,12 +159,12 @@ public final class GrpcServer {
     Quotas quotas = new Quotas(() -> router.image().access(), requests, Time.SYSTEM);
     RequestMemory requestMemory = new RequestMemory(config.publishBytesMax());
     CallMeter meter = new CallMeter(requests);
-    GroupCalls groupCalls = new GroupCalls(router, groups.routes(), threads);
+    GroupCalls groupCalls = new GroupCalls(router, threads);
     LocalOffsets local = new LocalOffsets(router, threads, Time.SYSTEM);
     GroupOffsets committedOffsets = new GroupOffsets(router, local, threads);
     GroupContext context =
         new GroupContext(
-            router, groups.routes(), committedOffsets, limits, config, threads, streams, traces);
+            router, groupCalls, committedOffsets, limits, config, threads, streams, traces);
     cleaner =
         new OffsetCleaner(groups.partitions(), groupCalls, groups.offsetRetention(), groups.time());
     SecurityReport report = new SecurityReport(security, router, streams);

@@ -4,14 +4,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 
 /**
- * The Raft groups that coordinate consumer groups. There is a small fixed number of them. Each is
- * created when a consumer group first needs it. A consumer group's name determines its coordinator.
- * Stateless.
+ * The coordinators of consumer groups are the partitions of a hidden topic. It is created when a
+ * consumer group first needs it. A consumer group's name determines its coordinator. Stateless.
  */
 public final class Coordinators {
 
-  /** The first coordinator's group number. Like all internal groups, it is below 1,000. */
-  public static final long FIRST = 100;
+  /** The hidden topic. {@link TopicName} rejects this name, so no request can use it. */
+  public static final String TOPIC = "__coordinators";
 
   /**
    * The number of coordinators. Must never change: it determines each consumer group's coordinator.
@@ -20,15 +19,10 @@ public final class Coordinators {
 
   private Coordinators() {}
 
-  /** Whether a Raft group is a coordinator. */
-  public static boolean isCoordinator(long group) {
-    return group >= FIRST && group < FIRST + COUNT;
-  }
-
-  /** The Raft group that coordinates a consumer group. */
-  public static long of(String consumerGroup) {
+  /** The number of the partition that coordinates a consumer group. */
+  public static int of(String consumerGroup) {
     CRC32C crc = new CRC32C();
     crc.update(consumerGroup.getBytes(StandardCharsets.UTF_8));
-    return FIRST + Long.remainderUnsigned(crc.getValue(), COUNT);
+    return (int) (crc.getValue() % COUNT);
   }
 }

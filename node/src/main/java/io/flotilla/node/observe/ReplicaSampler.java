@@ -58,7 +58,7 @@ final class ReplicaSampler {
         continue; // Removed meanwhile.
       }
       RaftGroupInfo known = image.group(group);
-      int partitions = known == null ? 0 : known.partitions().size();
+      int partitions = known == null ? 0 : image.visiblePartitions(known).size();
       applyLag = Math.max(applyLag, replica.behindEntries());
       if (isLeaderless(replica.status())) {
         leaderless += partitions;

@@ -10,6 +10,7 @@ import io.flotilla.node.raft.group.ProposalException;
 import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.Compact;
+import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.Drop;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.PartitionCommand;
@@ -29,17 +30,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Group commit (unrelated to consumer groups): merges the batches of many producers, trims,
- * compaction steps and offset commits into a few large Raft entries. An idle Raft group proposes
- * the first batch immediately. Later batches wait until no entry is in flight. They are proposed
- * earlier if they fill a large entry and fewer than {@code entriesInFlightMax} are in flight.
- * Thread-safe; a partition's batches keep their order of arrival. The callers' limits on in-flight
- * bytes bound the queues.
+ * compaction steps, offset commits and coordinators' commands into a few large Raft entries. An
+ * idle Raft group proposes the first batch immediately. Later batches wait until no entry is in
+ * flight. They are proposed earlier if they fill a large entry and fewer than {@code
+ * entriesInFlightMax} are in flight. Thread-safe; a partition's batches keep their order of
+ * arrival. The callers' limits on in-flight bytes bound the queues.
  *
  * <p>Each partition has a queue. Entries are filled from the queues in turn, with an equal share of
  * bytes for each (deficit round robin). So a busy partition does not starve the others in its
  * group.
  */
-final class GroupCommitter {
+public final class GroupCommitter {
 
   /** Maximum number of entries of one Raft group that are proposed and not yet applied. */
   static final int ENTRIES_IN_FLIGHT_MAX = 4;
@@ -62,6 +63,9 @@ final class GroupCommitter {
   /** Dropping a partition takes about as long as applying a batch of this many bytes. */
   private static final int DROP_BYTES = 8 << 10;
 
+  /** Likewise for a change of a consumer group. So an entry of 2 MiB has about 500 at most. */
+  private static final int CONSUMER_GROUP_BYTES = 4 << 10;
+
   private record Pending(PartitionCommand command, CompletableFuture<AppendOutcome> future) {
     /**
      * The command's cost: its size in the entry, plus the bytes read to apply it. Reads count
@@ -71,6 +75,7 @@ final class GroupCommitter {
       return (long) command.getSerializedSize()
           + COMMAND_OVERHEAD
           + command.getCompact().getBytesMax()
+          + (command.hasConsumerGroup() ? CONSUMER_GROUP_BYTES : 0)
           + (command.hasDrop() ? DROP_BYTES : 0);
     }
   }
@@ -172,6 +177,13 @@ final class GroupCommitter {
     return submit(commandFor(partition).setCommittedOffset(command).build());
   }
 
+  /** Queues a coordinator's command, even if a disk is full. Completes like {@link #append}. */
+  public CompletableFuture<AppendOutcome> consumerGroupCommand(
+      PartitionId partition, ConsumerGroupCommand command, long agreedMs) {
+    return submit(
+        commandFor(partition).setConsumerGroup(command).setAgreedTimeUnixMs(agreedMs).build());
+  }
+
   /** Queues the deletion of a partition. Completes like {@link #append}. */
   CompletableFuture<AppendOutcome> drop(PartitionId partition) {
     return submit(commandFor(partition).setDrop(Drop.getDefaultInstance()).build());
@@ -202,7 +214,7 @@ final class GroupCommitter {
    * here. That proves that this replica was still the leader, and has all writes acknowledged
    * before the call. Concurrent callers share an entry.
    */
-  CompletableFuture<Void> barrier() {
+  public CompletableFuture<Void> barrier() {
     CompletableFuture<Void> barrier = new CompletableFuture<>();
     synchronized (this) { // guards barriers
       barriers.add(barrier);

@@ -86,9 +86,7 @@ final class HostedRaftGroups {
     return closed;
   }
 
-  /**
-   * Whether a group was deleted. Internal groups never are; their ids are below all allocated ids.
-   */
+  /** Whether a group was deleted. The metadata's never is; its id is below all allocated ids. */
   static boolean isGone(MetadataImage image, long group) {
     return group >= MetadataLimits.FIRST_GROUP
         && group < image.nextGroup()

@@ -370,6 +370,10 @@ public final class Partition {
         group.appliedIndex());
   }
 
+  public GroupCommitter committer() {
+    return committer;
+  }
+
   Replica replica() {
     return replica;
   }

@@ -168,8 +168,13 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     return corruptReads.sum();
   }
 
+  /** The replicas of users' topics. */
   public List<ReplicaStatus> replicas() {
-    return open.values().stream().map(Partition::status).toList();
+    MetadataImage image = wanted.get();
+    return open.values().stream()
+        .filter(partition -> !image.isHidden(partition.id().topicId()))
+        .map(Partition::status)
+        .toList();
   }
 
   /** The log ends of the local replicas of a group's partitions. */

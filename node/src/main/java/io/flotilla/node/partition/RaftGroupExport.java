@@ -2,10 +2,8 @@ package io.flotilla.node.partition;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.flotilla.node.core.Applied;
-import io.flotilla.node.core.group.GroupKeys;
 import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.LogPlace;
-import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.RaftGroupChunk;
@@ -87,9 +85,6 @@ public final class RaftGroupExport {
   }
 
   private static List<Range> ranges(long group, Snapshot snapshot) {
-    if (Coordinators.isCoordinator(group)) {
-      return List.of(new Range(Table.GROUPS, 0, GroupKeys.from(group), GroupKeys.to(group), 0));
-    }
     return group == RaftGroupIds.METADATA
         ? List.of(new Range(Table.METADATA, 0, Keys.FIRST, Keys.last(), 0))
         : partitionRanges(group, snapshot);

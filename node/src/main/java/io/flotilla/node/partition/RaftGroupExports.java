@@ -3,7 +3,6 @@ package io.flotilla.node.partition;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
-import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.disk.AppliedRow;
@@ -81,8 +80,7 @@ public final class RaftGroupExports implements AutoCloseable {
     }
     RaftGroupInfo info = metadata.get().groups().get(group);
     Applied before = raft.applied(group);
-    boolean own = group == RaftGroupIds.METADATA || Coordinators.isCoordinator(group);
-    if (raft.replica(group) == null || (info == null && !own)) {
+    if (raft.replica(group) == null || (info == null && group != RaftGroupIds.METADATA)) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND, "group " + group + " is not here");
     }

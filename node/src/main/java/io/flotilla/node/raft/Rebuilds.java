@@ -3,10 +3,8 @@ package io.flotilla.node.raft;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.Staging;
-import io.flotilla.node.core.group.GroupStaging;
 import io.flotilla.node.core.log.LogStaging;
 import io.flotilla.node.core.metadata.MetadataStaging;
-import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RebuildSource;
 import io.flotilla.node.store.Store;
@@ -134,9 +132,6 @@ final class Rebuilds implements AutoCloseable {
   }
 
   private Staging staging(long group) {
-    if (Coordinators.isCoordinator(group)) {
-      return new GroupStaging(group);
-    }
     return group == RaftGroupIds.METADATA ? new MetadataStaging() : new LogStaging(group, store);
   }
 

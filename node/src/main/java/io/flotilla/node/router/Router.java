@@ -35,7 +35,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -191,20 +190,15 @@ public final class Router {
   /** The route to the partition's leader. */
   public Route leaderOf(PartitionId id) {
     RaftGroupInfo group = group(id);
-    return group == null
-        ? new Route.Nowhere(image().nameOf(id) + " is not known here")
-        : leaderOf(group, image().nameOf(id), () -> partitions.get(id) != null);
-  }
-
-  /**
-   * @param readyHere whether this node can serve as the group's leader
-   */
-  Route leaderOf(RaftGroupInfo group, String what, BooleanSupplier readyHere) {
+    String what = image().nameOf(id);
+    if (group == null) {
+      return new Route.Nowhere(what + " is not known here");
+    }
     Replica replica = raft.replica(group.group());
     if (replica != null) {
       RaftGroupStatus status = replica.status();
       if (status.role() == RaftGroupStatus.Role.LEADER) {
-        return status.ready() && readyHere.getAsBoolean()
+        return status.ready() && partitions.get(id) != null
             ? new Route.Here()
             : new Route.Nowhere("the new leader of " + what + " is not ready yet");
       }
@@ -285,8 +279,9 @@ public final class Router {
 
   /** The Raft group that carries a partition; null if the partition is not known here. */
   public @Nullable RaftGroupInfo group(PartitionId id) {
-    TopicInfo topic = image().topic(id.topicId());
-    return topic == null ? null : image().group(topic, id.partition());
+    MetadataImage now = image();
+    TopicInfo topic = now.isHidden(id.topicId()) ? now.hiddenTopic() : now.topic(id.topicId());
+    return topic == null ? null : now.group(topic, id.partition());
   }
 
   /**
@@ -345,6 +340,17 @@ public final class Router {
   public ManagedChannel channel(int node) {
     ClusterNode at = address(node);
     return channels.to(at.host(), at.grpcPort());
+  }
+
+  /** A connection to a node for a member's session. */
+  public ManagedChannel sessionChannel(int node, String sessionToken) {
+    ClusterNode at = address(node);
+    return channels.forSession(at.host(), at.grpcPort(), sessionToken);
+  }
+
+  /** The number of nodes with a known address. Some may not have registered yet. */
+  public int knownNodes() {
+    return addresses.nodes().size();
   }
 
   /** A stub for unary calls to a node's PeerService. */

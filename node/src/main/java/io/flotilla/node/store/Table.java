@@ -29,7 +29,7 @@ public enum Table {
   TOMBSTONES,
   /** Place (8), consumer group's name → OffsetState: the group's committed offset. */
   COMMITTED_OFFSETS,
-  /** Coordinator group (8), then a key from core.group.GroupKeys: consumer groups and members. */
+  /** Place (8), then a key from core.group.GroupKeys: consumer groups and members. */
   GROUPS,
   /** The metadata group's own keys. */
   METADATA

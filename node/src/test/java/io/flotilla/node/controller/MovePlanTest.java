@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.config.PartitionConfig;
+import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
@@ -29,6 +30,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Tests the planning of replica moves, on metadata without real nodes. */
@@ -46,6 +48,7 @@ class MovePlanTest {
   private final Map<Integer, NodeState> states = new HashMap<>();
   private final Map<Long, RaftGroupTraffic.Use> uses = new HashMap<>();
   private final Map<Integer, TopicInfo> topics = new HashMap<>();
+  private @Nullable TopicInfo hidden;
 
   private void nodes(String... racks) {
     for (String rack : racks) {
@@ -73,7 +76,20 @@ class MovePlanTest {
   }
 
   private MovePlan plan() {
-    MetadataImage image = new MetadataImage(1, nodes, new TreeMap<>(), topics, groups, 1, 9_999);
+    MetadataImage image =
+        new MetadataImage(
+            1,
+            nodes,
+            new TreeMap<>(),
+            topics,
+            groups,
+            1,
+            9_999,
+            Set.of(),
+            1,
+            List.of(),
+            AccessImage.EMPTY,
+            hidden);
     return new MovePlan(image, states, PartitionConfig.defaults(), uses);
   }
 
@@ -269,20 +285,29 @@ class MovePlanTest {
   @Test
   void coordinatorsShrinkToTheRemainingNodesAndGrowAgain() {
     nodes("", "", "");
-    group(Coordinators.FIRST, 0, List.of(1, 2, 3));
+    hidden =
+        new TopicInfo(
+            1000,
+            Coordinators.TOPIC,
+            1,
+            0,
+            List.of(1000L),
+            StoredTopicSettings.getDefaultInstance(),
+            List.of());
+    group(1000, 1, List.of(1, 2, 3));
     states.put(3, DRAINED);
     Random random = new Random(1);
-    while (on(Coordinators.FIRST).size() == 3) {
+    while (on(1000).size() == 3) {
       go(plan().moves(), random);
     }
-    assertThat(on(Coordinators.FIRST)).containsExactly(1, 2);
+    assertThat(on(1000)).containsExactly(1, 2);
     states.put(3, FIT);
     settleCoordinators(random);
-    assertThat(on(Coordinators.FIRST)).containsExactly(1, 2, 3);
+    assertThat(on(1000)).containsExactly(1, 2, 3);
   }
 
   private void settleCoordinators(Random random) {
-    while (on(Coordinators.FIRST).size() < 3) {
+    while (on(1000).size() < 3) {
       go(plan().moves(), random);
     }
   }

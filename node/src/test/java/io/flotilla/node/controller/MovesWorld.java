@@ -128,7 +128,7 @@ final class MovesWorld {
     List<RaftGroupInfo> held =
         placedOn(node).filter(group -> group.wantedNodes().contains(node)).toList();
     assertThat(held).hasSizeLessThanOrEqualTo(LIMITS.groupsMax());
-    assertThat(held.stream().mapToInt(NodeLoad::partitions).sum())
+    assertThat(held.stream().mapToInt(one -> one.partitions().size()).sum())
         .isLessThanOrEqualTo(LIMITS.maxPerNode());
   }
 

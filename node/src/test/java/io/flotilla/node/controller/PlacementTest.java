@@ -302,20 +302,37 @@ class PlacementTest {
     Placement placement = over("a", "a", "b", "b", "c");
     for (int i = 0; i < 20; i++) {
       List<String> racks =
-          placement.coordinator(3).getPeersList().stream()
+          placement.hiddenTopic(3).getRaftGroups(0).getPeersList().stream()
               .map(p -> "aabbc".substring(NodeIdentity.nodeIdOf(p) - 1, NodeIdentity.nodeIdOf(p)))
               .toList();
       assertThat(racks).containsExactlyInAnyOrder("a", "b", "c");
     }
-    assertThat(placement.coordinator(4).getPeersList()).hasSize(4).doesNotHaveDuplicates();
+    assertThat(placement.hiddenTopic(4).getRaftGroups(0).getPeersList())
+        .hasSize(4)
+        .doesNotHaveDuplicates();
+  }
+
+  @Test
+  void theHiddenTopicGetsOwnGroupsWithDifferentLeadersBeyondAllLimits() {
+    Placement full =
+        new Placement(carrying(40, 40, 40), nodes("", "", ""), List.of(), limits(1, 3, 3));
+    assertThatThrownBy(() -> place(full, topic(1, 3))).hasMessageContaining("the limit is");
+
+    var command = full.hiddenTopic(3);
+    assertThat(command.getTopics(0).getOwnRaftGroups()).isTrue();
+    assertThat(command.getRaftGroupsList())
+        .map(group -> group.getPeers(0))
+        .containsExactlyInAnyOrder("1.aa", "2.aa", "3.aa");
   }
 
   @Test
   void loadIsCountedInPartitions() {
     Placement placement =
         new Placement(carrying(50), nodes("", "", "", ""), List.of(), limits(1, PER_NODE, 50));
-    for (int i = 0; i < 30; i++) {
-      assertThat(placement.coordinator(1).getPeersList()).containsExactly("4.aa");
+    for (int i = 0; i < 10; i++) {
+      assertThat(placement.hiddenTopic(1).getRaftGroupsList())
+          .flatMap(group -> group.getPeersList())
+          .containsExactly("4.aa", "4.aa", "4.aa");
     }
   }
 
@@ -327,8 +344,9 @@ class PlacementTest {
             MetadataImage.EMPTY, nodes.subList(0, 2), nodes.subList(2, 5), limits(1, 6, 50));
 
     for (int i = 0; i < 10; i++) {
-      assertThat(placement.coordinator(2).getPeersList()).containsExactlyInAnyOrder("1.aa", "2.aa");
-      assertThat(placement.coordinator(3).getPeersList())
+      assertThat(placement.hiddenTopic(2).getRaftGroups(0).getPeersList())
+          .containsExactlyInAnyOrder("1.aa", "2.aa");
+      assertThat(placement.hiddenTopic(3).getRaftGroups(0).getPeersList())
           .containsExactlyInAnyOrder("1.aa", "2.aa", "3.aa")
           .last()
           .isEqualTo("3.aa");
@@ -345,7 +363,7 @@ class PlacementTest {
       Placement placement =
           new Placement(
               MetadataImage.EMPTY, nodes.subList(0, wanted - 2), silent, limits(1, 6, 50));
-      assertThatThrownBy(() -> placement.coordinator(wanted))
+      assertThatThrownBy(() -> placement.hiddenTopic(wanted).getRaftGroups(0))
           .hasMessageContaining("do not answer: " + silent.stream().map(NodeInfo::nodeId).toList());
     }
   }

@@ -68,7 +68,8 @@ class VoterPlanTest {
         Set.of(),
         2,
         List.of(),
-        AccessImage.EMPTY);
+        AccessImage.EMPTY,
+        null);
   }
 
   @Test

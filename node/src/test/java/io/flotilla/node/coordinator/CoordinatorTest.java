@@ -4,19 +4,17 @@ import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_LEADER_UNKNOWN
 import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_MEMBER_FENCED;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.model.ManualTime;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.OpenSessionResponse;
 import io.flotilla.proto.internal.v1.SessionJoin;
 import io.flotilla.proto.internal.v1.SessionPartition;
+import io.flotilla.proto.state.v1.ConsumerGroupCommand;
+import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.state.v1.CoordinatorCommand;
-import io.flotilla.proto.state.v1.CoordinatorOutcome;
 import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -136,24 +134,21 @@ class CoordinatorTest {
   /** A coordinator that knows only what was replicated. */
   private Coordinator elected() {
     replica.reopen();
-    CommandQueue queue = new CommandQueue(this::replicate, new ManualTime(), Runnable::run);
-    Coordinator next = new Coordinator(101, replica.machine(), queue, this::topics, clock::after);
+    Coordinator next =
+        new Coordinator(1, replica.machine()::images, this::replicate, this::topics, clock::after);
     next.lead();
     return next;
   }
 
-  private CompletableFuture<ByteString> replicate(ByteString entry) {
+  private CompletableFuture<ConsumerGroupOutcome> replicate(ConsumerGroupCommand command) {
     if (!majority) {
       return CompletableFuture.failedFuture(FlotillaException.notLeader("no majority", null));
     }
-    try {
-      var outcomes = replica.apply(CoordinatorCommand.parseFrom(entry));
-      coordinator.changed(Set.of(Groups.GROUP));
-      return CompletableFuture.completedFuture(
-          CoordinatorOutcome.newBuilder().addAllOutcomes(outcomes).build().toByteString());
-    } catch (InvalidProtocolBufferException e) {
-      throw new AssertionError(e);
-    }
+    var outcomes =
+        replica.apply(
+            CoordinatorCommand.newBuilder().setTimeUnixMs(1_000).addCommands(command).build());
+    coordinator.changed(Set.of(Groups.GROUP));
+    return CompletableFuture.completedFuture(outcomes.get(0));
   }
 
   private MetadataImage topics() {

@@ -5,6 +5,7 @@ import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.cli.bench.Percentiles;
 import io.flotilla.node.core.Applied;
+import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.PartitionRaftGroupMachine;
 import io.flotilla.node.model.PartitionId;
@@ -50,7 +51,8 @@ public final class LogFigures {
 
   private LogFigures(Store store) {
     this.store = store;
-    this.machine = new PartitionRaftGroupMachine(1000, store, (partition, start, end) -> {});
+    this.machine =
+        new PartitionRaftGroupMachine(1000, store, (partition, start, end) -> {}, Groups.in(store));
   }
 
   public static void main(String[] args) throws IOException {

@@ -11,6 +11,7 @@ import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.StoreRows;
+import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.LogListener;
 import io.flotilla.node.core.log.PartitionRaftGroupMachine;
@@ -78,7 +79,8 @@ class PartitionSetTest {
             RaftConfigs.addresses(List.of(self)),
             store,
             group ->
-                new PartitionRaftGroupMachine(group, store, LogListener.late(() -> partitions)),
+                new PartitionRaftGroupMachine(
+                    group, store, LogListener.late(() -> partitions), Groups.in(store)),
             RaftConfigs.QUIET,
             NodeSecurity.none());
     partitions =

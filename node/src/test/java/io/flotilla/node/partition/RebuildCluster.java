@@ -10,6 +10,7 @@ import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.StateMachine;
+import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.PartitionRaftGroupMachine;
 import io.flotilla.node.core.metadata.MetadataImage;
@@ -125,7 +126,7 @@ final class RebuildCluster implements AutoCloseable {
         return machine;
       }
       return new PartitionRaftGroupMachine(
-          group, store, (id, start, end) -> partitions.advanced(id, start, end));
+          group, store, (id, start, end) -> partitions.advanced(id, start, end), Groups.in(store));
     }
 
     @Override

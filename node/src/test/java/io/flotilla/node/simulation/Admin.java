@@ -149,8 +149,7 @@ final class Admin {
     UpdateTopics.Builder news =
         UpdateTopics.newBuilder().addAllTopics(SimMember.topics(world, "t*"));
     SimNode leader = world.cluster().leader(SimMember.COORDINATOR);
-    GroupImage image =
-        leader == null ? null : leader.groups(SimMember.COORDINATOR).get(group(number));
+    GroupImage image = leader == null ? null : leader.groups().get(group(number));
     if (image != null) {
       image.state().getTopicsList().stream()
           .filter(topic -> !world.image().topicsById().containsKey(topic.getTopicId()))
@@ -201,8 +200,7 @@ final class Admin {
   /** Forgets a committed offset, using the group's current generation. */
   void forget(int number, @Nullable PartitionId id, int how) {
     SimNode leader = world.cluster().leader(SimMember.COORDINATOR);
-    GroupImage image =
-        leader == null ? null : leader.groups(SimMember.COORDINATOR).get(group(number));
+    GroupImage image = leader == null ? null : leader.groups().get(group(number));
     if (id == null || image == null) {
       return;
     }

@@ -119,7 +119,8 @@ final class Audit {
         LogPlace place = new LogPlace(Keys.number(rows.key(), 0));
         PartitionId id = place.partition();
         Invariant.M2.holds(
-            node.image().topicsById().containsKey(id.topicId()),
+            node.image().topicsById().containsKey(id.topicId())
+                || node.image().isHidden(id.topicId()),
             "node %d has rows of %s, whose topic is no more",
             node.id(),
             id);

@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.flotilla.node.model.Coordinators;
+import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.raft.group.RaftGroupIds;
+import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
-import io.flotilla.proto.state.v1.CoordinatorCommand;
-import io.flotilla.proto.state.v1.CoordinatorOutcome;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.PartitionCommand;
@@ -30,14 +30,19 @@ final class Entries {
       MetadataCommand command = (MetadataCommand) proposals.get(0).command();
       return command.toBuilder().setTimeUnixMs(timeMs).build().toByteString();
     }
-    if (Coordinators.isCoordinator(group)) {
-      CoordinatorCommand.Builder entry = CoordinatorCommand.newBuilder().setTimeUnixMs(timeMs);
-      proposals.forEach(one -> entry.addCommands((ConsumerGroupCommand) one.command()));
-      return entry.build().toByteString();
-    }
     RaftGroupCommand.Builder entry = RaftGroupCommand.newBuilder().setTimeUnixMs(timeMs);
-    proposals.forEach(one -> entry.addCommands((PartitionCommand) one.command()));
+    proposals.forEach(one -> entry.addCommands(forPartition(one.command(), timeMs)));
     return entry.build().toByteString();
+  }
+
+  private static PartitionCommand forPartition(Message command, long timeMs) {
+    return command instanceof ConsumerGroupCommand change
+        ? PartitionCommand.newBuilder()
+            .setPartitionId(new PartitionId(1, Coordinators.of(change.getGroup())).toLong())
+            .setConsumerGroup(change)
+            .setAgreedTimeUnixMs(timeMs)
+            .build()
+        : (PartitionCommand) command;
   }
 
   static List<? extends Message> outcomes(long group, ByteString bytes) {
@@ -45,9 +50,10 @@ final class Entries {
       if (group == RaftGroupIds.METADATA) {
         return List.of(MetadataOutcome.parseFrom(bytes));
       }
-      return Coordinators.isCoordinator(group)
-          ? CoordinatorOutcome.parseFrom(bytes).getOutcomesList()
-          : RaftGroupOutcome.parseFrom(bytes).getOutcomesList();
+      List<AppendOutcome> outcomes = RaftGroupOutcome.parseFrom(bytes).getOutcomesList();
+      return group == SimMember.COORDINATOR
+          ? outcomes.stream().map(AppendOutcome::getConsumerGroup).toList()
+          : outcomes;
     } catch (InvalidProtocolBufferException e) {
       throw new Violation(Invariant.ALIVE, e);
     }

@@ -1,7 +1,6 @@
 package io.flotilla.node.simulation;
 
 import com.google.protobuf.Message;
-import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.proto.state.v1.AppendOutcome;
@@ -76,7 +75,7 @@ final class History {
     if (group == RaftGroupIds.METADATA) {
       metadata.committed(
           (MetadataCommand) entry.proposals.get(0).command(), (MetadataOutcome) outcomes.get(0));
-    } else if (!Coordinators.isCoordinator(group)) {
+    } else if (group != SimMember.COORDINATOR) {
       Invariant.W6.holds(
           outcomes.size() == entry.proposals.size(),
           "%d outcomes of %d commands",

@@ -5,6 +5,7 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.AlterTopic;
 import io.flotilla.proto.state.v1.CreateTopic;
@@ -83,7 +84,6 @@ final class MetadataLedger {
       case OPEN_NAMED_PRODUCER -> open(command.getOpenNamedProducer().getName(), outcome);
       case REGISTER_NODE,
           REPORT_LEADERS,
-          CREATE_COORDINATORS,
           RECOVER_RAFT_GROUPS,
           MOVE_RAFT_GROUPS,
           REPORT_MEMBERS,
@@ -207,6 +207,9 @@ final class MetadataLedger {
           command.getName(),
           outcome.getTopicId(),
           lastTopic);
+      if (command.getName().equals(Coordinators.TOPIC)) {
+        return; // It must not be listed.
+      }
       tally.count(Tally.Event.TOPIC_CREATED);
       topics.put(
           command.getName(),

@@ -28,7 +28,7 @@ import java.util.TreeMap;
 /** Builds of the product with one deliberate bug each. Confined to one thread. */
 final class Mutants {
 
-  private static final long FIRST_PARTITIONS = 1_000;
+  private static final long FIRST_PARTITIONS = SimMember.COORDINATOR + 1;
 
   private Mutants() {}
 

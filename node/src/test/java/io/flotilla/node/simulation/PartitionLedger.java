@@ -117,7 +117,8 @@ final class PartitionLedger {
       case COMMITTED_OFFSET ->
           committedOffsets.committed(
               Math.max(timeMs, lastMs), command.getCommittedOffset(), outcome, start, end, groups);
-      case DROP, COMMAND_NOT_SET -> throw new IllegalStateException("no command");
+      case DROP, CONSUMER_GROUP, COMMAND_NOT_SET ->
+          throw new IllegalStateException("no command of a log");
     }
     return false;
   }

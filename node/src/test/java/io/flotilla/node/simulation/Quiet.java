@@ -125,7 +125,7 @@ final class Quiet {
   private Map<String, GroupImage> groups() {
     SimNode leader = cluster.leader(SimMember.COORDINATOR);
     Invariant.LIVE.holds(leader != null, "the coordinator has no leader");
-    return leader == null ? Map.of() : leader.groups(SimMember.COORDINATOR);
+    return leader == null ? Map.of() : leader.groups();
   }
 
   private void expelTheDead() {

@@ -2,10 +2,8 @@ package io.flotilla.node.simulation;
 
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.Staging;
-import io.flotilla.node.core.group.GroupStaging;
 import io.flotilla.node.core.log.LogStaging;
 import io.flotilla.node.core.metadata.MetadataStaging;
-import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.raft.RebuildSteps;
 import io.flotilla.node.raft.group.RaftGroupIds;
 
@@ -67,9 +65,6 @@ final class Rebuilder {
   }
 
   private static Staging staging(SimNode node, long group) {
-    if (Coordinators.isCoordinator(group)) {
-      return new GroupStaging(group);
-    }
     return group == RaftGroupIds.METADATA
         ? new MetadataStaging()
         : new LogStaging(group, node.store());

@@ -9,7 +9,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * A checksum over the rows of each scope of a store (a partition's place, a coordinator, the
+ * A checksum over the rows of each scope of a store (a partition's place, a Raft group, the
  * metadata), updated row by row. Equal sums mean equal rows, except with a probability of 1 in
  * 2^64. The place itself is excluded, because it differs between nodes. Confined to one thread.
  */

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.Machine;
-import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import java.util.ArrayList;
@@ -204,8 +203,8 @@ final class SimCluster {
       entry.outcome = outcome;
       entry.sum = index % build.comparedEvery() == 0 ? node.sum(replica) : 0;
       history.committed(raft.group(), entry, outcomes);
-      if (Coordinators.isCoordinator(raft.group())) {
-        history.groups().changed(node.groups(raft.group()));
+      if (raft.group() == SimMember.COORDINATOR) {
+        history.groups().changed(node.groups());
       }
     } else {
       Invariant.O6.holds(

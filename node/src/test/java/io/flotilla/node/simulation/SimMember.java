@@ -4,8 +4,8 @@ import com.google.protobuf.Message;
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.core.group.TopicPattern;
+import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.TopicInfo;
-import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.ClaimOffset;
@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimMember {
 
-  static final long COORDINATOR = Coordinators.FIRST;
+  /** The Raft group of the hidden topic, which is created first. */
+  static final long COORDINATOR = MetadataLimits.FIRST_GROUP;
 
   private static final int READ_BYTES = 400;
 
@@ -128,7 +129,7 @@ final class SimMember {
   /** Gets its assignment from the coordinator's leader. */
   void sync() {
     SimNode leader = world.cluster().leader(COORDINATOR);
-    GroupImage image = leader == null ? null : leader.groups(COORDINATOR).get(group);
+    GroupImage image = leader == null ? null : leader.groups().get(group);
     MemberState me = image == null ? null : image.members().get(id());
     if (me == null || image == null) {
       // The group does not have its id yet, or any more. It rejoins, but may notice only later.

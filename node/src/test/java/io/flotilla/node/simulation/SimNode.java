@@ -12,7 +12,6 @@ import io.flotilla.node.core.log.PartitionRaftGroupMachine;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.MetadataMachine;
-import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.raft.RebuildSteps;
 import io.flotilla.node.raft.disk.AppliedRow;
@@ -40,7 +39,7 @@ final class SimNode {
   private final Map<Long, long[]> logs = new TreeMap<>();
   private Disk disk;
   private MetadataImage image = MetadataImage.EMPTY;
-  private Map<Long, ConsumerGroupMachine> coordinators = new TreeMap<>();
+  private Map<PartitionId, ConsumerGroupMachine> coordinators = new TreeMap<>();
   private boolean up = true;
   private boolean connected = true;
 
@@ -63,10 +62,11 @@ final class SimNode {
     return image;
   }
 
-  /** The consumer groups as a coordinator's replica here shows them. */
-  Map<String, GroupImage> groups(long coordinator) {
-    ConsumerGroupMachine machine = coordinators.get(coordinator);
-    return machine == null ? Map.of() : machine.images();
+  /** The consumer groups as the coordinators' replicas here show them. */
+  Map<String, GroupImage> groups() {
+    Map<String, GroupImage> all = new TreeMap<>();
+    coordinators.values().forEach(machine -> all.putAll(machine.images()));
+    return all;
   }
 
   boolean isUp() {
@@ -149,12 +149,18 @@ final class SimNode {
       image = machine.image();
       return machine;
     }
-    if (Coordinators.isCoordinator(group)) {
-      ConsumerGroupMachine machine = new ConsumerGroupMachine(group, store(), names -> {});
-      coordinators.put(group, machine);
-      return machine;
+    if (group == SimMember.COORDINATOR) {
+      coordinators.clear();
     }
-    return new PartitionRaftGroupMachine(group, store(), replica);
+    return new PartitionRaftGroupMachine(
+        group,
+        store(),
+        replica,
+        place -> {
+          var machine = new ConsumerGroupMachine(place.number(), store(), names -> {});
+          coordinators.put(place.partition(), machine);
+          return machine;
+        });
   }
 
   private void heard(MetadataImage next) {

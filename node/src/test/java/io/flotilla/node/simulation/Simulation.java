@@ -92,7 +92,7 @@ final class Simulation {
   private void begin() {
     cluster.elect(cluster.raft(RaftGroupIds.METADATA), cluster.node(0), 0);
     String[] peers = cluster.nodes().stream().map(node -> node.id() + ".a").toArray(String[]::new);
-    admin.metadata(Metadata.newCoordinator(SimMember.COORDINATOR, peers), Proposal.NOBODY);
+    admin.metadata(Metadata.newHiddenTopic(peers), Proposal.NOBODY);
     admin.create(0, 1);
     admin.create(1, 0);
     for (int i = 0; i < 2; i++) {

@@ -51,6 +51,7 @@ public final class ConsumerGroupMachine implements StateMachine {
   private volatile Map<String, GroupImage> images = Map.of();
 
   /**
+   * @param coordinator the key prefix of its partition's rows
    * @param listener called on the apply thread with the consumer groups that changed or were
    *     deleted; must not block
    */
@@ -143,8 +144,7 @@ public final class ConsumerGroupMachine implements StateMachine {
     try {
       return CoordinatorCommand.parseFrom(command);
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException(
-          "coordinator " + coordinator + " cannot read its command at " + at, e);
+      throw new IllegalStateException("a coordinator cannot read its command at " + at, e);
     }
   }
 
@@ -195,11 +195,7 @@ public final class ConsumerGroupMachine implements StateMachine {
       case DELETE -> delete(name, command.getDelete().getIfIdleSinceBeforeUnixMs(), batch);
       case COMMAND_NOT_SET ->
           throw new IllegalStateException(
-              "coordinator "
-                  + coordinator
-                  + " cannot apply "
-                  + at
-                  + ": its command is of a newer version");
+              "a coordinator cannot apply " + at + ": its command is of a newer version");
     }
   }
 

@@ -5,10 +5,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The keys of table GROUPS: coordinator group (8 bytes), row type (8 bytes), then the row's
- * identifier. Stateless.
+ * The keys of table GROUPS: the coordinator's key prefix (8 bytes), row type (8 bytes), then the
+ * row's identifier. Stateless.
  */
-public final class GroupKeys {
+final class GroupKeys {
 
   static final long COUNTERS = 1;
   static final long GROUPS = 2;
@@ -19,13 +19,8 @@ public final class GroupKeys {
 
   private GroupKeys() {}
 
-  /** The lower bound of a coordinator's keys. */
-  public static byte[] from(long coordinator) {
-    return Keys.of(coordinator);
-  }
-
   /** The upper bound of a coordinator's keys. */
-  public static byte[] to(long coordinator) {
+  static byte[] to(long coordinator) {
     return Keys.of(coordinator + 1);
   }
 

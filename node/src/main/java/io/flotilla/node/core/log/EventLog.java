@@ -101,11 +101,17 @@ final class EventLog {
   AppendOutcome offsetCommand(long commandTimeMs, OffsetCommand command, WriteBatch batch) {
     long timeMs = Math.max(commandTimeMs, state.getLastAppendTimeUnixMs());
     AppendOutcome outcome = committedOffsets.apply(command, timeMs, state, batch);
-    if (outcome.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED && state.getNextOffset() == 0) {
-      // A partition's rows are found through this row, which an empty log may not have yet.
-      batch.put(Table.PARTITIONS, Keys.of(place.number()), state.toByteArray());
+    if (outcome.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED) {
+      ensureStateRow(batch);
     }
     return outcome;
+  }
+
+  /** A partition's rows are found through this row, which an empty log may not have yet. */
+  void ensureStateRow(WriteBatch batch) {
+    if (state.getNextOffset() == 0) {
+      batch.put(Table.PARTITIONS, Keys.of(place.number()), state.toByteArray());
+    }
   }
 
   /** Runs one compaction step. The outcome reports whether more steps are needed. */

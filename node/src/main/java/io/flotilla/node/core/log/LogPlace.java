@@ -30,7 +30,8 @@ public record LogPlace(long number) {
           Table.KEYS,
           Table.SUPERSEDED,
           Table.TOMBSTONES,
-          Table.COMMITTED_OFFSETS);
+          Table.COMMITTED_OFFSETS,
+          Table.GROUPS);
 
   private static final int GENERATION_BITS = 11;
   private static final long GENERATIONS = 1L << GENERATION_BITS;

@@ -9,25 +9,31 @@ import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.Table;
+import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.CoordinatorCommand;
+import io.flotilla.proto.state.v1.CoordinatorOutcome;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.RaftGroupCommand;
 import io.flotilla.proto.state.v1.RaftGroupOutcome;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Queue;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 
 /**
  * The state machine of a Raft group that carries one or more partitions. Passes each command to the
- * log of its partition. Confined to the apply thread. A log is opened from the store on its first
- * command, and released when its partition is dropped. Payload bytes are not copied between the
- * entry and the row.
+ * log of its partition, or to its coordinator if the partition is one. Confined to the apply
+ * thread. A log is opened from the store on its first command, and released when its partition is
+ * dropped. Payload bytes are not copied between the entry and the row.
  */
 public final class PartitionRaftGroupMachine implements StateMachine {
 
@@ -37,6 +43,8 @@ public final class PartitionRaftGroupMachine implements StateMachine {
   private final long group;
   private final Store store;
   private final LogListener listener;
+  private final Function<LogPlace, StateMachine> openCoordinator;
+  private final SortedMap<PartitionId, StateMachine> coordinators = new TreeMap<>();
   private final SortedMap<PartitionId, EventLog> logs = new TreeMap<>();
   private final SortedSet<PartitionId> changed = new TreeSet<>();
   private final SortedSet<PartitionId> compacted = new TreeSet<>();
@@ -44,10 +52,27 @@ public final class PartitionRaftGroupMachine implements StateMachine {
   /** The key prefixes of dropped partitions, and the size of their events in bytes. */
   private final Map<LogPlace, Long> dropped = new LinkedHashMap<>();
 
-  public PartitionRaftGroupMachine(long group, Store store, LogListener listener) {
+  /**
+   * @param openCoordinator opens a coordinator's state machine: now if it has rows, otherwise on
+   *     its first command
+   */
+  public PartitionRaftGroupMachine(
+      long group,
+      Store store,
+      LogListener listener,
+      Function<LogPlace, StateMachine> openCoordinator) {
     this.group = group;
     this.store = store;
     this.listener = listener;
+    this.openCoordinator = openCoordinator;
+    for (PartitionId partition : CarriedPartitions.by(group, store)) {
+      LogPlace place = LogPlace.of(store, partition);
+      try (View.Cursor rows = store.scan(Table.GROUPS, place.from(), place.to())) {
+        if (rows.next()) {
+          coordinators.put(partition, openCoordinator.apply(place));
+        }
+      }
+    }
   }
 
   @Override
@@ -57,7 +82,34 @@ public final class PartitionRaftGroupMachine implements StateMachine {
     for (PartitionCommand partitionCommand : entry.getCommandsList()) {
       outcome.addOutcomes(apply(at, entry.getTimeUnixMs(), partitionCommand, batch));
     }
+    coordinators.forEach((id, machine) -> coordinate(id, machine, at, entry, outcome, batch));
     return outcome.build().toByteString();
+  }
+
+  /** Applies an entry's commands for a coordinator together, so they cause only one rebalance. */
+  private static void coordinate(
+      PartitionId id,
+      StateMachine machine,
+      Applied at,
+      RaftGroupCommand entry,
+      RaftGroupOutcome.Builder outcome,
+      WriteBatch batch) {
+    CoordinatorCommand.Builder all = CoordinatorCommand.newBuilder();
+    Queue<AppendOutcome.Builder> answers = new ArrayDeque<>();
+    for (int i = 0; i < entry.getCommandsCount(); i++) {
+      PartitionCommand one = entry.getCommands(i);
+      if (one.hasConsumerGroup() && one.getPartitionId() == id.toLong()) {
+        all.addCommands(one.getConsumerGroup()).setTimeUnixMs(one.getAgreedTimeUnixMs());
+        answers.add(outcome.getOutcomesBuilder(i));
+      }
+    }
+    try {
+      CoordinatorOutcome.parseFrom(machine.apply(at, all.build().toByteString(), batch))
+          .getOutcomesList()
+          .forEach(one -> answers.remove().setConsumerGroup(one));
+    } catch (IOException e) {
+      throw new IllegalStateException("unreadable outcome of a coordinator's command", e);
+    }
   }
 
   private AppendOutcome apply(Applied at, long timeMs, PartitionCommand command, WriteBatch batch) {
@@ -77,6 +129,12 @@ public final class PartitionRaftGroupMachine implements StateMachine {
             yield log.compact(command.getCompact(), batch);
           }
           case COMMITTED_OFFSET -> log.offsetCommand(timeMs, command.getCommittedOffset(), batch);
+          case CONSUMER_GROUP -> {
+            log.ensureStateRow(batch);
+            coordinators.computeIfAbsent(
+                partition, id -> openCoordinator.apply(LogPlace.of(batch, id)));
+            yield AppendOutcome.getDefaultInstance(); // Filled in by coordinate().
+          }
           case DROP, COMMAND_NOT_SET ->
               throw new IllegalStateException(
                   "group " + group + " cannot apply " + at + ": its command is of a newer version");
@@ -94,6 +152,7 @@ public final class PartitionRaftGroupMachine implements StateMachine {
     dropped.merge(LogPlace.of(batch, partition), bytes, Long::sum);
     CarriedPartitions.drop(group, partition, batch);
     logs.remove(partition);
+    coordinators.remove(partition);
     changed.remove(partition);
     compacted.remove(partition);
   }
@@ -121,6 +180,7 @@ public final class PartitionRaftGroupMachine implements StateMachine {
 
   @Override
   public void makeVisible() {
+    coordinators.values().forEach(StateMachine::makeVisible);
     dropped.forEach(
         (place, bytes) -> {
           listener.dropped(place.partition());

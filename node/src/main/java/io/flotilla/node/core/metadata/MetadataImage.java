@@ -18,13 +18,15 @@ import org.jspecify.annotations.Nullable;
  * modified; unchanged ones are shared with the previous image.
  *
  * @param nextTopicId the id for the next topic. A lower id that is not in {@code topics} belongs to
- *     a deleted topic
+ *     a deleted topic, or to the hidden one
  * @param nextGroup the number for the next Raft group. A lower number that is not in {@code groups}
  *     belongs to a removed group
  * @param removed nodes that were removed, as nodeId.incarnation
  * @param featureLevel the cluster's current level; see {@link io.flotilla.node.model.FeatureLevel}
  * @param joinTokens the tokens with which new nodes fetch the cluster file
  * @param access users and their rules
+ * @param hiddenTopic the topic of the {@link io.flotilla.node.model.Coordinators}; null until it is
+ *     needed. It is not in {@code topics} or {@code topicsById}, so no listing or lookup finds it
  */
 public record MetadataImage(
     long revision,
@@ -37,7 +39,8 @@ public record MetadataImage(
     Set<String> removed,
     int featureLevel,
     List<JoinTokenState> joinTokens,
-    AccessImage access) {
+    AccessImage access,
+    @Nullable TopicInfo hiddenTopic) {
 
   /** Creates an image without users or removed nodes, at the lowest feature level. */
   public MetadataImage(
@@ -59,7 +62,8 @@ public record MetadataImage(
         Set.of(),
         1,
         List.of(),
-        AccessImage.EMPTY);
+        AccessImage.EMPTY,
+        null);
   }
 
   public static final MetadataImage EMPTY =
@@ -111,7 +115,8 @@ public record MetadataImage(
         removed,
         featureLevel,
         joinTokens,
-        access.equals(earlier.access) ? earlier.access : access);
+        access.equals(earlier.access) ? earlier.access : access,
+        hiddenTopic);
   }
 
   private static <K, V> SortedMap<K, V> shared(SortedMap<K, V> now, SortedMap<K, V> earlier) {
@@ -169,18 +174,38 @@ public record MetadataImage(
 
   /** Whether any topic was deleted since an earlier image, even one that was created after it. */
   public boolean deletedSince(MetadataImage earlier) {
-    return nextTopicId - earlier.nextTopicId != topics.size() - earlier.topics.size();
+    return nextTopicId - earlier.nextTopicId != topicCount() - earlier.topicCount();
+  }
+
+  private int topicCount() {
+    return topics.size() + (hiddenTopic == null ? 0 : 1);
+  }
+
+  public boolean isHidden(int topicId) {
+    return hiddenTopic != null && hiddenTopic.topicId() == topicId;
+  }
+
+  /** Whether the group carries the hidden topic. It then carries no other. */
+  public boolean isHidden(RaftGroupInfo group) {
+    return hiddenTopic != null && hiddenTopic.groups().contains(group.group());
+  }
+
+  /** The group's partitions, for the lists and counts that users see. */
+  public List<PartitionId> visiblePartitions(RaftGroupInfo group) {
+    return isHidden(group) ? List.of() : group.partitions();
   }
 
   /** Whether the topic was deleted. False if the topic is newer than this image. */
   public boolean isGone(int topicId) {
-    return topicId < nextTopicId && !topicsById.containsKey(topicId);
+    return topicId < nextTopicId && !topicsById.containsKey(topicId) && !isHidden(topicId);
   }
 
   /** A partition's display name. Uses the topic's name while the topic exists. */
   public String nameOf(PartitionId id) {
     TopicInfo topic = topic(id.topicId());
-    return "partition " + (topic == null ? id : topic.name() + "-" + id.partition());
+    return isHidden(id.topicId())
+        ? "coordinator " + id.partition()
+        : "partition " + (topic == null ? id : topic.name() + "-" + id.partition());
   }
 
   /** Describes a group by its partitions. Ends with its number, which {@code explain} relies on. */

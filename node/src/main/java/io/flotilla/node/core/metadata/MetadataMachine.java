@@ -23,7 +23,6 @@ public final class MetadataMachine implements StateMachine {
   private final NodeCommands nodes;
   private final TopicCommands topics;
   private final ProducerCommands producers;
-  private final CoordinatorCommands coordinators;
   private final RecoveryCommands recoveries;
   private final MoveCommands moves;
   private final AccessCommands access;
@@ -40,7 +39,6 @@ public final class MetadataMachine implements StateMachine {
     this.nodes = new NodeCommands(state);
     this.topics = new TopicCommands(state);
     this.producers = new ProducerCommands(state);
-    this.coordinators = new CoordinatorCommands(state);
     this.recoveries = new RecoveryCommands(state);
     this.moves = new MoveCommands(state);
     this.access = new AccessCommands(state);
@@ -79,7 +77,6 @@ public final class MetadataMachine implements StateMachine {
       case ALLOCATE_PRODUCER_IDS ->
           producers.allocate(command.getAllocateProducerIds(), batch, outcome);
       case OPEN_NAMED_PRODUCER -> producers.open(command.getOpenNamedProducer(), batch, outcome);
-      case CREATE_COORDINATORS -> coordinators.create(command.getCreateCoordinators(), batch);
       case RECOVER_RAFT_GROUPS -> recoveries.recover(command.getRecoverRaftGroups(), batch);
       case REMOVE_NODE -> nodes.remove(command.getRemoveNode(), batch);
       case DRAIN_NODES -> nodes.drain(command.getDrainNodes(), batch);

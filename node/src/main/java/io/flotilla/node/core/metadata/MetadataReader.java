@@ -2,6 +2,8 @@ package io.flotilla.node.core.metadata;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
+import io.flotilla.node.model.Coordinators;
+import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Table;
@@ -65,15 +67,17 @@ public final class MetadataReader {
     for (TopicState row : copy.getTopicsList()) {
       TopicInfo topic = topic(row);
       topics.put(topic.name(), topic);
-      topicsById.put(topic.topicId(), topic);
       for (int i = 0; i < topic.partitionCount(); i++) {
         carried
             .computeIfAbsent(topic.groups().get(i), group -> new ArrayList<>())
             .add(new PartitionId(topic.topicId(), i));
       }
     }
+    TopicInfo hiddenTopic = topics.remove(Coordinators.TOPIC);
+    topics.values().forEach(topic -> topicsById.put(topic.topicId(), topic));
     SortedMap<Long, RaftGroupInfo> groups = new TreeMap<>();
     for (RaftGroupState row : copy.getRaftGroupsList()) {
+      FeatureLevel.demandKnownRaftGroup(row.getRaftGroup());
       groups.put(
           row.getRaftGroup(), group(row, carried.getOrDefault(row.getRaftGroup(), List.of())));
     }
@@ -91,7 +95,8 @@ public final class MetadataReader {
         Set.copyOf(counters.getRemovedPeersList()),
         Math.max(1, counters.getFeatureLevel()),
         counters.getJoinTokensList(),
-        AccessImage.of(access));
+        AccessImage.of(access),
+        hiddenTopic);
   }
 
   static MetadataCounters counters(View view) {

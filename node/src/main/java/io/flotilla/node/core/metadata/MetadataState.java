@@ -1,5 +1,6 @@
 package io.flotilla.node.core.metadata;
 
+import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
@@ -39,6 +40,7 @@ final class MetadataState {
   private Map<Integer, TopicInfo> topicsById;
   private SortedMap<Long, RaftGroupInfo> groups;
   private AccessImage access;
+  private @Nullable TopicInfo hiddenTopic;
 
   MetadataState(View view) {
     image = MetadataReader.open(view);
@@ -49,6 +51,7 @@ final class MetadataState {
     topicsById = image.topicsById();
     groups = image.groups();
     access = image.access();
+    hiddenTopic = image.hiddenTopic();
   }
 
   /** The state as an image; the same one as before when nothing changed. */
@@ -66,7 +69,8 @@ final class MetadataState {
               Set.copyOf(counters.getRemovedPeersList()),
               Math.max(1, counters.getFeatureLevel()),
               counters.getJoinTokensList(),
-              access);
+              access,
+              hiddenTopic);
       nodesOwned = false;
       topicsOwned = false;
       groupsOwned = false;
@@ -107,6 +111,10 @@ final class MetadataState {
     return groups;
   }
 
+  @Nullable TopicInfo hiddenTopic() {
+    return hiddenTopic;
+  }
+
   AccessImage access() {
     return access;
   }
@@ -145,8 +153,12 @@ final class MetadataState {
   void putTopic(TopicState row, WriteBatch batch) {
     copyTopicsOnWrite();
     TopicInfo topic = MetadataReader.topic(row);
-    topics.put(topic.name(), topic);
-    topicsById.put(topic.topicId(), topic);
+    if (topic.name().equals(Coordinators.TOPIC)) {
+      hiddenTopic = topic;
+    } else {
+      topics.put(topic.name(), topic);
+      topicsById.put(topic.topicId(), topic);
+    }
     batch.put(Table.METADATA, MetadataKeys.topic(topic.topicId()), row.toByteArray());
   }
 

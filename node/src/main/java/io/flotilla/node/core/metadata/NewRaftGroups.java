@@ -1,6 +1,5 @@
 package io.flotilla.node.core.metadata;
 
-import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.MetadataCounters;
@@ -46,7 +45,7 @@ final class NewRaftGroups {
       number = numbers[choice.getOpened()];
     }
     RaftGroupInfo there = number == 0 ? null : state.groups().get(number);
-    if (number != 0 && (there == null || Coordinators.isCoordinator(number))) {
+    if (number != 0 && there == null) {
       throw new FlotillaException( // This error makes the caller place the topic again.
           ErrorReason.ERROR_REASON_LEADER_UNKNOWN,
           "group " + number + " was closed with its last topic");

@@ -54,7 +54,12 @@ record TopicCommands(MetadataState state) {
   }
 
   private int create(CreateTopic command, NewRaftGroups groups, long timeMs, WriteBatch batch) {
-    TopicName.check(command.getName());
+    TopicInfo hidden = state.hiddenTopic();
+    if (!command.getName().equals(Coordinators.TOPIC)) {
+      TopicName.check(command.getName());
+    } else if (hidden != null) {
+      return hidden.topicId(); // Several nodes may request it at the same time.
+    }
     TopicInfo existing = state.topics().get(command.getName());
     if (existing != null) {
       requireSameRequest(existing, command, batch);
@@ -223,7 +228,7 @@ record TopicCommands(MetadataState state) {
     boolean changed = state.topics().size() < topics;
     for (long number : command.getRaftGroupsList()) {
       RaftGroupInfo group = state.groups().get(number);
-      if (group != null && group.partitions().isEmpty() && !Coordinators.isCoordinator(number)) {
+      if (group != null && group.partitions().isEmpty()) {
         state.removeGroup(number, batch);
         changed = true;
       }

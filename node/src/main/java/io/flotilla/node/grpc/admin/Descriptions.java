@@ -88,7 +88,7 @@ final class Descriptions {
     Map<Integer, Integer> holds = new HashMap<>();
     Map<Integer, Integer> groups = new HashMap<>();
     for (RaftGroupInfo group : image.groups().values()) {
-      int partitions = group.partitions().size();
+      int partitions = image.visiblePartitions(group).size();
       leads.merge(group.leaderNode(), partitions, Integer::sum);
       for (int node : group.nodeIds()) {
         holds.merge(node, partitions, Integer::sum);

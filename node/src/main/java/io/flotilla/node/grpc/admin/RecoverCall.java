@@ -156,7 +156,9 @@ record RecoverCall(
     for (Loss loss : plan.losses()) {
       RaftGroupInfo group = image.group(loss.group());
       if (group != null) {
-        group.partitions().forEach(id -> partitions.add(partition(image, id, loss.best())));
+        image
+            .visiblePartitions(group)
+            .forEach(id -> partitions.add(partition(image, id, loss.best())));
       }
     }
     partitions.sort(

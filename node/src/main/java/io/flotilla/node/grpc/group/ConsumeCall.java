@@ -165,7 +165,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
             member,
             fresh,
             context.router(),
-            context.routes(),
+            context.calls(),
             serial,
             new SessionListener());
     session = opened;

@@ -86,10 +86,10 @@ public final class GroupAdminService extends GroupAdminServiceGrpc.GroupAdminSer
   private CompletableFuture<List<ConsumerGroup>> next(
       String prefix, String after, int count, CallScope scope) {
     List<CompletableFuture<List<GroupSnapshot>>> asked = new ArrayList<>();
-    for (long i = 0; i < Coordinators.COUNT; i++) {
+    for (int i = 0; i < Coordinators.COUNT; i++) {
       ReadGroupsRequest read =
           ReadGroupsRequest.newBuilder()
-              .setCoordinator(Coordinators.FIRST + i)
+              .setCoordinator(i)
               .setAfter(after)
               .setPrefix(prefix)
               .setLimit(count)

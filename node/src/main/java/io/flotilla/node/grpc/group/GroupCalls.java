@@ -1,14 +1,15 @@
 package io.flotilla.node.grpc.group;
 
 import com.google.common.util.concurrent.ListenableFuture;
+import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.Messages;
 import io.flotilla.node.grpc.call.PeerCalls;
 import io.flotilla.node.grpc.call.Retrying;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.router.CoordinatorRoutes;
 import io.flotilla.node.router.LeaderCall;
+import io.flotilla.node.router.Route;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc;
 import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc.CoordinatorServiceFutureStub;
@@ -19,8 +20,10 @@ import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.internal.v1.ReadGroupsResponse;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
+import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.OpenGroup;
 import io.flotilla.proto.types.v1.ErrorReason;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -33,13 +36,14 @@ import java.util.function.IntFunction;
  */
 public final class GroupCalls {
 
+  private static final int REPLICAS = 3;
+  private static final Duration CREATING_MAX = Duration.ofSeconds(10);
+
   private final Router router;
-  private final CoordinatorRoutes routes;
   private final Executor executor;
 
-  public GroupCalls(Router router, CoordinatorRoutes routes, Executor executor) {
+  public GroupCalls(Router router, Executor executor) {
     this.router = router;
-    this.routes = routes;
     this.executor = executor;
   }
 
@@ -62,12 +66,49 @@ public final class GroupCalls {
             .setGroup(group)
             .setOpen(OpenGroup.getDefaultInstance())
             .build();
-    return make(group, scope).thenCompose(made -> propose(command, scope));
+    return new Retrying(scope, true, executor)
+        .run(this::createCoordinators)
+        .thenCompose(made -> propose(command, scope));
   }
 
-  /** Creates the coordinator of a consumer group, if it does not exist. */
-  private CompletableFuture<Void> make(String group, CallScope scope) {
-    return new Retrying(scope, true, executor).run(() -> routes.make(group));
+  /** Creates the hidden topic, if it does not exist. The metadata leader places it. */
+  CompletableFuture<Void> createCoordinators() {
+    if (router.image().hiddenTopic() != null) {
+      return CompletableFuture.completedFuture(null);
+    }
+    int expected = Math.min(REPLICAS, router.knownNodes());
+    if (router.image().nodes().size() < expected) {
+      // If it were created now, it would get its missing replicas only after a delay.
+      String why = "the coordinators wait for " + expected + " nodes to register";
+      return CompletableFuture.failedFuture(FlotillaException.notLeader(why, null));
+    }
+    MetadataCommand.Builder command = MetadataCommand.newBuilder();
+    command.getCreateTopicsBuilder().addTopicsBuilder().setName(Coordinators.TOPIC);
+    return router
+        .propose(command.build(), CREATING_MAX)
+        .thenAccept(
+            outcome -> {
+              if (outcome.getTopics(0).getTopicId() == 0) { // A node was drained meanwhile.
+                throw FlotillaException.notLeader(outcome.getTopics(0).getMessage(), null);
+              }
+            });
+  }
+
+  /** Whether the hidden topic exists, even if the local metadata does not show it yet. */
+  private CompletableFuture<Boolean> coordinatorsExist() {
+    return router.image().hiddenTopic() != null
+        ? CompletableFuture.completedFuture(true)
+        : router.catchUp().handle((done, fault) -> coordinatorsExist(fault == null));
+  }
+
+  private boolean coordinatorsExist(boolean caughtUp) {
+    boolean known = router.image().hiddenTopic() != null;
+    if (!known && !caughtUp) {
+      // Returning false would imply that no consumer group has committed offsets.
+      throw FlotillaException.notLeader(
+          "this node does not know yet whether the coordinators exist", null);
+    }
+    return known;
   }
 
   /** Reads a consumer group. Fails with GROUP_NOT_FOUND if it does not exist. */
@@ -95,8 +136,7 @@ public final class GroupCalls {
 
   /** Reads the consumer groups of a coordinator, sorted by name. */
   CompletableFuture<List<GroupSnapshot>> read(ReadGroupsRequest request, CallScope scope) {
-    return routes
-        .isMade(request.getCoordinator())
+    return coordinatorsExist()
         .thenCompose(
             made ->
                 made
@@ -106,12 +146,19 @@ public final class GroupCalls {
   }
 
   /** The last known leader of a coordinator; 0 if unknown. */
-  int leaderOf(long coordinator) {
-    return routes.leaderOf(coordinator).nodeId(router.nodeId());
+  int leaderOf(int coordinator) {
+    return route(coordinator).nodeId(router.nodeId());
+  }
+
+  private Route route(int coordinator) {
+    TopicInfo topic = router.image().hiddenTopic();
+    return topic == null
+        ? new Route.Nowhere("coordinator " + coordinator + " has not been created yet")
+        : router.leaderOf(topic.partition(coordinator));
   }
 
   private <T> CompletableFuture<T> ask(
-      long coordinator,
+      int coordinator,
       CallScope scope,
       Function<CoordinatorServiceFutureStub, ListenableFuture<T>> call) {
     // CoordinatorService serves this node's requests, too, so both cases are a call.
@@ -123,9 +170,6 @@ public final class GroupCalls {
     LeaderCall leader = new LeaderCall(router, false);
     String what = "coordinator " + coordinator;
     return new Retrying(scope, true, executor)
-        .run(
-            () ->
-                leader.on(
-                    routes.leaderOf(coordinator), what, () -> send.apply(router.nodeId()), send));
+        .run(() -> leader.on(route(coordinator), what, () -> send.apply(router.nodeId()), send));
   }
 }

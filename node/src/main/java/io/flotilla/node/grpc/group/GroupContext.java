@@ -4,14 +4,13 @@ import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.OpenStreams;
-import io.flotilla.node.router.CoordinatorRoutes;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.Traces;
 
 /** The node's components that every member's stream needs. Immutable. */
 public record GroupContext(
     Router router,
-    CoordinatorRoutes routes,
+    GroupCalls calls,
     GroupOffsets committedOffsets,
     BatchLimits limits,
     GrpcConfig config,

@@ -3,21 +3,18 @@ package io.flotilla.node.grpc.group;
 import io.flotilla.node.coordinator.CoordinatorSet;
 import io.flotilla.node.coordinator.GroupTime;
 import io.flotilla.node.partition.PartitionSet;
-import io.flotilla.node.router.CoordinatorRoutes;
 import java.time.Duration;
 
 /**
  * Dependencies of the consumer-group services. Immutable.
  *
  * @param coordinators the coordinators on this node
- * @param routes the routes to coordinators on other nodes
  * @param partitions the partitions on this node
  * @param offsetRetention how long unused offsets are kept
  * @param time the clock for the expiry of offsets
  */
 public record GroupDependencies(
     CoordinatorSet coordinators,
-    CoordinatorRoutes routes,
     PartitionSet partitions,
     Duration offsetRetention,
     GroupTime time) {}

@@ -5,7 +5,6 @@ import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.router.CoordinatorRoutes;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc;
 import io.flotilla.proto.internal.v1.OpenSessionRequest;
@@ -57,7 +56,7 @@ final class MemberSession {
   private final String group;
   private final JoinMember member;
   private final Router router;
-  private final CoordinatorRoutes routes;
+  private final GroupCalls calls;
   private final Executor serial;
   private final Listener listener;
   private final Map<Long, Long> unreleased = new TreeMap<>(); // partition → its generation
@@ -76,14 +75,14 @@ final class MemberSession {
       JoinMember member,
       boolean fresh,
       Router router,
-      CoordinatorRoutes routes,
+      GroupCalls calls,
       Executor serial,
       Listener listener) {
     this.group = group;
     this.member = member;
     this.fresh = fresh;
     this.router = router;
-    this.routes = routes;
+    this.calls = calls;
     this.serial = serial;
     this.listener = listener;
   }
@@ -92,13 +91,13 @@ final class MemberSession {
     if (closed) {
       return;
     }
-    int leader = routes.leaderOf(Coordinators.of(group)).nodeId(router.nodeId());
+    int leader = calls.leaderOf(Coordinators.of(group));
     if (leader != 0) {
       open(leader);
     } else {
       var unused =
-          routes
-              .make(group)
+          calls
+              .createCoordinators()
               .whenCompleteAsync(
                   (made, fault) -> lost(FlotillaException.notLeader(String.valueOf(fault), null)),
                   serial);
@@ -107,7 +106,7 @@ final class MemberSession {
 
   private void open(int node) {
     var stub =
-        CoordinatorServiceGrpc.newStub(routes.sessionChannel(node, member.getSessionToken()));
+        CoordinatorServiceGrpc.newStub(router.sessionChannel(node, member.getSessionToken()));
     Link link = new Link(++streams);
     StreamObserver<OpenSessionRequest> opened = CallScope.direct(stub).openSession(link);
     stream = opened;

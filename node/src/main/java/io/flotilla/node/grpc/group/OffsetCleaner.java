@@ -88,7 +88,7 @@ public final class OffsetCleaner implements AutoCloseable {
                         .add(new Found(partition, committed)));
       }
     }
-    Map<Long, Set<String>> byCoordinator = new TreeMap<>();
+    Map<Integer, Set<String>> byCoordinator = new TreeMap<>();
     byGroup
         .keySet()
         .forEach(
@@ -99,7 +99,7 @@ public final class OffsetCleaner implements AutoCloseable {
     byCoordinator.forEach((coordinator, names) -> ask(coordinator, List.copyOf(names), byGroup));
   }
 
-  private void ask(long coordinator, List<String> names, Map<String, List<Found>> byGroup) {
+  private void ask(int coordinator, List<String> names, Map<String, List<Found>> byGroup) {
     for (int from = 0; from < names.size(); from += NAMES_MAX) {
       List<String> some = names.subList(from, Math.min(names.size(), from + NAMES_MAX));
       ReadGroupsRequest request =

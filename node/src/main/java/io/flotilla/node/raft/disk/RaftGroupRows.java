@@ -1,8 +1,6 @@
 package io.flotilla.node.raft.disk;
 
-import io.flotilla.node.core.group.GroupKeys;
 import io.flotilla.node.core.log.CarriedPartitions;
-import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Table;
@@ -21,9 +19,6 @@ public final class RaftGroupRows {
     AppliedRow.drop(group, batch);
     if (group == RaftGroupIds.METADATA) {
       batch.deleteRange(Table.METADATA, Keys.FIRST, Keys.last());
-    }
-    if (Coordinators.isCoordinator(group)) {
-      batch.deleteRange(Table.GROUPS, GroupKeys.from(group), GroupKeys.to(group));
     }
     CarriedPartitions.dropAll(group, batch);
   }

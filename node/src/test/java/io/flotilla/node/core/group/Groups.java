@@ -2,8 +2,11 @@ package io.flotilla.node.core.group;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.core.Applied;
+import io.flotilla.node.core.StateMachine;
+import io.flotilla.node.core.log.LogPlace;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.MemoryStore;
+import io.flotilla.node.store.Store;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
@@ -29,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 
 /**
  * A coordinator's state machine on an in-memory store, driven as the adapter drives it. Has
@@ -46,6 +50,11 @@ public final class Groups {
   private final Map<String, Integer> partitions = new TreeMap<>();
   private long index;
   long timeMs = 1_000;
+
+  /** Opens the coordinators of a Raft group, without a listener. */
+  public static Function<LogPlace, StateMachine> in(Store store) {
+    return place -> new ConsumerGroupMachine(place.number(), store, names -> {});
+  }
 
   /** Discards all in-memory state. */
   public void reopen() {

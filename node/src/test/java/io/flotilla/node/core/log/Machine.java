@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.node.core.Applied;
+import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.MemoryStore;
 import io.flotilla.node.store.Store;
@@ -50,7 +51,7 @@ public final class Machine {
   }
 
   private PartitionRaftGroupMachine open() {
-    return new PartitionRaftGroupMachine(1000, store, new Hearing());
+    return new PartitionRaftGroupMachine(1000, store, new Hearing(), Groups.in(store));
   }
 
   /** Records the notifications to readers, as text. */

@@ -5,12 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StoreRows;
+import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.store.MemoryStore;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AllocateProducerIds;
 import io.flotilla.proto.state.v1.AlterTopic;
-import io.flotilla.proto.state.v1.CoordinatorPlacement;
-import io.flotilla.proto.state.v1.CreateCoordinators;
 import io.flotilla.proto.state.v1.CreateTopic;
 import io.flotilla.proto.state.v1.CreateTopics;
 import io.flotilla.proto.state.v1.DeleteTopic;
@@ -160,14 +159,10 @@ public final class Metadata {
     return topic;
   }
 
-  public static MetadataCommand.Builder newCoordinator(long group, String... peers) {
-    return MetadataCommand.newBuilder()
-        .setCreateCoordinators(
-            CreateCoordinators.newBuilder()
-                .addCoordinators(
-                    CoordinatorPlacement.newBuilder()
-                        .setRaftGroup(group)
-                        .setReplicas(replicas(peers))));
+  public static MetadataCommand.Builder newHiddenTopic(String... peers) {
+    return newTopics(
+        List.of(replicas(peers)),
+        joining(Coordinators.TOPIC, Coordinators.COUNT, 0).setOwnRaftGroups(true));
   }
 
   public static MetadataCommand.Builder alter(

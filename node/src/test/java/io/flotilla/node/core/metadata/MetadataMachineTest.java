@@ -4,7 +4,7 @@ import static io.flotilla.node.core.metadata.Metadata.allocate;
 import static io.flotilla.node.core.metadata.Metadata.delete;
 import static io.flotilla.node.core.metadata.Metadata.joining;
 import static io.flotilla.node.core.metadata.Metadata.leads;
-import static io.flotilla.node.core.metadata.Metadata.newCoordinator;
+import static io.flotilla.node.core.metadata.Metadata.newHiddenTopic;
 import static io.flotilla.node.core.metadata.Metadata.newTopic;
 import static io.flotilla.node.core.metadata.Metadata.newTopics;
 import static io.flotilla.node.core.metadata.Metadata.openProducer;
@@ -20,6 +20,7 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.state.v1.MetadataCopy;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.NamedProducerState;
 import io.flotilla.proto.state.v1.ReplicaSet;
@@ -110,15 +111,29 @@ class MetadataMachineTest {
   }
 
   @Test
-  void coordinatorsAreMadeOnceAndStayAsTheyAre() {
-    done(newCoordinator(Coordinators.FIRST, "1.a", "2.b", "3.c"));
-    long revision = done(newCoordinator(Coordinators.FIRST, "4.d")).getRevision();
-    assertThat(revision).as("nothing new").isEqualTo(1);
-    assertThat(group(Coordinators.FIRST).peers()).containsExactly("1.a", "2.b", "3.c");
-    assertThat(group(Coordinators.FIRST).partitions()).isEmpty();
-    refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, newCoordinator(1_000, "1.a"));
-    refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, newCoordinator(Coordinators.FIRST + 1));
-    refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, newCoordinator(Coordinators.FIRST + 1, "x"));
+  void theHiddenTopicIsCreatedOnceAndNoLookupFindsIt() {
+    refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, newHiddenTopic());
+    refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, newHiddenTopic("x"));
+    long revision = done(newHiddenTopic("1.a", "2.b", "3.c")).getRevision();
+    assertThat(done(newHiddenTopic("4.d")).getRevision()).isEqualTo(revision);
+    assertThat(group(1_000).peers()).containsExactly("1.a", "2.b", "3.c");
+    assertThat(group(1_000).partitions()).hasSize(Coordinators.COUNT);
+
+    MetadataImage image = metadata.image();
+    assertThat(MetadataReader.open(metadata.store)).isEqualTo(image);
+    assertThat(image.topics()).isEmpty();
+    assertThat(image.topicsById()).isEmpty();
+    assertThat(image.isGone(1)).isFalse();
+    assertThat(image.deletedSince(MetadataImage.EMPTY)).isFalse();
+    refused(ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND, delete(Coordinators.TOPIC, 1));
+  }
+
+  @Test
+  void metadataWithTheCoordinatorsOfAnEarlierBuildIsRefused() {
+    MetadataCopy.Builder old = MetadataCopy.newBuilder();
+    old.addRaftGroupsBuilder().setRaftGroup(107).addPeers("1.a");
+    assertThatThrownBy(() -> MetadataReader.image(old.build()))
+        .hasMessageContaining("an earlier build stored consumer groups in Raft group 107");
   }
 
   @Test

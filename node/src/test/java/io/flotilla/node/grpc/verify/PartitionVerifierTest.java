@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.node.core.Applied;
+import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.core.log.BatchRows;
 import io.flotilla.node.core.log.LogDigest;
 import io.flotilla.node.core.log.LogPlace;
@@ -50,7 +51,7 @@ class PartitionVerifierTest {
   private static final class Replica {
     final MemoryStore store = new MemoryStore();
     private final PartitionRaftGroupMachine machine =
-        new PartitionRaftGroupMachine(1000, store, (partition, start, end) -> {});
+        new PartitionRaftGroupMachine(1000, store, (partition, start, end) -> {}, Groups.in(store));
     private long index;
     private int appended;
 

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster is secured, and gets another CA, while programs publish. */
+/** A cluster is secured, and gets another CA, while programs publish and read. */
 @Tag("long")
 class SecureInTurnTest {
 
@@ -75,19 +75,27 @@ class SecureInTurnTest {
   }
 
   @Test
-  void anOpenClusterIsSecuredByTwoRollingRestartsAndNoPublishFails() throws Exception {
-    try (SecuredNodes nodes = SecuredNodes.of(3, folder, id -> OPEN)) {
+  void anOpenClusterIsSecuredByTwoRollingRestartsWhileProgramsPublishAndRead() throws Exception {
+    try (SecuredNodes nodes = SecuredNodes.of(3, folder, id -> OPEN);
+        SteadyMember member = new SteadyMember(nodes, "old", "new")) {
       nodes.flotilla(
-          0, Map.of(Logins.CLUSTER_FILE, ""), "topic", "create", "old", "new", "--partitions", "3");
+          0, Map.of(Logins.CLUSTER_FILE, ""), "topic", "create", "old", "--partitions", "3");
       try (SteadyPublisher plain =
           new SteadyPublisher(FlotillaClient.connect(nodes.servers()), "old")) {
-        restart(nodes, plain, OBSERVE, 1, 2, 3);
+        for (int id = 1; id <= 3; id++) {
+          restart(nodes, plain, OBSERVE, id);
+          member.catchUpWith(plain);
+        }
         restart(nodes, plain, OPEN, 3); // Rolling back.
         restart(nodes, plain, OBSERVE, 3);
+        member.catchUpWith(plain);
+        assertThat(nodes.plaintextCalls()).as("the publisher's").isPositive();
         assertThat(nodes.flotilla("security", "status", "--since", "1ms"))
             .as("a stream that is open")
             .contains("anonymous from 127.0.0.1", "the connection is not encrypted");
       }
+      // The member gets the new partitions only if its session works.
+      nodes.flotilla("topic", "create", "new", "--partitions", "3");
 
       String token;
       try (FlotillaClient admin = nodes.admin()) {
@@ -95,6 +103,8 @@ class SecureInTurnTest {
       }
       try (SteadyPublisher billing = new SteadyPublisher(nodes.client(token), "new")) {
         billing.awaitProgress();
+        member.catchUpWith(billing);
+        await("all streams use TLS").atMost(SOON).until(nodes::plaintextCalls, open -> open == 0);
         assertThat(nodes.flotilla("security", "status"))
             .contains("flotilla acl allow billing write topic:new")
             .doesNotContain("billing describe topic:new");
@@ -115,6 +125,7 @@ class SecureInTurnTest {
               .hasMessageContaining("encrypted connections only");
         }
         restart(nodes, billing, OBSERVE, 1); // Rolling back.
+        member.catchUpWith(billing);
       }
     }
   }

@@ -2,6 +2,7 @@ package io.flotilla.node.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.util.concurrent.Futures;
 import io.flotilla.certs.ClusterFile;
 import io.flotilla.certs.NodeTrust;
 import io.flotilla.cli.Main;
@@ -13,6 +14,8 @@ import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.ConfigLoader;
 import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
+import io.grpc.InternalChannelz;
+import io.grpc.InternalChannelz.SocketStats;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.TlsChannelCredentials;
@@ -21,6 +24,7 @@ import io.grpc.stub.MetadataUtils;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -29,6 +33,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
@@ -144,6 +149,27 @@ final class SecuredNodes implements AutoCloseable {
   /** An encrypted connection to a node, without any token. */
   ManagedChannel channel(int node) {
     return channels.get(node - 1);
+  }
+
+  /** The number of open calls to the nodes' client ports that do not use TLS. */
+  long plaintextCalls() {
+    InternalChannelz grpc = InternalChannelz.instance();
+    return grpc.getServers(0, 1000).servers.stream()
+        .map(server -> grpc.getServerSockets(InternalChannelz.id(server), 0, 1000))
+        .filter(Objects::nonNull)
+        .flatMap(list -> list.sockets.stream())
+        .map(socket -> grpc.getSocket(InternalChannelz.id(socket)))
+        .filter(Objects::nonNull)
+        .map(socket -> Futures.getUnchecked(socket.getStats()))
+        .filter(socket -> socket.security == null && isAtClientPort(socket))
+        .map(socket -> Objects.requireNonNull(socket.data))
+        .mapToLong(data -> data.streamsStarted - data.streamsSucceeded - data.streamsFailed)
+        .sum();
+  }
+
+  private boolean isAtClientPort(SocketStats socket) {
+    return socket.local instanceof InetSocketAddress local
+        && addresses.stream().anyMatch(node -> node.grpcPort() == local.getPort());
   }
 
   ClusterNode address(int node) {

@@ -51,6 +51,10 @@ final class SteadyPublisher implements AutoCloseable {
     }
   }
 
+  String topic() {
+    return topic;
+  }
+
   int acknowledged() {
     return acknowledged.get();
   }

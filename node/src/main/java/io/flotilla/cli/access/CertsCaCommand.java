@@ -1,6 +1,7 @@
 package io.flotilla.cli.access;
 
 import io.flotilla.certs.ClusterFile;
+import io.flotilla.certs.NodeTrust;
 import io.flotilla.cli.command.Action;
 import io.flotilla.cli.command.Examples;
 import io.flotilla.cli.error.CliException;
@@ -12,8 +13,11 @@ import io.flotilla.cli.settings.Logins;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -22,7 +26,8 @@ import picocli.CommandLine.Option;
 @Command(
     footer = {
       "",
-      "The certificate is not secret. Plain gRPC clients need it as a file to verify the nodes."
+      "The certificate is not secret. Plain gRPC clients need it as a file to verify the nodes.",
+      "If FLOTILLA_SECURITY_CA is set and no cluster file is named, that CA is printed."
     })
 @Examples(
     value = {"flotilla certs ca", "flotilla certs ca --file /etc/flotilla/cluster.pem -o json"},
@@ -30,7 +35,7 @@ import picocli.CommandLine.Option;
 final class CertsCaCommand extends Action {
 
   /** The command's output. */
-  @Doc("The public part of a cluster file.")
+  @Doc("The CA of the nodes' certificates.")
   record Answer(
       @Doc("The CA's certificate, PEM.") String ca,
       @Doc("The CA's fingerprint, for `flotilla login --ca`.") String fingerprint,
@@ -49,11 +54,23 @@ final class CertsCaCommand extends Action {
 
   @Override
   protected ExitCode run(Printer printer) throws IOException {
-    ClusterFile cluster = read(file, printer);
+    List<X509Certificate> authorities = authorities(printer);
     printer.one(
-        new Answer(cluster.caPem(), cluster.fingerprint(), cluster.validUntil()),
+        new Answer(
+            authorities.stream().map(NodeTrust::pem).collect(Collectors.joining()),
+            NodeTrust.fingerprint(authorities.get(0)),
+            authorities.get(0).getNotAfter().toInstant()),
         answer -> List.of(answer.ca().stripTrailing()));
     return ExitCode.DONE;
+  }
+
+  private List<X509Certificate> authorities(Printer printer) throws IOException {
+    Map<String, String> environment = printer.terminal().environment();
+    String external = Logins.path(environment, Logins.CA_FILE, "");
+    boolean named = file != null || !Logins.path(environment, Logins.CLUSTER_FILE, "").isEmpty();
+    return named || external.isEmpty()
+        ? read(file, printer).authorities()
+        : NodeTrust.of(Path.of(external)).authorities();
   }
 
   static ClusterFile read(@Nullable Path named, Printer printer) throws IOException {

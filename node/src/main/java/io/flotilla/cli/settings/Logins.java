@@ -32,9 +32,12 @@ public final class Logins {
   /** The same variable that nodes use, so commands in a node's container run as administrator. */
   public static final String CLUSTER_FILE = "FLOTILLA_SECURITY_CLUSTER_FILE";
 
+  /** The variable for the certificate of an external CA. */
+  public static final String CA_FILE = "FLOTILLA_SECURITY_CA";
+
   /** The variables for nodes with a certificate from an external CA: certificate, key and CA. */
   public static final List<String> NODE_FILES =
-      List.of("FLOTILLA_SECURITY_CERTIFICATE", "FLOTILLA_SECURITY_KEY", "FLOTILLA_SECURITY_CA");
+      List.of("FLOTILLA_SECURITY_CERTIFICATE", "FLOTILLA_SECURITY_KEY", CA_FILE);
 
   /**
    * The credentials for one server.

@@ -166,6 +166,13 @@ class OwnCertificatesTest {
   }
 
   @Test
+  void theCommandLineOnANodePrintsTheCompanysCa() throws Exception {
+    assertThat(onNode("certs", "ca")).isEqualToIgnoringNewLines(Files.readString(company.file));
+    assertThat(onNode("certs", "ca", "--file", nodes.file.toString()))
+        .isEqualTo(nodes.cluster.caPem());
+  }
+
+  @Test
   void aNodeNeedsTheRightNameFromTheRightCa() throws Exception {
     int client = nodes.address(1).grpcPort();
     int raft = nodes.address(1).raftPort();

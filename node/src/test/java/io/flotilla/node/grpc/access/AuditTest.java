@@ -17,11 +17,24 @@ import org.slf4j.LoggerFactory;
 class AuditTest {
 
   private final Logger log = (Logger) LoggerFactory.getLogger("flotilla.audit");
-  private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
+
+  /** Ignores the summaries that a timer writes for earlier tests. */
+  private final ListAppender<ILoggingEvent> lines =
+      new ListAppender<>() {
+        @Override
+        protected void append(ILoggingEvent line) {
+          if (line.getThreadName().equals(testThread)) {
+            super.append(line);
+          }
+        }
+      };
+
+  private volatile String testThread = "";
   private final Audit audit = new Audit();
 
   @BeforeEach
   void listen() {
+    testThread = Thread.currentThread().getName();
     log.setLevel(Level.INFO);
     lines.start();
     log.addAppender(lines);

@@ -25,6 +25,7 @@ import io.grpc.ConnectivityState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -65,6 +66,7 @@ public final class ReportExchange implements AutoCloseable {
   private final AtomicBoolean duplicateLogDue = new AtomicBoolean();
   private final AtomicBoolean otherClusterLogged = new AtomicBoolean();
   private final TaskThread thread = new TaskThread("flotilla-report", "could not report; retrying");
+  private volatile boolean started;
   private boolean wasFull; // confined to the thread
   private boolean leadersInFlight; // confined to the thread
 
@@ -139,7 +141,10 @@ public final class ReportExchange implements AutoCloseable {
     }
     HelloRequest own = ownReport();
     HelloResponse.Builder answer = HelloResponse.newBuilder().setProcess(process);
-    answer.setAddress(own.getAddress()).addReports(NodeReport.newBuilder().setHello(own));
+    answer.setAddress(own.getAddress());
+    if (started) { // A report takes the node's id, which another process may still have.
+      answer.addReports(NodeReport.newBuilder().setHello(own));
+    }
     if (router.metadataLeader() instanceof Route.Here) {
       answer.setMetadataLeader(true).addAllReports(reports.current());
     }
@@ -248,6 +253,7 @@ public final class ReportExchange implements AutoCloseable {
       ClusterNode configured = addresses.configured(node.nodeId());
       addresses.suggest(node.peerId(), configured == null ? address(node) : configured);
     }
+    started = true;
     router.onImage(this::registered);
     thread.repeat(Duration.ZERO, EVERY, this::report);
     // After a restart at a new address, other nodes remember the old process for a while.
@@ -276,6 +282,11 @@ public final class ReportExchange implements AutoCloseable {
         .filter(node -> node != router.nodeId())
         .forEach(node -> contact(node, own, toAll || node == leader));
     reports.expire();
+    // A removed node reports until it has lost its vote, and each report restores its address.
+    Set<Integer> reporting = reports.clocks().keySet();
+    router.image().removed().stream()
+        .filter(peer -> !reporting.contains(NodeIdentity.nodeIdOf(peer)))
+        .forEach(addresses::forget);
     reportLeaders(1);
   }
 

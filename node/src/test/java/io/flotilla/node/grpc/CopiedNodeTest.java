@@ -8,7 +8,12 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.flotilla.node.FlotillaNode;
+import io.flotilla.node.config.ClusterNode;
+import io.flotilla.proto.internal.v1.HelloRequest;
+import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.v1.Topic;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +32,10 @@ class CopiedNodeTest extends ClusterFixture {
   void aCopyDoesNotStartBesideItsOriginal() throws Exception {
     Topic topic = create(1, 3).getTopic();
     cluster.stop(3);
-    FlotillaNode copy = cluster.copy(3);
+    ClusterNode address = LocalCluster.addresses(3).get(2);
+    FlotillaNode copy = cluster.copy(3, address);
+    ManagedChannel toCopy =
+        ManagedChannelBuilder.forAddress(address.host(), address.grpcPort()).usePlaintext().build();
     cluster.begin(3).get(SOON.toSeconds(), TimeUnit.SECONDS);
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     log.start();
@@ -44,10 +52,14 @@ class CopiedNodeTest extends ClusterFixture {
                       .anyMatch(
                           line -> line.getFormattedMessage().contains("is already running at")));
       assertThat(started).isNotDone();
+      var response =
+          PeerServiceGrpc.newBlockingStub(toCopy).hello(HelloRequest.getDefaultInstance());
+      assertThat(response.getReportsList()).as("a report would take the original's id").isEmpty();
       publish(3, topic, 0, "through the original");
     } finally {
       logger.detachAppender(log);
       logger.setLevel(null);
+      toCopy.shutdownNow();
       copy.close();
     }
   }

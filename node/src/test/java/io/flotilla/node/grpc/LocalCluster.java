@@ -298,7 +298,7 @@ final class LocalCluster implements AutoCloseable {
   }
 
   /** A copy of a stopped node and its data, on other ports. It is not started. */
-  FlotillaNode copy(int id) throws IOException {
+  FlotillaNode copy(int id, ClusterNode free) throws IOException {
     NodeConfig original = Objects.requireNonNull(configs.get(id));
     Path dir = original.dir().resolveSibling("copy-of-" + id);
     try (Stream<Path> paths = Files.walk(original.dir())) {
@@ -306,7 +306,6 @@ final class LocalCluster implements AutoCloseable {
         Files.copy(path, dir.resolve(original.dir().relativize(path)));
       }
     }
-    ClusterNode free = addresses(id).get(id - 1);
     List<ClusterNode> known =
         original.nodes().stream().map(node -> node.id() == id ? free : node).toList();
     return node(moved(original, dir, known, free));

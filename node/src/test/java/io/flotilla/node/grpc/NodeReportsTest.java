@@ -12,6 +12,7 @@ import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.config.TracingConfig;
 import io.flotilla.proto.internal.v1.HelloRequest;
 import io.flotilla.proto.internal.v1.HelloResponse;
+import io.flotilla.proto.internal.v1.JoinRequest;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
 import io.flotilla.proto.v1.DescribeClusterRequest;
@@ -92,6 +93,27 @@ class NodeReportsTest {
     for (int node : runningExcept(leader)) {
       awaitHellos(node, 2);
     }
+  }
+
+  @Test
+  void aRemovedNodeIsForgottenAfterItsLastReport() {
+    int leader = leader();
+    int removed = runningExcept(leader).get(0);
+    HelloRequest last =
+        PeerServiceGrpc.newBlockingStub(cluster.channel(removed))
+            .hello(HelloRequest.getDefaultInstance())
+            .getReports(0)
+            .getHello();
+    cluster.flotilla(0, "node", "remove", String.valueOf(removed));
+    cluster.stop(removed);
+
+    var peer = PeerServiceGrpc.newBlockingStub(cluster.channel(leader));
+    await().atMost(SOON).until(() -> peer.hello(last).getRemoved());
+
+    JoinRequest known = JoinRequest.newBuilder().setClusterId(last.getClusterId()).build();
+    await()
+        .atMost(SOON)
+        .untilAsserted(() -> assertThat(peer.join(known).getNodesList()).hasSize(3));
   }
 
   /** Watches five reports of each follower. Any earlier report expires in that time. */

@@ -326,7 +326,8 @@ final class Placement {
   }
 
   /**
-   * Places the hidden topic. No limit applies, so that the topics of a full cluster can be read.
+   * Places the hidden topic. The limits of partitions and Raft groups do not apply, so that the
+   * topics of a full cluster can be read.
    */
   CreateTopics hiddenTopic(int replicas) {
     CreateTopics.Builder command = CreateTopics.newBuilder();

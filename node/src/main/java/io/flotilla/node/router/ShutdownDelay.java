@@ -67,7 +67,7 @@ public final class ShutdownDelay {
   /**
    * Returns when no other node needs this one, or after the timeout.
    *
-   * @param silence the time since a node last responded; null if it has not since startup
+   * @param silence how long a node has been silent; see {@code PeerReports.silence}
    */
   public void await(Duration atMost, IntFunction<@Nullable Duration> silence) {
     begun = true;

@@ -72,7 +72,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
   /**
    * @param connectivity ends topology watches when this node loses contact with the cluster
    * @param defaults the values of settings that a topic does not set
-   * @param silence the time since a node last responded; null if it has not since startup
+   * @param silence how long a node has been silent; see {@code PeerReports.silence}
    * @param topicAutoCreate reported to clients: whether they may create topics by publishing
    */
   public ClusterService(

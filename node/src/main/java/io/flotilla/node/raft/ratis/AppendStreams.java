@@ -21,6 +21,8 @@ import org.slf4j.LoggerFactory;
  * Ratis leaks the other. That happens while the follower does not have the group yet. Leaked
  * streams stay open as long as the connection, and keep the group in memory on both sides.
  *
+ * <p>It also delays new streams while the follower cannot be reached.
+ *
  * <p>Nothing may be cancelled while the appender runs, because Ratis would treat that as a failure
  * of the current pair. The appender's fields are private, so they are read by reflection. If a
  * later Ratis lacks them, this class only logs a warning. Confined to the appender's thread.

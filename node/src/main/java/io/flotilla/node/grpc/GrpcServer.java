@@ -56,6 +56,8 @@ import io.grpc.Server;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.WriteBufferWaterMark;
 import io.grpc.protobuf.services.ProtoReflectionService;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.io.IOException;
@@ -102,6 +104,10 @@ public final class GrpcServer {
   private static final int REFLECTION_BYTES_MAX = 4 << 10;
 
   private static final Duration FORCE_WAIT = Duration.ofSeconds(1);
+
+  /** Limits one write to a socket. Netty's default of 64 KiB takes 16 system calls for a MiB. */
+  private static final WriteBufferWaterMark WRITE_SIZES =
+      new WriteBufferWaterMark(256 << 10, 512 << 10);
 
   private final ServiceHealth health;
   private final OpenStreams streams;
@@ -245,6 +251,7 @@ public final class GrpcServer {
     Executor eventLoop = Runnable::run;
     return ClientPortTls.server(new InetSocketAddress(config.host(), config.port()), security)
         .addTransportFilter(new ConnectionAge())
+        .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_SIZES)
         .executor(eventLoop)
         .callExecutor(threads)
         .decompressorRegistry(Deflate.known())

@@ -13,8 +13,11 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.RecvByteBufAllocator;
+import io.grpc.netty.shaded.io.netty.channel.WriteBufferWaterMark;
 import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollSocketChannel;
@@ -50,6 +53,12 @@ public final class Channels implements AutoCloseable {
 
   /** The connect timeout, for hosts that drop connection attempts silently. */
   static final int CONNECT_TIMEOUT_MS = 3_000;
+
+  // By default, Netty writes and reads at most 64 KiB in a system call.
+  private static final WriteBufferWaterMark WRITE_SIZES =
+      new WriteBufferWaterMark(256 << 10, 512 << 10);
+  private static final RecvByteBufAllocator READ_SIZES =
+      new AdaptiveRecvByteBufAllocator(64, 2 << 10, 256 << 10);
 
   private static final int CLOSE_MS_MAX = 500;
   private static final int TERMINATION_SECONDS_MAX = 30;
@@ -140,6 +149,8 @@ public final class Channels implements AutoCloseable {
             .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
+            .withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_SIZES)
+            .withOption(ChannelOption.RECVBUF_ALLOCATOR, READ_SIZES)
             .disableRetry()
             .build();
     opened.removeIf(ManagedChannel::isTerminated);

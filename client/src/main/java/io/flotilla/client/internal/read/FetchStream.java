@@ -3,11 +3,12 @@ package io.flotilla.client.internal.read;
 import io.flotilla.client.internal.connection.CallErrors;
 import io.flotilla.client.internal.connection.Channels;
 import io.flotilla.client.internal.connection.ServerRoute;
-import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.FetchPartition;
 import io.flotilla.proto.v1.FetchStreamRequest;
 import io.flotilla.proto.v1.FetchStreamResponse;
+import io.grpc.CallOptions;
 import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +53,8 @@ final class FetchStream implements ClientResponseObserver<FetchStreamRequest, Fe
   void open(Channels channels) {
     requests =
         (ClientCallStreamObserver<FetchStreamRequest>)
-            ConsumerServiceGrpc.newStub(channels.to(route)).fetchStream(this);
+            ClientCalls.asyncBidiStreamingCall(
+                channels.to(route).newCall(FetchResponses.METHOD, CallOptions.DEFAULT), this);
   }
 
   void add(List<FetchPartition> partitions, long credit) {

@@ -83,7 +83,7 @@ public final class Main {
       ClusterFileFetch.ifMissing(loaded.config(), environment);
       NodeConfig config = Joining.complete(loaded.config());
       ExternalProxySelector.install(config);
-      NativeHeap.keepTrimmed();
+      UnusedMemory.keepReleasing();
       run(config);
     } catch (ConfigException e) {
       System.err.println("error: cannot start with " + e.getMessage());

@@ -173,6 +173,9 @@ final class KafkaPeer implements Peer {
   /** A thousand of Kafka's producers in one process need more than two gigabytes. */
   private String tool(String classPath, String main, String... arguments) {
     List<String> command = new ArrayList<>(List.of(Commands.java(), "-Xmx6g"));
+    // The same limits on inlining as for "flotilla bench". They save CPU time in short runs.
+    command.addAll(
+        List.of("-XX:FreqInlineSize=50", "-XX:MaxInlineLevel=5", "-XX:InlineSmallCode=500"));
     command.add("-Dlog4j2.configurationFile=" + folder.resolve("log4j2.properties"));
     command.addAll(List.of("-cp", classPath, main));
     command.addAll(List.of(arguments));

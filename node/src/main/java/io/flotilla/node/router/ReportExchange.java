@@ -30,7 +30,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +68,7 @@ public final class ReportExchange implements AutoCloseable {
   private volatile boolean started;
   private boolean wasFull; // confined to the thread
   private boolean leadersInFlight; // confined to the thread
+  private Runnable cancelRepeat = () -> {}; // confined to the thread
 
   /** Takes ownership of the recovery, and closes it. */
   public ReportExchange(
@@ -301,9 +301,9 @@ public final class ReportExchange implements AutoCloseable {
       Stream.of(addresses.of(node), addresses.configured(node), info == null ? null : address(info))
           .filter(Objects::nonNull)
           .distinct()
-          .forEach(address -> send(address, own, succeeded -> {}));
+          .forEach(address -> send(address, own, () -> {}));
     } else if (reportDue) {
-      send(router.address(node), own, succeeded -> {});
+      send(router.address(node), own, () -> {});
     }
   }
 
@@ -318,24 +318,30 @@ public final class ReportExchange implements AutoCloseable {
     if (leaders == null || leaders.getLeadersCount() == 0) {
       return;
     }
-    Consumer<Boolean> next =
-        succeeded ->
-            thread.after(
-                Duration.ofMillis(succeeded ? 0 : PAUSE.afterMs(attempt)),
-                () -> {
-                  leadersInFlight = false;
-                  reportLeaders(succeeded ? 1 : attempt + 1);
-                });
+    cancelRepeat.run();
+    Runnable next = () -> thread.execute(() -> repeatReport(leaders, attempt));
     if (router.likelyMetadataLeader() instanceof Route.There there) {
       HelloRequest own = ownReport().toBuilder().setLeaders(leaders).build();
       send(router.address(there.leader().nodeId()), own, next);
     } else {
-      var unused = commit(leaders).whenComplete((outcome, fault) -> next.accept(fault == null));
+      var unused = commit(leaders).whenComplete((outcome, fault) -> next.run());
     }
     leadersInFlight = true;
   }
 
-  private void send(ClusterNode node, HelloRequest own, Consumer<Boolean> succeeded) {
+  /** Pauses even after a success, since the local metadata may lag. New leaderships do not wait. */
+  private void repeatReport(ReportLeaders sent, int attempt) {
+    leadersInFlight = false;
+    var missing = router.metadataGroup().missingLeaders().getLeadersList();
+    if (Set.copyOf(sent.getLeadersList()).containsAll(missing)) {
+      Duration pause = Duration.ofMillis(PAUSE.afterMs(attempt));
+      cancelRepeat = thread.after(pause, () -> reportLeaders(attempt + 1));
+    } else {
+      reportLeaders(1);
+    }
+  }
+
+  private void send(ClusterNode node, HelloRequest own, Runnable ended) {
     long sentNanos = Time.SYSTEM.nanos();
     Futures.addCallback(
         PeerServiceGrpc.newFutureStub(channels.to(node.host(), node.grpcPort()))
@@ -344,20 +350,18 @@ public final class ReportExchange implements AutoCloseable {
         new FutureCallback<>() {
           @Override
           public void onSuccess(@Nullable HelloResponse answer) {
+            ended.run();
             if (answer != null
                 && answer.getNodeId() == node.id()
                 && answer.getClusterId().equals(own.getClusterId())) {
-              succeeded.accept(true);
               onResponse(answer, sentNanos);
-            } else {
-              succeeded.accept(false);
             }
           }
 
           @Override
           public void onFailure(Throwable fault) {
             LOG.debug("could not report to node {}", node, fault);
-            succeeded.accept(false);
+            ended.run();
           }
         },
         MoreExecutors.directExecutor());

@@ -13,12 +13,17 @@ import org.jspecify.annotations.Nullable;
  *     majority
  * @param forgottenTopics topics that are newer than that copy: they are deleted with all their
  *     events
+ * @param consumerGroupsAffected whether consumer groups may lose their members and latest changes
+ * @param lostCoordinators the number of coordinators of which no copy is left; their consumer
+ *     groups stay unavailable
  */
 public record ClusterRecovery(
     List<Copy> partitions,
     List<Integer> lostNodes,
     @Nullable Integer metadataNode,
-    List<String> forgottenTopics) {
+    List<String> forgottenTopics,
+    boolean consumerGroupsAffected,
+    int lostCoordinators) {
 
   public ClusterRecovery {
     partitions = List.copyOf(partitions);

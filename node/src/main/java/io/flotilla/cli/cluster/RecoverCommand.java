@@ -45,6 +45,10 @@ final class RecoverCommand extends ClusterAction {
           @Nullable Integer metadataNode,
       @Doc("Topics that are newer than that copy: they are deleted with all their events.")
           List<String> forgottenTopics,
+      @Doc("Whether consumer groups may lose their members and latest changes.")
+          boolean consumerGroupsAffected,
+      @Doc("Coordinators with no copy left: their consumer groups stay unavailable.")
+          int lostCoordinators,
       @Doc("False with --dry-run, and when there was nothing to do.") boolean recovered) {
 
     static Answer of(ClusterRecovery recovery, boolean recovered) {
@@ -53,6 +57,8 @@ final class RecoverCommand extends ClusterAction {
           recovery.lostNodes(),
           recovery.metadataNode(),
           recovery.forgottenTopics(),
+          recovery.consumerGroupsAffected(),
+          recovery.lostCoordinators(),
           recovered);
     }
 
@@ -136,7 +142,9 @@ final class RecoverCommand extends ClusterAction {
   }
 
   private List<String> text(Answer answer, boolean withTable) {
-    if (answer.partitions().isEmpty() && answer.lostNodes().isEmpty()) {
+    if (answer.partitions().isEmpty()
+        && answer.lostNodes().isEmpty()
+        && answer.lostCoordinators() == 0) {
       return List.of("nothing to recover: everything has the majority of its replicas");
     }
     List<String> lines = new ArrayList<>(withTable ? table(answer) : List.of());
@@ -167,6 +175,10 @@ final class RecoverCommand extends ClusterAction {
       lines.add("That copy may lack these topics. Then they are DELETED, so copy them first:");
       lines.add("  " + String.join(" ", answer.forgottenTopics()));
     }
+    if (answer.lostCoordinators() > 0) {
+      lines.add(answer.lostCoordinators() + " coordinators of consumer groups; no copy is left");
+      lines.add("Their groups stay unavailable until a lost node starts with its disk.");
+    }
     if (!answer.partitions().isEmpty()) {
       lines.addAll(
           new Table<Row>()
@@ -182,6 +194,11 @@ final class RecoverCommand extends ClusterAction {
     if (answer.partitions().stream().anyMatch(row -> row.node() != null)) {
       lines.add("New events get their offsets: a reader that is past END may skip them silently.");
       lines.add("Stop readers first. Set positions kept outside the cluster back to END at most.");
+    }
+    if (answer.consumerGroupsAffected()) {
+      lines.add("Consumer groups may lose their members, and a deleted group may come back.");
+      lines.add("Members that join again continue from the committed offsets.");
+      lines.add("Newer groups may be missing for a while. Delete no group until they are listed.");
     }
     return lines;
   }

@@ -340,7 +340,9 @@ final class Coordinator {
     for (Map.Entry<String, GroupImage> entry : groups().entrySet()) {
       UpdateTopics news = Subscriptions.changes(metadata.get(), entry.getValue());
       boolean none = news.getTopicsCount() == 0 && news.getGoneCount() == 0;
-      if (!none && updating.putIfAbsent(entry.getKey(), news) == null) {
+      // Any command removes the members from before a forced recovery.
+      boolean stale = entry.getValue().hasMembersBefore(metadata.get().generationMin(number));
+      if ((stale || !none) && updating.putIfAbsent(entry.getKey(), news) == null) {
         var unused =
             log.apply(command(entry.getKey()).setUpdateTopics(news).build())
                 .whenComplete(

@@ -146,9 +146,11 @@ public final class CoordinatorSet implements AutoCloseable {
   }
 
   private CompletableFuture<ConsumerGroupOutcome> replicate(ConsumerGroupCommand command) {
+    int number = Coordinators.of(command.getGroup());
+    ConsumerGroupCommand stamped =
+        command.toBuilder().setGenerationMin(metadata.get().generationMin(number)).build();
     return submit(
-            Coordinators.of(command.getGroup()),
-            led -> led.committer().consumerGroupCommand(led.id(), command, time.unixMs()))
+            number, led -> led.committer().consumerGroupCommand(led.id(), stamped, time.unixMs()))
         .thenApply(outcome -> accepted(outcome.getConsumerGroup()));
   }
 

@@ -89,7 +89,8 @@ class MovePlanTest {
             1,
             List.of(),
             AccessImage.EMPTY,
-            hidden);
+            hidden,
+            0);
     return new MovePlan(image, states, PartitionConfig.defaults(), uses);
   }
 

@@ -69,7 +69,8 @@ class VoterPlanTest {
         2,
         List.of(),
         AccessImage.EMPTY,
-        null);
+        null,
+        0);
   }
 
   @Test

@@ -5,6 +5,7 @@ import static io.flotilla.proto.types.v1.ErrorReason.ERROR_REASON_MEMBER_FENCED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.core.group.Groups;
+import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
@@ -43,6 +44,7 @@ class CoordinatorTest {
   private final ManualTimers clock = new ManualTimers();
   private boolean majority = true;
   private int partitions = 2;
+  private int recoveries;
   private Coordinator coordinator = elected();
   private Stream a = joins("a");
   private Stream b = joins("b");
@@ -67,6 +69,15 @@ class CoordinatorTest {
     b.letsGo(2);
     assertThat(b.partitions).isEqualTo("1");
     assertThat(c.partitions).isEqualTo("2");
+  }
+
+  @Test
+  void aForcedRecoveryEndsEarlierMemberships() {
+    recoveries = 1;
+    coordinator.refreshTopics();
+
+    assertThat(a.end).isEqualTo(ERROR_REASON_MEMBER_FENCED);
+    assertThat(joins("c").partitions).isEqualTo("0 1");
   }
 
   @Test
@@ -146,7 +157,10 @@ class CoordinatorTest {
     }
     var outcomes =
         replica.apply(
-            CoordinatorCommand.newBuilder().setTimeUnixMs(1_000).addCommands(command).build());
+            CoordinatorCommand.newBuilder()
+                .setTimeUnixMs(1_000)
+                .addCommands(command.toBuilder().setGenerationMin(topics().generationMin(0)))
+                .build());
     coordinator.changed(Set.of(Groups.GROUP));
     return CompletableFuture.completedFuture(outcomes.get(0));
   }
@@ -163,7 +177,13 @@ class CoordinatorTest {
         Map.of(1, topic),
         new TreeMap<>(),
         2,
-        1_001);
+        1_001,
+        Set.of(),
+        1,
+        List.of(),
+        AccessImage.EMPTY,
+        null,
+        recoveries);
   }
 
   private Stream joins(String member) {

@@ -140,7 +140,9 @@ public final class Wire {
         answer.getPartitionsList().stream().map(Wire::copy).toList(),
         answer.getLostNodesList(),
         nodeId(answer.getMetadataNode()),
-        answer.getForgottenTopicsList());
+        answer.getForgottenTopicsList(),
+        answer.getConsumerGroupsAffected(),
+        answer.getLostCoordinators());
   }
 
   private static ClusterRecovery.Copy copy(RecoveredPartition partition) {

@@ -254,6 +254,22 @@ final class ConsumerGroup {
     addEvent(timeMs, "was reset, in a new generation");
   }
 
+  /**
+   * Skips the generations that a forced recovery may have lost. Removes the members, because their
+   * partitions may have had later owners. Returns whether the group changed.
+   */
+  boolean skipTo(long generationMin, long timeMs) {
+    if (state.getGeneration() >= generationMin) {
+      return false;
+    }
+    state = state.toBuilder().setGeneration(generationMin).build();
+    if (!members.isEmpty()) {
+      members.clear();
+      addEvent(timeMs, "all members were removed after a forced recovery");
+    }
+    return true;
+  }
+
   private void addEvent(long timeMs, String what) {
     ConsumerGroupState.Builder next = state.toBuilder();
     next.addEvents(GroupEvent.newBuilder().setTimeUnixMs(timeMs).setWhat(what));

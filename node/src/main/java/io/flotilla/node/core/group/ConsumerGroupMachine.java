@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state machine of a group coordinator: consumer groups, their members, and the partitions
  * assigned to each. The assignor runs once for each changed group, after all commands of a Raft
- * entry are applied. A rejected command changes nothing. Confined to the apply thread, except
- * {@link #images}.
+ * entry are applied. A rejected command changes nothing, but its minimum generation applies.
+ * Confined to the apply thread, except {@link #images}.
  */
 public final class ConsumerGroupMachine implements StateMachine {
 
@@ -155,6 +155,10 @@ public final class ConsumerGroupMachine implements StateMachine {
       SortedSet<String> touched,
       WriteBatch batch) {
     ConsumerGroupOutcome.Builder outcome = ConsumerGroupOutcome.newBuilder();
+    ConsumerGroup group = groups.get(command.getGroup());
+    if (group != null && group.skipTo(command.getGenerationMin(), timeMs)) {
+      touched.add(command.getGroup());
+    }
     try {
       execute(at, timeMs, command, batch);
       touched.add(command.getGroup());
@@ -168,7 +172,7 @@ public final class ConsumerGroupMachine implements StateMachine {
     String name = command.getGroup();
     switch (command.getCommandCase()) {
       case JOIN -> {
-        ConsumerGroup group = existingOrNew(name, timeMs);
+        ConsumerGroup group = existingOrNew(command, timeMs);
         group.join(command.getJoin(), timeMs);
         groups.put(name, group);
       }
@@ -181,10 +185,15 @@ public final class ConsumerGroupMachine implements StateMachine {
       case RELEASE -> existing(name).release(command.getRelease());
       case UPDATE_TOPICS -> existing(name).update(command.getUpdateTopics(), timeMs);
       case OPEN -> {
-        ConsumerGroup group = existingOrNew(name, timeMs);
+        ConsumerGroup group = existingOrNew(command, timeMs);
         group.demandEmpty();
         group.touch(timeMs);
         groups.put(name, group);
+      }
+      case RESTORE -> {
+        long generation = command.getRestore().getGeneration();
+        boolean lost = generation > generationFloor && generation < command.getGenerationMin();
+        groups.put(name, lost ? existingOrNew(command, timeMs) : existing(name));
       }
       case FENCE -> {
         ConsumerGroup group = existing(name);
@@ -208,7 +217,8 @@ public final class ConsumerGroupMachine implements StateMachine {
     return group;
   }
 
-  private ConsumerGroup existingOrNew(String name, long timeMs) {
+  private ConsumerGroup existingOrNew(ConsumerGroupCommand command, long timeMs) {
+    String name = command.getGroup();
     ConsumerGroup group = groups.get(name);
     if (group != null) {
       return group;
@@ -221,7 +231,10 @@ public final class ConsumerGroupMachine implements StateMachine {
               + " consumer groups; the limit is "
               + GroupLimits.GROUPS_MAX);
     }
-    return ConsumerGroup.create(name, generationFloor + 1, timeMs);
+    // It is born below the minimum, so the committed offsets of a lost group belong to it.
+    ConsumerGroup created = ConsumerGroup.create(name, generationFloor + 1, timeMs);
+    created.skipTo(command.getGenerationMin(), timeMs);
+    return created;
   }
 
   private void delete(String name, long ifIdleSinceBefore, WriteBatch batch) {

@@ -23,4 +23,9 @@ public record GroupImage(
     }
     return null;
   }
+
+  /** Whether the group has members, and has not reached the generation. */
+  public boolean hasMembersBefore(long generation) {
+    return !members.isEmpty() && state.getGeneration() < generation;
+  }
 }

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param access users and their rules
  * @param hiddenTopic the topic of the {@link io.flotilla.node.model.Coordinators}; null until it is
  *     needed. It is not in {@code topics} or {@code topicsById}, so no listing or lookup finds it
+ * @param recoveries how often the metadata was recovered from a single replica
  */
 public record MetadataImage(
     long revision,
@@ -40,7 +41,14 @@ public record MetadataImage(
     int featureLevel,
     List<JoinTokenState> joinTokens,
     AccessImage access,
-    @Nullable TopicInfo hiddenTopic) {
+    @Nullable TopicInfo hiddenTopic,
+    int recoveries) {
+
+  /** Exceeds the generations that a consumer group uses between two forced recoveries. */
+  private static final long GENERATIONS_MAX = 1_000_000_000;
+
+  /** Exceeds the forced recoveries of one Raft group. */
+  private static final long GROUP_RECOVERIES_MAX = 1_000;
 
   /** Creates an image without users or removed nodes, at the lowest feature level. */
   public MetadataImage(
@@ -63,7 +71,8 @@ public record MetadataImage(
         1,
         List.of(),
         AccessImage.EMPTY,
-        null);
+        null,
+        0);
   }
 
   public static final MetadataImage EMPTY =
@@ -116,7 +125,8 @@ public record MetadataImage(
         featureLevel,
         joinTokens,
         access.equals(earlier.access) ? earlier.access : access,
-        hiddenTopic);
+        hiddenTopic,
+        recoveries);
   }
 
   private static <K, V> SortedMap<K, V> shared(SortedMap<K, V> now, SortedMap<K, V> earlier) {
@@ -188,6 +198,16 @@ public record MetadataImage(
   /** Whether the group carries the hidden topic. It then carries no other. */
   public boolean isHidden(RaftGroupInfo group) {
     return hiddenTopic != null && hiddenTopic.groups().contains(group.group());
+  }
+
+  /**
+   * A generation above all that a coordinator used before the last forced recovery; 0 if there was
+   * none. A recovery of the metadata counts more, because it may roll back the Raft group's count.
+   */
+  public long generationMin(int coordinator) {
+    RaftGroupInfo group = hiddenTopic == null ? null : group(hiddenTopic, coordinator);
+    int ofGroup = group == null ? 0 : group.recoveries();
+    return (recoveries * GROUP_RECOVERIES_MAX + ofGroup) * GENERATIONS_MAX;
   }
 
   /** The group's partitions, for the lists and counts that users see. */

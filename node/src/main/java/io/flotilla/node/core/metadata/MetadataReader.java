@@ -96,7 +96,8 @@ public final class MetadataReader {
         Math.max(1, counters.getFeatureLevel()),
         counters.getJoinTokensList(),
         AccessImage.of(access),
-        hiddenTopic);
+        hiddenTopic,
+        counters.getRecoveries());
   }
 
   static MetadataCounters counters(View view) {

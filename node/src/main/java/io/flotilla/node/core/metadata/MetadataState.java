@@ -70,7 +70,8 @@ final class MetadataState {
               Math.max(1, counters.getFeatureLevel()),
               counters.getJoinTokensList(),
               access,
-              hiddenTopic);
+              hiddenTopic,
+              counters.getRecoveries());
       nodesOwned = false;
       topicsOwned = false;
       groupsOwned = false;

@@ -153,12 +153,15 @@ record RecoverCall(
 
   private static RecoverClusterResponse.Builder answer(MetadataImage image, RecoveryPlan plan) {
     List<RecoveredPartition> partitions = new ArrayList<>();
+    boolean coordinatorRecovered = false;
+    int lostCoordinators = 0;
     for (Loss loss : plan.losses()) {
       RaftGroupInfo group = image.group(loss.group());
-      if (group != null) {
-        image
-            .visiblePartitions(group)
-            .forEach(id -> partitions.add(partition(image, id, loss.best())));
+      if (group != null && image.isHidden(group)) {
+        coordinatorRecovered |= loss.best() != null;
+        lostCoordinators += loss.best() == null ? group.partitions().size() : 0;
+      } else if (group != null) {
+        group.partitions().forEach(id -> partitions.add(partition(image, id, loss.best())));
       }
     }
     partitions.sort(
@@ -169,6 +172,8 @@ record RecoverCall(
     return RecoverClusterResponse.newBuilder()
         .addAllPartitions(partitions)
         .addAllLostNodes(plan.lostNodes())
+        .setConsumerGroupsAffected(coordinatorRecovered || metadata != null)
+        .setLostCoordinators(lostCoordinators)
         .setMetadataNode(copy == null ? 0 : copy.node());
   }
 

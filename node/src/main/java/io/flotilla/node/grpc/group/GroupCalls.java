@@ -66,6 +66,21 @@ public final class GroupCalls {
             .setGroup(group)
             .setOpen(OpenGroup.getDefaultInstance())
             .build();
+    return createAndPropose(command, scope);
+  }
+
+  /**
+   * Creates the consumer group of a committed offset again, if a forced recovery lost it. Fails
+   * with GROUP_NOT_FOUND if it may have been deleted.
+   */
+  CompletableFuture<ConsumerGroupOutcome> restore(String group, long generation, CallScope scope) {
+    ConsumerGroupCommand.Builder command = ConsumerGroupCommand.newBuilder().setGroup(group);
+    command.getRestoreBuilder().setGeneration(generation);
+    return createAndPropose(command.build(), scope);
+  }
+
+  private CompletableFuture<ConsumerGroupOutcome> createAndPropose(
+      ConsumerGroupCommand command, CallScope scope) {
     return new Retrying(scope, true, executor)
         .run(this::createCoordinators)
         .thenCompose(made -> propose(command, scope));

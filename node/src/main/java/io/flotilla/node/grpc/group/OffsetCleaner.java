@@ -2,6 +2,7 @@ package io.flotilla.node.grpc.group;
 
 import io.flotilla.node.coordinator.GroupTime;
 import io.flotilla.node.grpc.call.CallScope;
+import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
@@ -13,6 +14,7 @@ import io.flotilla.proto.state.v1.DeleteOffset;
 import io.flotilla.proto.state.v1.GroupTopic;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OffsetState;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.work.TaskThread;
 import io.grpc.Deadline;
 import java.time.Duration;
@@ -32,8 +34,9 @@ import org.slf4j.LoggerFactory;
  * Removes obsolete committed offsets from the partitions that this node leads. These are the
  * offsets of deleted consumer groups, and of topics that have expired in their group. It checks
  * periodically, so deleting a group needs no other cleanup. Offsets are kept if their coordinator
- * does not respond. Each check also marks the offsets of active groups that no longer subscribe to
- * the topic; the lag metrics ignore these. Its thread blocks only on the disk.
+ * does not respond. A group that a forced recovery lost is restored instead. Each check also marks
+ * the offsets of active groups that no longer subscribe to the topic; the lag metrics ignore these.
+ * Its thread blocks only on the disk.
  */
 public final class OffsetCleaner implements AutoCloseable {
 
@@ -113,7 +116,7 @@ public final class OffsetCleaner implements AutoCloseable {
                     if (fault != null) {
                       LOG.debug("coordinator {} does not answer; retrying", coordinator, fault);
                     } else {
-                      clean(some, snapshots, byGroup);
+                      clean(some, snapshots, byGroup, scope);
                     }
                   },
                   thread);
@@ -121,7 +124,10 @@ public final class OffsetCleaner implements AutoCloseable {
   }
 
   private void clean(
-      List<String> names, List<GroupSnapshot> snapshots, Map<String, List<Found>> byGroup) {
+      List<String> names,
+      List<GroupSnapshot> snapshots,
+      Map<String, List<Found>> byGroup,
+      CallScope scope) {
     Map<String, ConsumerGroupState> states = new HashMap<>();
     Set<String> withMembers = new HashSet<>();
     for (GroupSnapshot snapshot : snapshots) {
@@ -133,17 +139,42 @@ public final class OffsetCleaner implements AutoCloseable {
     }
     for (String name : names) {
       ConsumerGroupState state = states.get(name);
-      for (Found found : byGroup.getOrDefault(name, List.of())) {
-        boolean unread =
-            state != null && withMembers.contains(name) && !names(state.getTopicsList(), found);
+      List<Found> offsets = byGroup.getOrDefault(name, List.of());
+      if (state == null) {
+        offsets.forEach(found -> found.partition().committedOffsets().setUnread(name, false));
+        restoreOrDelete(name, offsets, scope);
+        continue;
+      }
+      for (Found found : offsets) {
+        boolean unread = withMembers.contains(name) && !names(state.getTopicsList(), found);
         found.partition().committedOffsets().setUnread(name, unread);
-        if (state == null || found.committed().getGeneration() < state.getBornGeneration()) {
+        if (found.committed().getGeneration() < state.getBornGeneration()) {
           delete(name, found, YOUNG);
         } else if (unread && !names(state.getLeftList(), found)) {
           delete(name, found, retention);
         }
       }
     }
+  }
+
+  private void restoreOrDelete(String group, List<Found> offsets, CallScope scope) {
+    long generation =
+        offsets.stream().mapToLong(found -> found.committed().getGeneration()).max().orElseThrow();
+    var unused =
+        groups
+            .restore(group, generation, scope)
+            .whenCompleteAsync(
+                (outcome, fault) -> {
+                  if (fault == null) {
+                    LOG.info("committed offsets kept consumerGroup={}", group);
+                  } else if (StatusMapper.refusal(fault).reason()
+                      == ErrorReason.ERROR_REASON_GROUP_NOT_FOUND) {
+                    offsets.forEach(found -> delete(group, found, YOUNG));
+                  } else {
+                    LOG.debug("could not check consumer group {}; retrying", group, fault);
+                  }
+                },
+                thread);
   }
 
   private static boolean names(List<GroupTopic> topics, Found found) {

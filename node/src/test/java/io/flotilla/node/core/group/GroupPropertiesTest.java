@@ -32,7 +32,7 @@ class GroupPropertiesTest {
     for (int i = 0; i < ENTRIES; i++) {
       CoordinatorCommand.Builder entry = CoordinatorCommand.newBuilder().setTimeUnixMs(1_000 + i);
       for (int j = random.nextInt(3); j >= 0; j--) {
-        entry.addCommands(command(random, model));
+        entry.addCommands(command(random, model).setGenerationMin(i / 100 * 1_000L));
       }
       model.apply(entry.build());
       history.add(entry.build());
@@ -43,7 +43,7 @@ class GroupPropertiesTest {
   private static ConsumerGroupCommand.Builder command(Random random, Groups model) {
     String id = "m" + random.nextInt(5);
     GroupImage image = model.images().get(Groups.GROUP);
-    return switch (random.nextInt(11)) {
+    return switch (random.nextInt(12)) {
       case 0, 1 -> Groups.remove(id, random.nextBoolean());
       case 2 ->
           Groups.join(
@@ -59,6 +59,7 @@ class GroupPropertiesTest {
       case 6 -> model.join(id, "t1", "t2");
       case 7 -> model.join(id, random.nextBoolean() ? "t*" : "t2");
       case 8 -> Groups.forget(random.nextInt(2) * 1_200L, 1, 2);
+      case 9 -> Groups.restore(random.nextInt(2_000));
       default -> release(random, image, id);
     };
   }

@@ -24,6 +24,7 @@ import io.flotilla.proto.state.v1.PartitionRef;
 import io.flotilla.proto.state.v1.ReleaseOwned;
 import io.flotilla.proto.state.v1.RemovalReason;
 import io.flotilla.proto.state.v1.RemoveMember;
+import io.flotilla.proto.state.v1.RestoreGroup;
 import io.flotilla.proto.state.v1.UpdateTopics;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -172,6 +173,10 @@ public final class Groups {
 
   public static ConsumerGroupCommand.Builder open() {
     return command().setOpen(OpenGroup.getDefaultInstance());
+  }
+
+  static ConsumerGroupCommand.Builder restore(long generation) {
+    return command().setRestore(RestoreGroup.newBuilder().setGeneration(generation));
   }
 
   public static ConsumerGroupCommand.Builder fence() {

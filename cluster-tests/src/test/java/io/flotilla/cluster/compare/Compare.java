@@ -1,6 +1,8 @@
 package io.flotilla.cluster.compare;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.flotilla.cli.bench.Cost;
+import io.flotilla.cli.bench.Processes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,6 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
@@ -31,6 +34,11 @@ public final class Compare {
   /** A thousand of Kafka's producers take half a minute to connect. */
   private static final int CROWD_WARM_SECONDS = 30;
 
+  /** A node releases memory after a whole idle minute, and may do so again a minute later. */
+  private static final int SETTLE_SECONDS = 150;
+
+  private static final int IDLE_SECONDS = 40;
+
   private static final int SMOKE_CLIENTS_MAX = 10;
 
   private final Path home;
@@ -50,7 +58,7 @@ public final class Compare {
    * Options: --smoke, --rounds N (3), --fsync (Kafka without fsync only where defaults are
    * compared), and names of loads to measure only these.
    */
-  public static void main(String[] args) throws IOException {
+  public static void main(String[] args) throws IOException, InterruptedException {
     List<String> words = new ArrayList<>(Arrays.asList(args));
     boolean smoke = words.remove("--smoke");
     boolean fsyncOnly = words.remove("--fsync");
@@ -71,7 +79,7 @@ public final class Compare {
     compare.run();
   }
 
-  private void run() throws IOException {
+  private void run() throws IOException, InterruptedException {
     Path data = Files.createTempDirectory("compare-");
     Peer flotilla = new FlotillaPeer(home, data.resolve("flotilla"));
     KafkaPeer kafka = new KafkaPeer(29_092, home, data.resolve("kafka"));
@@ -94,6 +102,7 @@ public final class Compare {
           }
         }
       }
+      measureIdle(flotilla);
     } finally {
       for (Peer peer : clusters) {
         Commands.signal("-CONT", peer.pids());
@@ -103,6 +112,18 @@ public final class Compare {
       results.write(home.resolve("cluster-tests/target/compare"));
       delete(data);
     }
+  }
+
+  /** Prints what the nodes use once they have been idle for a while. */
+  private void measureIdle(Peer peer) throws InterruptedException {
+    Commands.signal("-CONT", peer.pids());
+    TimeUnit.SECONDS.sleep(smoke ? 1 : SETTLE_SECONDS);
+    Processes.Meter meter = Processes.of(peer.pids()).meter();
+    TimeUnit.SECONDS.sleep(smoke ? 1 : IDLE_SECONDS);
+    Cost cost = meter.cost(0);
+    System.out.printf(
+        "%s, idle after load: %.1f %% of a core per node, at most %d MiB resident%n",
+        peer.name(), 100 * cost.cores() / cost.processes(), cost.residentMib());
   }
 
   private List<Workload> loads() {

@@ -138,6 +138,7 @@ public final class Channels implements AutoCloseable {
             });
   }
 
+  @SuppressWarnings("deprecation") // The new name of RCVBUF_ALLOCATOR is missing in Netty 4.1.
   private ManagedChannel open(Address address) {
     ManagedChannel channel =
         NettyChannelBuilder.forAddress(address.host(), address.port(), credentials.ofConnection())
@@ -150,7 +151,7 @@ public final class Channels implements AutoCloseable {
             .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
             .withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_SIZES)
-            .withOption(ChannelOption.RECVBUF_ALLOCATOR, READ_SIZES)
+            .withOption(ChannelOption.RCVBUF_ALLOCATOR, READ_SIZES)
             .disableRetry()
             .build();
     opened.removeIf(ManagedChannel::isTerminated);

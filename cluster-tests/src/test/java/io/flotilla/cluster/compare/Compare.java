@@ -87,6 +87,7 @@ public final class Compare {
     Peer withoutFsync = kafka.withoutFsync();
     List<Peer> all = List.of(flotilla, kafka, withoutFsync);
     Results results = new Results(all.stream().map(Peer::name).toList());
+    boolean finished = false;
     try {
       for (Peer peer : clusters) {
         peer.start();
@@ -103,6 +104,7 @@ public final class Compare {
         }
       }
       measureIdle(flotilla);
+      finished = true;
     } finally {
       for (Peer peer : clusters) {
         Commands.signal("-CONT", peer.pids());
@@ -110,7 +112,11 @@ public final class Compare {
       }
       // Also after a failed workload, because the results so far may have taken an hour.
       results.write(home.resolve("cluster-tests/target/compare"));
-      delete(data);
+      if (finished) {
+        delete(data);
+      } else {
+        System.err.println("the comparison failed; logs and data are kept in " + data);
+      }
     }
   }
 
@@ -156,6 +162,10 @@ public final class Compare {
             ? peer.run(load.atMost(SMOKE_CLIENTS_MAX), 3, 3)
             : peer.run(load, load.clients() > SMOKE_CLIENTS_MAX ? CROWD_WARM_SECONDS : 10, 15);
     Commands.signal("-STOP", peer.pids());
+    if (peer.pids().stream().anyMatch(pid -> ProcessHandle.of(pid).isEmpty())) {
+      throw new IllegalStateException(
+          "a node of " + peer.name() + " has ended, at the latest during " + load.name());
+    }
     results.add(load, peer.name(), run);
     System.out.printf("round %d: %s: %s: %s%n", round, load.name(), peer.name(), run);
   }

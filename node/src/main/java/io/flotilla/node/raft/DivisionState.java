@@ -4,6 +4,7 @@ import io.flotilla.node.raft.group.CopyState;
 import io.flotilla.node.raft.group.OpenRaftGroups;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftMemberState;
+import io.flotilla.node.raft.ratis.ApplyBacklogInterceptor.Progress;
 import java.io.IOException;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.DivisionInfo;
@@ -11,6 +12,7 @@ import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -74,6 +76,20 @@ final class DivisionState {
     } catch (IOException e) {
       LOG.debug("replica was closed meanwhile raftGroup={}", RaftGroupIds.fromRatis(id), e);
       return false;
+    }
+  }
+
+  /** How far the replica has applied what is committed; null if the group is not open here. */
+  static @Nullable Progress progress(RaftServer server, RaftGroupId group) {
+    try {
+      RaftServer.Division division = server.getDivision(group);
+      DivisionInfo info = division.getInfo();
+      return info.isAlive() // Includes a joining replica, which is not "running" yet.
+          ? new Progress(info.getLastAppliedIndex(), division.getRaftLog().getLastCommittedIndex())
+          : null;
+    } catch (IOException | IllegalStateException e) { // A group that is opening has no log yet.
+      LOG.debug("replica was closed meanwhile raftGroup={}", RaftGroupIds.fromRatis(group), e);
+      return null;
     }
   }
 

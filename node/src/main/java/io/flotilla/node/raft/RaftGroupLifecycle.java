@@ -4,7 +4,7 @@ import io.flotilla.node.core.Applied;
 import io.flotilla.node.raft.group.RaftGroupUuids;
 import io.flotilla.node.raft.group.RebuildSource;
 import io.flotilla.node.raft.ratis.ClosedRaftGroupInterceptor;
-import io.flotilla.node.raft.ratis.LogCacheEviction;
+import io.flotilla.node.raft.ratis.LogThreads;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.ExecutionException;
@@ -70,16 +70,16 @@ final class RaftGroupLifecycle implements RebuildSwitch.Divisions {
 
   /** Closes a group and deletes its log. Does nothing if the group does not exist here. */
   void remove(long group) {
-    stopEviction(group);
+    prepareClose(group);
     manage(
         GroupManagementRequest.newRemove(
             clientId, server.get().getId(), CallIds.next(), ids.of(group), true, false));
   }
 
-  /** Call before the group is closed; see {@link LogCacheEviction}. */
-  void stopEviction(long group) {
+  /** Call before the group is closed; see {@link LogThreads}. */
+  void prepareClose(long group) {
     try {
-      LogCacheEviction.stop(division(group));
+      LogThreads.prepareClose(division(group));
     } catch (IOException | IllegalStateException e) { // A group that is not open has no log.
       LOG.debug("replica is not open raftGroup={}", group, e);
     }
@@ -149,7 +149,7 @@ final class RaftGroupLifecycle implements RebuildSwitch.Divisions {
       RaftLog log = division.getRaftLog();
       RaftGroup members = division.getGroup();
       closedGroups.shut(members.getGroupId()); // Until the group is reopened.
-      LogCacheEviction.stop(division);
+      LogThreads.prepareClose(division);
       manage(
           GroupManagementRequest.newRemove(
               clientId, server.get().getId(), CallIds.next(), members.getGroupId(), false, false));

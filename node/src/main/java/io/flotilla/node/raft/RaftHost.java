@@ -16,13 +16,13 @@ import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftGroupUuids;
 import io.flotilla.node.raft.group.RaftListener;
 import io.flotilla.node.raft.group.RebuildSource;
+import io.flotilla.node.raft.ratis.ApplyBacklogInterceptor;
 import io.flotilla.node.raft.ratis.ClosedRaftGroupInterceptor;
 import io.flotilla.node.raft.ratis.RaftThreads;
 import io.flotilla.node.raft.ratis.RaftTls;
 import io.flotilla.node.raft.ratis.RatisSettings;
 import io.flotilla.node.raft.ratis.ReplacedRatisClasses;
-import io.flotilla.node.raft.ratis.ServerShutdown;
-import io.flotilla.node.raft.ratis.ServerStart;
+import io.flotilla.node.raft.ratis.ServerLifecycle;
 import io.flotilla.node.raft.ratis.VoteInterceptor;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.Store;
@@ -137,6 +137,9 @@ public final class RaftHost implements AutoCloseable {
                       peerId,
                       closedGroups,
                       new VoteInterceptor(this::server, listener::votesFrom),
+                      new ApplyBacklogInterceptor(
+                          this::applyProgress,
+                          () -> RatisSettings.segmentBytes(config, replicas.size())),
                       id -> replicas.containsKey(RaftGroupIds.fromRatis(id)),
                       id -> DivisionState.flushedIndex(server(), id),
                       leaderWatch.filter(),
@@ -162,7 +165,7 @@ public final class RaftHost implements AutoCloseable {
   public void start() {
     try {
       tls.start(() -> PeerConnections.replace(server));
-      ServerStart.start(server, config);
+      ServerLifecycle.start(server, config);
       server.getGroupIds().forEach(id -> open(RaftGroupIds.fromRatis(id)));
       RatisSettings.started(properties);
       leaderWatch.start(server);
@@ -185,6 +188,12 @@ public final class RaftHost implements AutoCloseable {
   /** The group's replica on this node; null when there is none (yet). */
   public @Nullable Replica replica(long group) {
     return replicas.get(group);
+  }
+
+  private ApplyBacklogInterceptor.@Nullable Progress applyProgress(RaftGroupId id) {
+    return replicas.containsKey(RaftGroupIds.fromRatis(id))
+        ? DivisionState.progress(server(), id)
+        : null;
   }
 
   /** The numbers of the groups that have a replica here. */
@@ -375,8 +384,8 @@ public final class RaftHost implements AutoCloseable {
     checkpoints.close();
     durableIndexes.close();
     leaderWatch.close();
-    adapters.keySet().forEach(lifecycle::stopEviction);
+    adapters.keySet().forEach(lifecycle::prepareClose);
     replicas.clear();
-    ServerShutdown.close(server);
+    ServerLifecycle.close(server);
   }
 }

@@ -41,13 +41,19 @@ public final class RaftConfigs {
   }
 
   static RaftConfig small(Duration electionMin, Duration electionMax, long logKeepBytes) {
+    return of(electionMin, electionMax, logKeepBytes, 64 << 10);
+  }
+
+  /** A file holds four of the largest entries. */
+  static RaftConfig of(
+      Duration electionMin, Duration electionMax, long logKeepBytes, int entryBytesMax) {
     return new RaftConfig(
         "127.0.0.1",
         1,
         electionMin,
         electionMax,
-        64 << 10,
-        256 << 10,
+        entryBytesMax,
+        4L * entryBytesMax,
         1L << 30,
         Duration.ofHours(1),
         Duration.ofSeconds(10),

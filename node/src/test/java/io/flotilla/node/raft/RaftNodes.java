@@ -50,10 +50,12 @@ public final class RaftNodes implements AutoCloseable {
   public static final Duration SOON = Duration.ofSeconds(30);
 
   /** Counts its commands in the store; the outcome is the count. */
-  private record Counter(long group, Duration takes) implements StateMachine {
+  private record Counter(long group, Duration takes, Object applying) implements StateMachine {
     @Override
     public ByteString apply(Applied at, ByteString command, WriteBatch batch) {
-      LockSupport.parkNanos(takes.toNanos());
+      synchronized (applying) {
+        LockSupport.parkNanos(takes.toNanos());
+      }
       byte[] key = ByteBuffer.allocate(8).putLong(group).array();
       byte[] value = batch.get(Table.METADATA, key);
       long count = (value == null ? 0 : ByteBuffer.wrap(value).getLong()) + 1;
@@ -73,6 +75,9 @@ public final class RaftNodes implements AutoCloseable {
     final AddressBook addresses;
     volatile long votesFrom = -1;
 
+    /** The node applies no entry while a test holds this lock. */
+    final Object applying = new Object();
+
     Node(
         Path dir,
         ClusterNode self,
@@ -90,7 +95,7 @@ public final class RaftNodes implements AutoCloseable {
               peerId,
               addresses,
               store,
-              group -> new Counter(group, applyTakes),
+              group -> new Counter(group, applyTakes, applying),
               new RaftConfigs.Quiet() {
                 @Override
                 public long votesFrom(long group) {
@@ -148,8 +153,7 @@ public final class RaftNodes implements AutoCloseable {
     this(folder, count, RaftConfigs.small(KEEP_BYTES), applyTakes);
   }
 
-  private RaftNodes(Path folder, int count, RaftConfig config, Duration applyTakes)
-      throws IOException {
+  RaftNodes(Path folder, int count, RaftConfig config, Duration applyTakes) throws IOException {
     this.folder = folder;
     this.applyTakes = applyTakes;
     this.config = config;

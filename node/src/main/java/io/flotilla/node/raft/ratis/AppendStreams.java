@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
  * Ratis leaks the other. That happens while the follower does not have the group yet. Leaked
  * streams stay open as long as the connection, and keep the group in memory on both sides.
  *
- * <p>It also delays new streams while the follower cannot be reached.
+ * <p>It also delays new streams while the follower cannot be reached, and entries while their
+ * stream is full.
  *
  * <p>Nothing may be cancelled while the appender runs, because Ratis would treat that as a failure
  * of the current pair. The appender's fields are private, so they are read by reflection. If a
@@ -34,6 +35,7 @@ final class AppendStreams {
       "removed Raft groups may leak memory: cannot read a Ratis field";
   private static final long RECONNECT_NANOS = 500_000_000;
   private static final long POLL_NANOS = 50_000_000;
+  private static final long FULL_POLL_NANOS = 1_000_000;
 
   private final GrpcLogAppender appender;
   private final @Nullable Field present = field(GrpcLogAppender.class, "appendLogRequestObserver");
@@ -68,6 +70,26 @@ final class AppendStreams {
       LockSupport.parkNanos(POLL_NANOS);
     }
     attemptNanos = System.nanoTime();
+  }
+
+  /** Waits while the stream for entries is full, but only until a heartbeat is due. */
+  void awaitCapacity() {
+    while (isFull()
+        && appender.getHeartbeatWaitTimeMs() > 0
+        && appender.isRunning()
+        && !Thread.currentThread().isInterrupted()) {
+      LockSupport.parkNanos(FULL_POLL_NANOS);
+    }
+  }
+
+  /** Whether there are entries to send, and flow control would block the thread that sends them. */
+  boolean isFull() {
+    Object pair = value(present, appender);
+    return pair != null
+        && value(field(pair.getClass(), "appendLog"), pair)
+            instanceof ClientCallStreamObserver<?> stream
+        && !stream.isReady()
+        && appender.hasAppendEntries();
   }
 
   private boolean isUnreachable() {

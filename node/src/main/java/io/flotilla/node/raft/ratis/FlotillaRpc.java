@@ -71,7 +71,7 @@ public final class FlotillaRpc implements RpcType {
   }
 
   /**
-   * A log appender with nine changes from Ratis 3.3.0.
+   * A log appender with ten changes from Ratis 3.3.0.
    *
    * <p>The first entry of a purged log is reported as unavailable, so a follower that needs it is
    * rebuilt. An entry is sent with the term of the previous entry, which is unknown in this case.
@@ -108,6 +108,9 @@ public final class FlotillaRpc implements RpcType {
    * the next heartbeat is due, in every group, just when leaders have to be elected. While the
    * follower cannot be reached, the appender reconnects twice a second. Ratis would first use up
    * the quick retries that are meant for other errors.
+   *
+   * <p>Heartbeats continue while a follower reads no entries; see {@link ApplyBacklogInterceptor}.
+   * Ratis would wait for the full stream, and send nothing else.
    *
    * <p>A wake-up is not lost when the appender is not waiting yet; see {@link WakeupSignal}.
    */
@@ -163,6 +166,12 @@ public final class FlotillaRpc implements RpcType {
       return hasAppendEntries() || getHeartbeatWaitTimeMs() <= 0;
     }
 
+    /** Requests in a full stream are still unread, even if they have timed out. */
+    @Override
+    public boolean hasPendingDataRequests() {
+      return super.hasPendingDataRequests() || streams.isFull();
+    }
+
     @Override
     public AwaitForSignal getEventAwaitForSignal() {
       return wakeup;
@@ -202,7 +211,8 @@ public final class FlotillaRpc implements RpcType {
       long committed = getRaftLog().getLastCommittedIndex();
       // While entries are unacknowledged, a heartbeat does not advance the follower's commit index.
       boolean confirmed = !hasPendingDataRequests();
-      AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, heartbeat);
+      AppendEntriesRequestProto request =
+          super.newAppendEntriesRequest(callId, heartbeat || streams.isFull());
       if (request != null && changesMembers(request)) {
         request = flushedPart(request);
       }
@@ -272,6 +282,7 @@ public final class FlotillaRpc implements RpcType {
     @Override
     public @Nullable TermIndex shouldNotifyToInstallSnapshot() {
       streams.awaitConnection();
+      streams.awaitCapacity();
       if (firstAvailable() == null) {
         return null;
       }

@@ -115,7 +115,8 @@ public final class RatisSettings {
     RaftServerConfigKeys.Log.setSegmentCacheSizeMax(p, SizeInBytes.valueOf(2 * bytes));
   }
 
-  static long segmentBytes(RaftConfig config, int groups) {
+  /** The size of a log file if the node has this many groups. */
+  public static long segmentBytes(RaftConfig config, int groups) {
     if (config.cacheBytes() == 0) {
       return config.segmentBytes();
     }
@@ -187,6 +188,7 @@ public final class RatisSettings {
    *
    * @param closed groups that are being closed or opened
    * @param votes decides which replicas vote
+   * @param backlog limits the entries that wait to be applied
    * @param isOpen true only if a group is certainly open on this node
    * @param flushed the index up to which a group's log is on disk; negative when it is not open
    * @param connections notified when connections open and close
@@ -195,6 +197,7 @@ public final class RatisSettings {
       String peerId,
       ClosedRaftGroupInterceptor closed,
       VoteInterceptor votes,
+      ApplyBacklogInterceptor backlog,
       Predicate<RaftGroupId> isOpen,
       ToLongFunction<RaftGroupId> flushed,
       ServerTransportFilter connections,
@@ -206,6 +209,7 @@ public final class RatisSettings {
         (builder, types) ->
             builder
                 .intercept(new FlushedReplyInterceptor(flushed))
+                .intercept(backlog)
                 .intercept(votes)
                 .intercept(closed)
                 .intercept(new PeerIdInterceptor(peerId, isOpen))

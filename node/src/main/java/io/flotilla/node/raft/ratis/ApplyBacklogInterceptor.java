@@ -1,0 +1,112 @@
+package io.flotilla.node.raft.ratis;
+
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.util.ProtoUtils;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Backpressure for a follower that applies entries more slowly than it receives them. Ratis 3.3.0
+ * keeps each entry on the heap until it is applied, without a limit. This class stops reading a
+ * leader's stream while too many of its bytes wait to be applied. Heartbeats have their own stream,
+ * and continue. Thread-safe.
+ */
+public final class ApplyBacklogInterceptor implements ServerInterceptor {
+
+  private static final Executor NEXT_CHECK =
+      CompletableFuture.delayedExecutor(5, TimeUnit.MILLISECONDS, Runnable::run);
+
+  /** About the heap that an entry takes besides its bytes. */
+  private static final int ENTRY_OVERHEAD_BYTES = 512;
+
+  private final Function<RaftGroupId, @Nullable Progress> progress;
+  private final LongSupplier bytesMax;
+
+  /** The indexes of a replica's last applied and last committed entries. */
+  public record Progress(long applied, long committed) {}
+
+  /**
+   * @param progress of a group's local replica; null if it is not open
+   * @param bytesMax the unapplied bytes of one stream above which it is paused
+   */
+  public ApplyBacklogInterceptor(
+      Function<RaftGroupId, @Nullable Progress> progress, LongSupplier bytesMax) {
+    this.progress = progress;
+    this.bytesMax = bytesMax;
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    Backlog backlog = new Backlog();
+    ServerCall<Q, A> pausing =
+        new SimpleForwardingServerCall<>(call) {
+          /** gRPC calls this after each message, to get the next one. */
+          @Override
+          public void request(int messages) {
+            if (backlog.isFull() && !isCancelled()) {
+              NEXT_CHECK.execute(() -> request(messages));
+            } else {
+              super.request(messages);
+            }
+          }
+        };
+    return new SimpleForwardingServerCallListener<>(next.startCall(pausing, headers)) {
+      @Override
+      public void onMessage(Q message) {
+        if (message instanceof AppendEntriesRequestProto append && append.getEntriesCount() > 0) {
+          backlog.add(append);
+        }
+        super.onMessage(message);
+      }
+    };
+  }
+
+  /** The entries that one stream has delivered, and that are not applied yet. */
+  private final class Backlog {
+    private final NavigableMap<Long, Integer> sizeByIndex = new TreeMap<>();
+    private long bytes;
+    private @Nullable RaftGroupId group;
+
+    synchronized void add(AppendEntriesRequestProto append) {
+      group = ProtoUtils.toRaftGroupId(append.getServerRequest().getRaftGroupId());
+      forget(sizeByIndex.tailMap(append.getEntries(0).getIndex(), true)); // They are sent again.
+      for (LogEntryProto entry : append.getEntriesList()) {
+        int size = entry.getSerializedSize() + ENTRY_OVERHEAD_BYTES;
+        sizeByIndex.put(entry.getIndex(), size);
+        bytes += size;
+      }
+    }
+
+    synchronized boolean isFull() {
+      Progress now = group == null ? null : progress.apply(group);
+      if (now == null) {
+        return false;
+      }
+      forget(sizeByIndex.headMap(now.applied(), true));
+      // With nothing to apply, the replica needs the next message for its commit index.
+      return bytes > bytesMax.getAsLong() && now.applied() < now.committed();
+    }
+
+    private void forget(NavigableMap<Long, Integer> entries) {
+      for (int size : entries.values()) {
+        bytes -= size;
+      }
+      entries.clear();
+    }
+  }
+}

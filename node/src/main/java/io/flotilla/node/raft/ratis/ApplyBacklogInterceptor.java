@@ -55,7 +55,7 @@ public final class ApplyBacklogInterceptor implements ServerInterceptor {
     Backlog backlog = new Backlog();
     ServerCall<Q, A> pausing =
         new SimpleForwardingServerCall<>(call) {
-          /** gRPC calls this after each message, to get the next one. */
+          // gRPC calls this after each message, to get the next one.
           @Override
           public void request(int messages) {
             if (backlog.isFull() && !isCancelled()) {

@@ -3,12 +3,9 @@ package io.flotilla.cluster.campaign;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cli.bench.Percentiles;
-import io.flotilla.client.Admin;
 import io.flotilla.client.FlotillaClient;
-import io.flotilla.client.ReplicaDescription.Role;
 import io.flotilla.cluster.check.Checker;
 import io.flotilla.cluster.check.Write.Outcome;
-import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.Membership;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.FullLoad;
@@ -43,8 +40,8 @@ class GrowAndShrinkTest {
       Membership membership = new Membership(cluster, client.admin());
       load.awaitAcknowledged(SOME, SOON);
       long begun = System.nanoTime();
-      grow(membership, client.admin());
-      grow(membership, client.admin());
+      grow(membership);
+      grow(membership);
       load.awaitAcknowledged(SOME, SOON);
       shrink(membership);
       load.awaitAcknowledged(SOME, SOON);
@@ -58,19 +55,12 @@ class GrowAndShrinkTest {
     }
   }
 
-  private static void grow(Membership membership, Admin admin) {
+  private static void grow(Membership membership) {
     long begun = System.nanoTime();
     int node = membership.join();
     printTime("node " + node + " has joined", begun);
-    Await.until("node " + node + " has a replica", SOON, () -> hasReplica(admin, node));
+    membership.awaitReplica(node, List.of(ORDERS.topic()));
     printTime("node " + node + " has its first replica", begun);
-  }
-
-  /** A replica that moved there and votes. The administrator's new topics do not count. */
-  private static boolean hasReplica(Admin admin, int node) {
-    return admin.describeCluster(true).replicas().stream()
-        .filter(replica -> replica.nodeId() == node && replica.topic().equals(ORDERS.topic()))
-        .anyMatch(replica -> replica.role() == Role.FOLLOWER || replica.role() == Role.LEADER);
   }
 
   /** The metadata leader is among the leaving nodes if it is an original node. */

@@ -35,8 +35,9 @@ import java.util.concurrent.TimeUnit;
  *       neighbour} (a quiet topic beside a busy one), {@code topics-kill} and {@code topics-delete}
  *       (a node is killed or a topic is deleted, with thousands of topics), {@code restart} (a
  *       rolling restart under load).
- *   <li>Only alone: {@code watch} (the cost of metrics, console and traces), {@code drain} of a
- *       node that holds gigabytes, {@code secure} (the cost of TLS, tokens and rules).
+ *   <li>Only alone: {@code grow} (three nodes become five and three), {@code watch} (the cost of
+ *       metrics, console and traces), {@code drain} of a node that holds gigabytes, {@code secure}
+ *       (the cost of TLS, tokens and rules).
  * </ul>
  */
 public final class ClusterFigures {
@@ -86,7 +87,8 @@ public final class ClusterFigures {
         case "lone" -> loneSynchronousPublish();
         case "kill" -> pausesOnLeaderKill();
         case "start" -> restart();
-        case "restart" -> new RestartFigures(cluster).run();
+        case "restart" -> new PauseFigures(cluster).rollingRestart();
+        case "grow" -> new PauseFigures(cluster).growAndShrink();
         case "groups" -> new GroupFigures(cluster).run();
         case "takeover" -> TakeoverFigures.run(cluster);
         case "churn" -> new ChurnFigures(cluster).run();

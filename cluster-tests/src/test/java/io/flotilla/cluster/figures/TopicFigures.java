@@ -182,7 +182,9 @@ final class TopicFigures {
 
   /** Publishes single events to a topic, first alone, then while another is under full load. */
   void neighbour() {
-    try (FlotillaClient client = client()) {
+    // Neighbours are different programs. With one client, they would also share a connection.
+    try (FlotillaClient client = client();
+        FlotillaClient busy = client()) {
       client.admin().createTopic(NewTopic.of("busy", 1));
       long group = group(client, "busy");
       int other = 0;
@@ -201,12 +203,17 @@ final class TopicFigures {
       Payloads payloads = Payloads.random(1024, 0);
       try (LoadGenerator load =
           new LoadGenerator(
-              client::producer, new Plan("busy", 1, 20_000, 0), (n, due) -> payloads.event(n))) {
+              busy::producer, new Plan("busy", 1, 20_000, 0), (n, due) -> payloads.event(n))) {
         load.start();
-        lone(client, quiet, "in the group of a busy one");
-        lone(client, apart, "in another group");
-        lone(client, quiet, "in the group of a busy one");
-        lone(client, apart, "in another group");
+        for (int round = 0; round < Integer.getInteger("figures.rounds", 3); round++) {
+          long bytes = load.bytes();
+          long begun = System.nanoTime();
+          lone(client, quiet, "in the group of a busy one");
+          System.out.printf(
+              "  the busy one: %.0f MB/s%n",
+              (load.bytes() - bytes) * 1e3 / (System.nanoTime() - begun));
+          lone(client, apart, "in another group");
+        }
       }
     }
   }

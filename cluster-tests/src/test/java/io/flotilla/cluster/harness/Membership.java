@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.Admin;
 import io.flotilla.client.NodeDrain;
+import io.flotilla.client.ReplicaDescription.Role;
 import java.time.Duration;
 import java.util.List;
 
@@ -42,6 +43,18 @@ public final class Membership {
             admin.describeCluster(false).nodes().stream()
                 .anyMatch(node -> node.nodeId() == joiner.id()));
     return joiner.id();
+  }
+
+  /** Returns when a replica of one of these topics has moved to the node, and votes. */
+  public void awaitReplica(int node, List<String> topics) {
+    Await.until(
+        "node " + node + " has a replica",
+        SOON,
+        () ->
+            admin.describeCluster(true).replicas().stream()
+                .filter(replica -> replica.nodeId() == node && topics.contains(replica.topic()))
+                .anyMatch(
+                    replica -> replica.role() == Role.FOLLOWER || replica.role() == Role.LEADER));
   }
 
   /** Returns when these nodes hold nothing. */

@@ -35,9 +35,9 @@ import java.util.concurrent.TimeUnit;
  *       neighbour} (a quiet topic beside a busy one), {@code topics-kill} and {@code topics-delete}
  *       (a node is killed or a topic is deleted, with thousands of topics), {@code restart} (a
  *       rolling restart under load).
- *   <li>Only alone: {@code grow} (three nodes become five and three), {@code watch} (the cost of
- *       metrics, console and traces), {@code drain} of a node that holds gigabytes, {@code secure}
- *       (the cost of TLS, tokens and rules).
+ *   <li>The following figures must run alone. {@code grow} adds two nodes and removes two. {@code
+ *       watch} measures the cost of metrics, console and traces. {@code drain} empties a node that
+ *       holds gigabytes. {@code secure} measures the cost of TLS, tokens and rules.
  * </ul>
  */
 public final class ClusterFigures {

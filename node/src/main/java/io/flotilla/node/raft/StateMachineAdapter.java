@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.raft.disk.AppliedRow;
+import io.flotilla.node.raft.disk.PurgedFiles;
 import io.flotilla.node.raft.group.RaftListener;
 import io.flotilla.node.store.CorruptStoreException;
 import io.flotilla.node.store.Store;
@@ -24,6 +25,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.raftlog.segmented.EntryEviction;
 import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
@@ -57,6 +59,7 @@ final class StateMachineAdapter extends BaseStateMachine {
   private @Nullable Path logFolder;
 
   private @Nullable StateMachine machine;
+  private @Nullable EntryEviction eviction;
   private volatile Applied stored = Applied.NONE;
   private volatile Applied durable = Applied.NONE;
   private volatile TermIndex snapshot = TermIndex.INITIAL_VALUE;
@@ -121,7 +124,19 @@ final class StateMachineAdapter extends BaseStateMachine {
       proposals.applied(command, outcome);
     }
     proposals.reached(at.term());
+    evict(at.index());
     return CompletableFuture.completedFuture(Message.EMPTY);
+  }
+
+  private void evict(long applied) {
+    try {
+      if (eviction == null) {
+        eviction = new EntryEviction(getServer().join().getDivision(getGroupId()));
+      }
+      eviction.applied(applied);
+    } catch (java.io.IOException e) {
+      LOG.debug("replica is being closed raftGroup={}", group, e);
+    }
   }
 
   /** Called for an entry that is not a command, such as a leader's first entry with the members. */
@@ -205,6 +220,7 @@ final class StateMachineAdapter extends BaseStateMachine {
       return RaftLog.INVALID_LOG_INDEX;
     }
     snapshot = at;
+    PurgedFiles.freeLater(folder, index);
     return index;
   }
 

@@ -37,6 +37,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
+import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
  * Real Ratis servers in this process, each with a real store. Their group counts its entries. They
@@ -105,6 +106,10 @@ public final class RaftNodes implements AutoCloseable {
               NodeSecurity.none());
       host.rebuildFrom(source);
       host.start();
+    }
+
+    public RaftLog log() throws IOException {
+      return host.server().getDivision(RaftGroupIds.toRatis(GROUP, 0)).getRaftLog();
     }
 
     public long counted() {

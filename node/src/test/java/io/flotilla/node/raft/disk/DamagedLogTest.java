@@ -14,11 +14,14 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Corrupts the Raft log on one of three replicas, and checks that the damage is found before the
@@ -221,6 +224,21 @@ class DamagedLogTest {
       nodes.open(1, "aa");
 
       assertThat(nodes.count()).isEqualTo(SOME);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "5261", "0000000000000000", "00000000000000000000ffeedd"})
+  void aNewFileThatLostItsHeaderInAPowerCutIsNotDamage(String hex) throws Exception {
+    try (RaftNodes nodes = new RaftNodes(folder, 1)) {
+      nodes.count();
+      nodes.close(1);
+      Files.move(lastFile(), current().resolve("log_0-1"));
+      Files.write(current().resolve("log_inprogress_2"), HexFormat.of().parseHex(hex));
+
+      assertThat(damaged(nodes)).isEmpty();
+      nodes.open(1, "aa");
+      assertThat(nodes.count()).isEqualTo(2);
     }
   }
 

@@ -24,6 +24,8 @@ import java.util.zip.Checksum;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordedEvent;
 import jdk.jfr.consumer.RecordingFile;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -71,11 +73,29 @@ class ReplacedRatisClassesTest {
   @Test
   void theFolderOfANewLogFileIsSyncedBeforeEntriesAreWritten() throws Exception {
     assertThat(forced(() -> create(ours(), folder.resolve("log_inprogress_0"))))
-        .containsExactly(folder.toString(), folder.resolve("log_inprogress_0").toString());
+        .containsExactly(folder.toString());
 
     try (URLClassLoader stock = stock()) {
       assertThat(forced(() -> create(stock, folder.resolve("log_inprogress_9"))))
           .containsExactly(folder.resolve("log_inprogress_9").toString());
+    }
+  }
+
+  @Test
+  void aNewLogFileIsSyncedWithItsFirstEntry() throws Exception {
+    Path file = folder.resolve("log_inprogress_0");
+    try (var log =
+        new SegmentedRaftLogOutputStream(
+            file.toFile(), false, 1 << 20, 0, ByteBuffer.allocateDirect(100))) {
+      log.write(LogEntryProto.newBuilder().setTerm(1).build());
+
+      assertThat(
+              forced(
+                  () -> {
+                    log.flush();
+                    return log;
+                  }))
+          .containsExactly(file.toString());
     }
   }
 

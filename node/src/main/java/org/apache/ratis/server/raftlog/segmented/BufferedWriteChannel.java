@@ -86,12 +86,16 @@ final class BufferedWriteChannel implements Closeable {
     }
   }
 
-  /** Writes directly to the file. The buffer must be empty. */
+  /**
+   * Writes the header of a new file. It is synced together with the first entry. Until then a crash
+   * may lose it, which is harmless: the file has no acknowledged entry.
+   */
   void writeToChannel(ByteBuffer bytes) throws IOException {
-    if (buffer.position() != 0) {
-      throw new IllegalStateException(name + ": the buffer is not empty");
+    if (buffer.position() != 0 || channel.position() != 0) {
+      throw new IllegalStateException(name + ": the header must be written first");
     }
     write(bytes);
+    synced = true;
   }
 
   private void writeBuffer() throws IOException {

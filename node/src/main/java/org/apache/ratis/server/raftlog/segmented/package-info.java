@@ -1,2 +1,2 @@
-/** Replaces one Ratis class: BufferedWriteChannel, which writes the log files. */
+/** Patches of the Raft log that need package access: writing its files and evicting its cache. */
 package org.apache.ratis.server.raftlog.segmented;

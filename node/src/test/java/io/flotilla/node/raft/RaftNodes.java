@@ -37,6 +37,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
+import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
@@ -108,8 +109,12 @@ public final class RaftNodes implements AutoCloseable {
       host.start();
     }
 
+    public RaftServer.Division division() throws IOException {
+      return host.server().getDivision(RaftGroupIds.toRatis(GROUP, 0));
+    }
+
     public RaftLog log() throws IOException {
-      return host.server().getDivision(RaftGroupIds.toRatis(GROUP, 0)).getRaftLog();
+      return division().getRaftLog();
     }
 
     public long counted() {

@@ -1,0 +1,2 @@
+/** Patches of the Raft leader that need package access. */
+package org.apache.ratis.server.impl;

@@ -40,6 +40,10 @@ final class UnusedMemory {
   private static final String FREE_MAX = "MaxHeapFreeRatio";
 
   private long idleHeapBytes = heap().getCommitted();
+
+  /** Since the last collection. G1's periodic collections release only a part of the growth. */
+  private long peakHeapBytes;
+
   private Duration lastCpu = Duration.ZERO;
   private int collections; // since the node was last busy
 
@@ -64,17 +68,19 @@ final class UnusedMemory {
   void shrinkHeapIfIdle(Duration cpu) {
     boolean idle = cpu.minus(lastCpu).compareTo(IDLE_CPU_MAX) < 0;
     lastCpu = cpu;
+    MemoryUsage before = heap();
+    peakHeapBytes = Math.max(peakHeapBytes, before.getCommitted());
     if (!idle) {
       collections = 0;
       return;
     }
-    MemoryUsage before = heap();
-    boolean grown = before.getCommitted() - idleHeapBytes >= GROWTH_BYTES_MIN;
+    boolean grown = peakHeapBytes - idleHeapBytes >= GROWTH_BYTES_MIN;
     if (grown && before.getUsed() <= USED_BYTES_MAX && collections < COLLECTIONS_MAX) {
       collections++;
       long begun = System.nanoTime();
       collect();
       idleHeapBytes = heap().getCommitted();
+      peakHeapBytes = idleHeapBytes;
       LOG.info(
           "node is idle, released unused heap beforeMiB={} afterMiB={} ms={}",
           before.getCommitted() >> 20,

@@ -62,6 +62,16 @@ class UnusedMemoryTest {
 
       memory.shrinkHeapIfIdle(Duration.ofSeconds(32));
       assertThat(fullCollections()).as("an idle node is paused only once").isOne();
+
+      while (LIVE.size() < 30_000) {
+        LIVE.add(new byte[10_000]);
+      }
+      memory.shrinkHeapIfIdle(Duration.ofSeconds(60));
+      LIVE.clear();
+      System.gc();
+      long before = fullCollections();
+      memory.shrinkHeapIfIdle(Duration.ofSeconds(61));
+      assertThat(fullCollections()).as("also if G1 shrank the heap first").isEqualTo(before + 1);
     }
 
     private static long fullCollections() {

@@ -107,7 +107,7 @@ public final class RatisSettings {
 
   /**
    * Divides the heap for Raft logs by the number of groups. Applies to logs opened from now on.
-   * Ratis keeps each log's open segment and last closed one in memory, with no overall limit.
+   * While a follower is down, Ratis caches two segments of each log, with no overall limit.
    */
   public static void divide(RaftProperties p, RaftConfig config, int groups) {
     long bytes = segmentBytes(config, groups);

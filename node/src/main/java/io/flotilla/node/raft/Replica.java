@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.LeaderInfoProto;
+import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
@@ -27,11 +28,9 @@ import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SnapshotManagementRequest;
-import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.protocol.exceptions.LeaderNotReadyException;
 import org.apache.ratis.protocol.exceptions.LeaderSteppingDownException;
 import org.apache.ratis.protocol.exceptions.ResourceUnavailableException;
-import org.apache.ratis.protocol.exceptions.TransferLeadershipException;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
@@ -47,7 +46,6 @@ import org.slf4j.LoggerFactory;
 public final class Replica {
 
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
-  private static final long TRANSFER_TIMEOUT_MS = 3_000;
   private static final long PURGE_TIMEOUT_MS = 60_000;
   private static final long BEHIND_ENTRIES_MAX = 16;
 
@@ -56,8 +54,8 @@ public final class Replica {
   private final long group;
   private final ClientId clientId;
   private final RaftConfig config;
+  private final LeadershipTransfer transfer;
   private volatile boolean quarantined;
-  private volatile String successor = "";
 
   Replica(RaftServer server, RaftGroupId id, ClientId clientId, RaftConfig config) {
     this.server = server;
@@ -65,6 +63,7 @@ public final class Replica {
     this.group = RaftGroupIds.fromRatis(id);
     this.clientId = clientId;
     this.config = config;
+    this.transfer = new LeadershipTransfer(server, id, clientId, this::isLeader);
   }
 
   public long group() {
@@ -286,49 +285,28 @@ public final class Replica {
 
   /** The peer to which this replica is transferring its leadership; empty if there is none. */
   public String successor() {
-    return successor;
+    return transfer.successor();
   }
 
   /** Asks the local leader to transfer leadership to a peer. True if it did. */
   public CompletableFuture<Boolean> transferLeadership(String peerId) {
-    successor = peerId;
-    return transfer(RaftPeerId.valueOf(peerId))
-        .handle(
-            (reply, fault) -> {
-              successor = "";
-              boolean done = fault == null && reply.isSuccess();
-              if (!done && reply != null && isStuck(reply.getException())) {
-                LOG.warn("leader steps down after a failed transfer raftGroup={}", group);
-                var unused = transfer(null);
-              }
-              return done;
-            });
+    return transfer.start(peerId, status().term());
   }
 
   /**
-   * In Ratis 3.3.0, a transfer may fail immediately, for example if the target was just killed. The
-   * leader then stays "stepping down" and rejects every write until a leader is elected.
+   * Whether this replica began to gain or to transfer leadership within the given time, and cannot
+   * yet accept a proposal or name the next leader.
    */
-  private boolean isStuck(@Nullable Throwable fault) {
-    return fault instanceof TransferLeadershipException
-        && String.valueOf(fault.getMessage()).contains("Failed to transfer leadership")
-        && !String.valueOf(fault.getMessage()).contains("TIMED_OUT")
-        && isLeader();
-  }
-
-  /**
-   * Transfers leadership.
-   *
-   * @param to the new leader; null for whichever replica is elected
-   */
-  private CompletableFuture<RaftClientReply> transfer(@Nullable RaftPeerId to) {
-    try {
-      return server.transferLeadershipAsync(
-          new TransferLeadershipRequest(
-              clientId, server.getId(), id, CallIds.next(), to, TRANSFER_TIMEOUT_MS));
-    } catch (IOException e) {
-      return CompletableFuture.failedFuture(e);
+  public boolean isChangingLeader(Duration within) {
+    DivisionInfo info = info();
+    if (info == null) {
+      return false;
     }
+    if (info.isCandidate() || (info.isLeader() && !info.isLeaderReady())) {
+      RoleInfoProto role = LeaderInfo.role(info);
+      return role.hasSelf() && role.getRoleElapsedTimeMs() < within.toMillis();
+    }
+    return transfer.isRecent(info.getCurrentTerm(), within);
   }
 
   /** On the leader: whether the peer responds and is nearly in sync, so it could lead soon. */
@@ -351,7 +329,7 @@ public final class Replica {
         .min(Comparator.comparingLong(Follower::heardMs)) // A hung peer last responded long ago.
         .map(one -> transferLeadership(one.peer()))
         .orElse(CompletableFuture.completedFuture(false))
-        .completeOnTimeout(false, 2 * TRANSFER_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+        .completeOnTimeout(false, 2 * LeadershipTransfer.TIMEOUT_MS, TimeUnit.MILLISECONDS)
         .thenApply(done -> !isLeader());
   }
 

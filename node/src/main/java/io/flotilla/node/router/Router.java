@@ -218,6 +218,13 @@ public final class Router {
         : there(group.leaderNode(), group.leaderTerm(), what);
   }
 
+  /** See {@link Replica#isChangingLeader}. False if the partition has no replica here. */
+  public boolean isChangingLeader(PartitionId id, Duration within) {
+    RaftGroupInfo group = group(id);
+    Replica replica = group == null ? null : raft.replica(group.group());
+    return replica != null && replica.isChangingLeader(within);
+  }
+
   /** The route for reading the partition: this node if it can, else the leader, else a replica. */
   public Route readerOf(PartitionId id) {
     if (readable(id) != null) {

@@ -1,21 +1,28 @@
 package io.flotilla.node.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.EventList;
+import io.flotilla.proto.v1.MoveLeaderRequest;
 import io.flotilla.proto.v1.OpenPublish;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.PublishBatch;
 import io.flotilla.proto.v1.PublishStreamRequest;
 import io.flotilla.proto.v1.PublishStreamResponse;
 import io.flotilla.proto.v1.Topic;
+import io.grpc.CallOptions;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Tests publish streams through nodes that lead some partitions and forward the others. */
@@ -129,6 +136,42 @@ class PublishStreamTest extends ClusterFixture {
                         == ErrorReason.ERROR_REASON_STREAM_LIMIT
                     || answer.getReject().getFailure().getReason()
                         == ErrorReason.ERROR_REASON_SEQUENCE_GAP);
+  }
+
+  /** On a busy machine an election may take longer than a batch waits. So the test may repeat. */
+  @Test
+  void aBatchWaitsWhileItsNodeIsBeingElected() {
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .untilAsserted(
+            () ->
+                assertThat(rejectionsUntilElected())
+                    .containsOnly(ErrorReason.ERROR_REASON_NOT_LEADER));
+  }
+
+  /** Makes a follower the leader. Meanwhile sends it a batch until that is acknowledged. */
+  private static List<ErrorReason> rejectionsUntilElected() throws Exception {
+    Topic topic = create(1, 3).getTopic();
+    int follower = leader(topic, 0) % 3 + 1;
+    var call =
+        ClientCalls.blockingBidiStreamingCall(
+            direct(producer(follower)).getChannel(),
+            ProducerServiceGrpc.getPublishStreamMethod(),
+            CallOptions.DEFAULT.withDeadlineAfter(Duration.ofSeconds(30)));
+    call.write(PublishStreamRequest.newBuilder().setOpen(OpenPublish.getDefaultInstance()).build());
+    var move = MoveLeaderRequest.newBuilder().setTopic(topic.getName()).setNodeId(follower).build();
+    var moved = CompletableFuture.runAsync(() -> admin(1).moveLeader(move));
+    List<ErrorReason> reasons = new ArrayList<>();
+    for (var answer = call.read(); !answer.hasAck(); answer = call.read()) {
+      if (answer.hasReject()) {
+        reasons.add(answer.getReject().getFailure().getReason());
+      }
+      call.write(
+          PublishStreamRequest.newBuilder().setBatch(batch(topic, 0, reasons.size(), 0)).build());
+    }
+    call.cancel("the test has ended", null);
+    moved.join();
+    return reasons;
   }
 
   @Test

@@ -14,6 +14,7 @@ import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -68,6 +69,23 @@ class StuckLeaderTest {
         .atMost(SOON)
         .ignoreExceptionsInstanceOf(ExecutionException.class)
         .until(nodes::count, count -> count >= 2);
+  }
+
+  /** Publish streams wait for a leader change only while it is recent. */
+  @Test
+  void aTransferToADeadFollowerStopsCountingAsRecentBeforeItTimesOut() throws Exception {
+    int id = nodes.leader();
+    Replica leader = Objects.requireNonNull(nodes.node(id).host.replica(GROUP));
+    nodes.close(id % 3 + 1);
+    nodes.count();
+    assertThat(leader.isChangingLeader(SOON)).isFalse();
+
+    var transfer = leader.transferLeadership(id % 3 + 1 + ".aa");
+
+    await().atMost(SOON).until(() -> !leader.isChangingLeader(Duration.ofMillis(50)));
+    assertThat(leader.isChangingLeader(SOON)).isTrue();
+    assertThat(transfer.get(SOON.toSeconds(), TimeUnit.SECONDS)).isFalse();
+    assertThat(leader.isChangingLeader(SOON)).isFalse();
   }
 
   /** As TransferLeadership.start does when the request fails at once: nobody clears it. */

@@ -26,19 +26,29 @@ import io.flotilla.proto.v1.ProducerSession;
 import io.flotilla.proto.v1.PublishBatch;
 import io.flotilla.proto.v1.PublishStreamResponse;
 import io.flotilla.retry.ErrorCatalogue;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Routes each batch of a publish stream to its leader: appends it locally, or forwards it through
- * one {@link PublishProxy} per node. A batch waits if its local partition applies backpressure, or
- * if its topic is being created. All later batches then wait, too. Every batch gets exactly one
- * response. Confined to the stream's serial executor.
+ * one {@link PublishProxy} per node. A batch waits if its local partition applies backpressure or
+ * changes its leader, or if its topic is being created. All later batches then wait, too. Every
+ * batch gets exactly one response. Confined to the stream's serial executor.
  */
 final class BatchRouting implements PublishProxy.Owner {
+
+  /**
+   * How long batches wait for each step of a leader change, from its start. Waiting is faster than
+   * a rejection and the client's backoff. But it also delays the stream's other partitions.
+   */
+  private static final Duration LEADER_WAIT_MAX = Duration.ofMillis(250);
+
+  private static final long LEADER_POLL_MS = 5;
 
   private final Router router;
   private final TopicsOnDemand onDemand;
@@ -97,10 +107,15 @@ final class BatchRouting implements PublishProxy.Owner {
       toLeader(pending, producer);
       return;
     }
+    holdUntil(there, pending, producer);
+  }
+
+  private void holdUntil(
+      CompletableFuture<Void> ready, OrderedAnswers.Pending pending, ProducerSession producer) {
     holding = true;
     var unused =
-        there.whenComplete(
-            (created, thrown) ->
+        ready.whenComplete(
+            (done, thrown) ->
                 serial.execute(
                     () -> {
                       holding = false;
@@ -118,6 +133,14 @@ final class BatchRouting implements PublishProxy.Owner {
       PublishBatch batch = pending.batch;
       TopicInfo topic = router.topic(batch.getTopic(), batch.getTopicId());
       PartitionId id = router.partition(topic, batch.getPartition());
+      if (router.isChangingLeader(id, LEADER_WAIT_MAX)) {
+        holdUntil(
+            new CompletableFuture<Void>()
+                .completeOnTimeout(null, LEADER_POLL_MS, TimeUnit.MILLISECONDS),
+            pending,
+            producer);
+        return;
+      }
       if (traces.on()) {
         pending.span = traces.publish(trace(batch), topic.name(), events(batch));
       }

@@ -1,6 +1,7 @@
 package io.flotilla.node.raft.ratis;
 
 import org.apache.ratis.proto.RaftProtos.LeaderInfoProto;
+import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.server.DivisionInfo;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -12,19 +13,21 @@ public final class LeaderInfo {
 
   private LeaderInfo() {}
 
-  /**
-   * Empty if the replica is not the leader or is stepping down. Ratis 3.3.0 asserts that the
-   * current term is the leader's own, which is false while it steps down.
-   */
+  /** Empty if the replica is not the leader or is stepping down. */
   public static LeaderInfoProto of(DivisionInfo info) {
-    if (!info.isLeader()) {
-      return LeaderInfoProto.getDefaultInstance();
-    }
+    return info.isLeader() ? role(info).getLeaderInfo() : LeaderInfoProto.getDefaultInstance();
+  }
+
+  /**
+   * The replica's role; empty while a leader steps down. Ratis 3.3.0 asserts that the current term
+   * is the leader's own, which is false at that moment.
+   */
+  public static RoleInfoProto role(DivisionInfo info) {
     try {
-      return info.getRoleInfoProto().getLeaderInfo();
+      return info.getRoleInfoProto();
     } catch (IllegalStateException e) {
       LOG.debug("another term has begun meanwhile", e);
-      return LeaderInfoProto.getDefaultInstance();
+      return RoleInfoProto.getDefaultInstance();
     }
   }
 }

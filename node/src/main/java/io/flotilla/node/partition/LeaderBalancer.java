@@ -21,9 +21,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Preferred-leader election: transfers this node's leaderships to their preferred nodes, so that
  * leaders stay evenly spread. It uses hysteresis: the preferred node must have been healthy and
- * caught up for a while, and a rejected transfer is not retried soon. (Ratis's own mechanism, peer
- * priorities, has no hysteresis.) A node that was explicitly requested as leader, and has not led
- * since, only has to be caught up. Runs on one thread.
+ * caught up for a while ({@link TransferDelay}), and a rejected transfer is not retried soon.
+ * (Ratis's own mechanism, peer priorities, has no hysteresis.) A node that was explicitly requested
+ * as leader, and has not led since, only has to be caught up. Runs on one thread.
  */
 public final class LeaderBalancer implements AutoCloseable {
 
@@ -38,8 +38,8 @@ public final class LeaderBalancer implements AutoCloseable {
 
   private static final int TRANSFERS_PER_CHECK_MAX = 8;
 
-  /** The time for producers to learn the new leader from the old one, and to resume. */
-  private static final long SETTLE_MS = 200;
+  /** The time for producers to learn the new leader from the old one, and to send their backlog. */
+  private static final long SETTLE_MS = 400;
 
   private final String peerId;
   private final PartitionSet partitions;
@@ -47,8 +47,8 @@ public final class LeaderBalancer implements AutoCloseable {
   private final Time time;
   private final Duration hold;
 
-  /** Group → since when its preferred node has been caught up, in nanos. Confined to the thread. */
-  private final Map<Long, Long> fitSince = new HashMap<>();
+  /** By group, while its preferred node is caught up. Confined to the thread. */
+  private final Map<Long, TransferDelay> delays = new HashMap<>();
 
   /** Confined to the thread. */
   private final LeaderTransfers requested = new LeaderTransfers();
@@ -87,7 +87,7 @@ public final class LeaderBalancer implements AutoCloseable {
         replicas.stream()
             .collect(Collectors.toMap(Replica::group, one -> one.status().appliedIndex()));
     Set<Long> here = applied.keySet();
-    fitSince.keySet().retainAll(here);
+    delays.keySet().retainAll(here);
     requested.retain(here);
     MetadataImage now = image.get();
     for (Replica replica : replicas) {
@@ -96,22 +96,25 @@ public final class LeaderBalancer implements AutoCloseable {
           || !replica.isLeaderReady()
           || group.moves()
           || group.peers().get(0).equals(peerId)) {
-        fitSince.remove(replica.group());
+        delays.remove(replica.group());
         continue;
       }
       String preferred = group.peers().get(0);
       if (!replica.isCaughtUp(preferred)) {
-        fitSince.remove(replica.group());
+        delays.remove(replica.group());
         continue;
       }
-      long since = fitSince.computeIfAbsent(replica.group(), g -> time.nanos());
+      TransferDelay delay =
+          delays.computeIfAbsent(replica.group(), g -> new TransferDelay(hold, time.nanos()));
       boolean young = replica.status().appliedIndex() <= YOUNG_ENTRIES;
-      boolean held = time.nanos() - since >= hold.toNanos();
+      boolean complete =
+          replica.followers().stream().allMatch(one -> replica.isCaughtUp(one.peer()));
+      boolean held = delay.check(complete, time.nanos());
       long term = replica.status().term();
       boolean wanted = group.leaderWanted() && requested.isNew(replica.group(), preferred, term);
       if ((young || held || wanted) && transfers++ < TRANSFERS_PER_CHECK_MAX) {
         // Restart the delay, so that a rejected transfer is not retried immediately.
-        fitSince.put(replica.group(), time.nanos());
+        delays.remove(replica.group());
         requested.add(replica.group(), preferred, term);
         transfer(replica, preferred);
       }
@@ -147,11 +150,12 @@ public final class LeaderBalancer implements AutoCloseable {
                 .map(Replica::handOver)
                 .toArray(CompletableFuture<?>[]::new));
     long third = limit.toNanos() / 3;
-    await(all, third);
+    await(all.thenCompose(done -> settle(!busy.isEmpty())), third);
+    long forBusy = end - third - time.nanos();
     for (Replica replica : busy) {
       CompletableFuture<?> transfer = replica.handOver().thenCompose(LeaderBalancer::settle);
       all = CompletableFuture.allOf(all, transfer);
-      await(transfer, third / busy.size());
+      await(transfer, forBusy / busy.size());
     }
     await(all, end - time.nanos());
   }

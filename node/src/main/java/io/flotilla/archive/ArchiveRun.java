@@ -67,6 +67,7 @@ public final class ArchiveRun {
       String server = DisplayFormat.address(config.self().host(), config.self().grpcPort());
       useOnce(server, cluster);
 
+      first.warmUp();
       askOnce(config.http().port());
     } finally {
       delete(folder);

@@ -289,6 +289,11 @@ public final class FlotillaNode implements AutoCloseable {
         (System.nanoTime() - started) / 1_000_000);
   }
 
+  /** Runs the {@link WarmUp}. Call it once per process, after {@link #start}. */
+  public void warmUp() throws InterruptedException {
+    WarmUp.run(config.dir(), security, router, diskGuard.status());
+  }
+
   /** Transfers leaderships, lets calls end, and closes. No acknowledged data is lost. */
   @Override
   public void close() {

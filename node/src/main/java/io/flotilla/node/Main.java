@@ -126,7 +126,7 @@ public final class Main {
       note(config.dir());
       throw e;
     }
-    WarmUp.run();
+    node.warmUp();
     stopped.await();
   }
 

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
+import java.util.function.UnaryOperator;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
@@ -14,6 +15,7 @@ import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.thirdparty.io.grpc.ServerTransportFilter;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
@@ -22,6 +24,9 @@ import org.apache.ratis.util.TimeDuration;
  * data in a temporary directory, cache hundreds of megabytes per group, and never purge the log.
  */
 public final class RatisSettings {
+
+  /** The prefix of the peer ids of the warm-up's temporary servers. */
+  public static final String WARM_UP_PEER = "warm-up-";
 
   /** Smaller segments would roll over too often. */
   private static final long SEGMENT_BYTES_MIN = 1 << 20;
@@ -38,6 +43,15 @@ public final class RatisSettings {
     timing(p, config);
     limits(p);
     transport(p, config);
+    return p;
+  }
+
+  /** For a temporary server, which needs little memory and disk space. */
+  public static RaftProperties ofWarmUp(RaftConfig config, File dir) {
+    RaftProperties p = of(config, dir);
+    RaftServerConfigKeys.Log.setPreallocatedSize(p, SizeInBytes.valueOf("4KB"));
+    RaftServerConfigKeys.Log.Appender.setBufferByteLimit(p, SizeInBytes.valueOf("4KB"));
+    RaftServerConfigKeys.Log.setWriteBufferSize(p, SizeInBytes.valueOf("64KB"));
     return p;
   }
 
@@ -202,19 +216,25 @@ public final class RatisSettings {
       ToLongFunction<RaftGroupId> flushed,
       ServerTransportFilter connections,
       RaftTls tls) {
-    Parameters parameters = new Parameters();
-    parameters.put(RaftTls.class.getName(), tls, RaftTls.class);
-    GrpcConfigKeys.Server.setServicesCustomizer(
-        parameters,
-        (builder, types) ->
+    return port(
+        tls,
+        builder ->
             builder
                 .intercept(new FlushedReplyInterceptor(flushed))
                 .intercept(backlog)
                 .intercept(votes)
                 .intercept(closed)
                 .intercept(new PeerIdInterceptor(peerId, isOpen))
-                .intercept(new PeerServiceInterceptor())
                 .addTransportFilter(connections));
+  }
+
+  /** Configures a port that serves only other members. */
+  public static Parameters port(RaftTls tls, UnaryOperator<NettyServerBuilder> interceptors) {
+    Parameters parameters = new Parameters();
+    parameters.put(RaftTls.class.getName(), tls, RaftTls.class);
+    GrpcConfigKeys.Server.setServicesCustomizer(
+        parameters,
+        (builder, types) -> interceptors.apply(builder).intercept(new PeerServiceInterceptor()));
     return parameters;
   }
 

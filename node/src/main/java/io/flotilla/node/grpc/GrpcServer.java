@@ -112,6 +112,7 @@ public final class GrpcServer {
   private final ServiceHealth health;
   private final OpenStreams streams;
   private final CallThreads threads;
+  private final CallMeter meter;
   private final ClientSocket socket;
   private final Server server;
   private final OffsetCleaner cleaner;
@@ -164,7 +165,7 @@ public final class GrpcServer {
     }
     Quotas quotas = new Quotas(() -> router.image().access(), requests, Time.SYSTEM);
     RequestMemory requestMemory = new RequestMemory(config.publishBytesMax());
-    CallMeter meter = new CallMeter(requests);
+    this.meter = new CallMeter(requests);
     GroupCalls groupCalls = new GroupCalls(router, threads);
     LocalOffsets local = new LocalOffsets(router, threads, Time.SYSTEM);
     GroupOffsets committedOffsets = new GroupOffsets(router, local, threads);
@@ -313,7 +314,10 @@ public final class GrpcServer {
     server.shutdown();
     try {
       if (!server.awaitTermination(within.toMillis(), TimeUnit.MILLISECONDS)) {
-        LOG.warn("cancelling calls that did not end during shutdown after={}", within);
+        LOG.warn(
+            "cancelling calls that did not end during shutdown after={} calls={}",
+            within,
+            meter.openCalls());
         endNow();
       }
     } catch (InterruptedException e) {

@@ -1,5 +1,7 @@
 package io.flotilla.node.grpc.call;
 
+import com.google.common.collect.ConcurrentHashMultiset;
+import com.google.common.collect.Multiset;
 import com.google.protobuf.Any;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.ErrorInfo;
@@ -22,6 +24,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class CallMeter implements ServerInterceptor {
 
   private final RequestMeters meters;
+  private final Multiset<String> open = ConcurrentHashMultiset.create();
 
   public CallMeter(RequestMeters meters) {
     this.meters = meters;
@@ -41,6 +44,11 @@ public final class CallMeter implements ServerInterceptor {
     };
   }
 
+  /** The methods of the calls that have not ended, each with its number of calls. For the log. */
+  public String openCalls() {
+    return open.toString();
+  }
+
   /** The Flotilla error reason, or the gRPC status code if there is none. */
   private static String reason(Status status, Metadata trailers) {
     com.google.rpc.Status details = StatusProto.fromStatusAndTrailers(status, trailers);
@@ -56,7 +64,7 @@ public final class CallMeter implements ServerInterceptor {
     return status.getCode().name();
   }
 
-  private static final class Counted<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, RespT> {
+  private final class Counted<ReqT, RespT> extends SimpleForwardingServerCall<ReqT, RespT> {
 
     private final RequestMeters.Rpc rpc;
     private final boolean unary;
@@ -67,6 +75,7 @@ public final class CallMeter implements ServerInterceptor {
       super(call);
       this.rpc = rpc;
       this.unary = call.getMethodDescriptor().getType() == MethodType.UNARY;
+      open.add(call.getMethodDescriptor().getFullMethodName());
       if (!unary) {
         rpc.opened();
       }
@@ -80,6 +89,7 @@ public final class CallMeter implements ServerInterceptor {
 
     void over(String reason) {
       if (over.compareAndSet(false, true)) {
+        open.remove(getMethodDescriptor().getFullMethodName());
         rpc.ended(reason);
         if (unary) {
           rpc.took(System.nanoTime() - begin);

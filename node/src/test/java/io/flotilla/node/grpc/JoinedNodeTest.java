@@ -13,6 +13,8 @@ import io.flotilla.node.config.ConfigLoader;
 import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.config.PartitionConfig;
+import io.flotilla.proto.v1.ClusterServiceGrpc;
+import io.flotilla.proto.v1.RemoveNodeRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -61,11 +63,10 @@ class JoinedNodeTest {
                         .allMatch(node -> node.replicaCount() > 0));
         cluster.restart(4);
 
-        for (int node : List.of(1, 2)) {
-          assertThat(cluster.flotilla(0, "node", "remove", String.valueOf(node)))
-              .contains("node " + node + " is removed from the cluster");
-          await().atMost(SOON).until(() -> !cluster.runs(node));
-        }
+        assertThat(cluster.flotilla(0, "node", "remove", "1"))
+            .contains("node 1 is removed from the cluster");
+        await().atMost(SOON).until(() -> !cluster.runs(1));
+        aNodeConfirmsItsOwnRemoval(cluster, 2);
         await().atMost(SOON).until(() -> nodes(client).equals(List.of(3, 4, 5)));
         assertThatThrownBy(() -> cluster.begin(1).join())
             .rootCause()
@@ -73,6 +74,16 @@ class JoinedNodeTest {
         assertThat(cluster.join(folder.resolve("c"))).as("ids are not used again").isEqualTo(6);
       }
     }
+  }
+
+  /** Uses a generated stub, which does not retry on another node. */
+  private static void aNodeConfirmsItsOwnRemoval(LocalCluster cluster, int node) {
+    cluster.flotilla(0, "node", "drain", String.valueOf(node));
+    var unused =
+        ClusterServiceGrpc.newBlockingStub(cluster.channel(node))
+            .withDeadlineAfter(SOON)
+            .removeNode(RemoveNodeRequest.newBuilder().setNodeId(node).build());
+    await().atMost(SOON).until(() -> !cluster.runs(node));
   }
 
   @Test

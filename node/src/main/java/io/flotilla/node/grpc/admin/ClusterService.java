@@ -150,6 +150,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
   public void removeNode(RemoveNodeRequest request, StreamObserver<RemoveNodeResponse> observer) {
     atLeader(
         observer,
+        request.getNodeId() != router.nodeId(), // A removed node gets no more metadata.
         () ->
             replicas
                 .remove(request.getNodeId())
@@ -203,10 +204,21 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
       StreamObserver<T> observer,
       Supplier<CompletableFuture<T>> here,
       Function<ClusterServiceFutureStub, ListenableFuture<T>> there) {
+    atLeader(observer, true, here, there);
+  }
+
+  /**
+   * @param catchUp whether the response waits until this node's metadata shows the change
+   */
+  private <T> void atLeader(
+      StreamObserver<T> observer,
+      boolean catchUp,
+      Supplier<CompletableFuture<T>> here,
+      Function<ClusterServiceFutureStub, ListenableFuture<T>> there) {
     CallScope scope = CallScope.current();
     CompletableFuture<T> done = leader.run(scope, here, ClusterServiceGrpc::newFutureStub, there);
     CompletableFuture<T> seen =
-        scope.direct()
+        scope.direct() || !catchUp
             ? done
             : done.thenCompose(answer -> leader.seen(scope).thenApply(caughtUp -> answer));
     UnaryAnswer.answer(observer, seen, scope, threads);

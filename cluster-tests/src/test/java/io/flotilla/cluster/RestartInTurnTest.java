@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.cluster.check.History;
 import io.flotilla.cluster.check.Write.Outcome;
+import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.Seeds;
 import io.flotilla.cluster.workload.Verdict;
 import io.flotilla.cluster.workload.Workload;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -61,5 +64,12 @@ class RestartInTurnTest {
         assertThat(pause).isLessThan(PAUSE_MS_MAX);
       }
     }
+    hasWarmedUp(cluster.node(3).log());
+  }
+
+  /** The limit for pauses is too high to show a missing warm-up. */
+  private static void hasWarmedUp(Path log) {
+    Await.until("the warm-up ends", SOON, () -> Files.readString(log).contains("warm-up finished"));
+    assertThat(log).content().doesNotContain("a warm-up step failed");
   }
 }

@@ -5,8 +5,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.Random;
+import java.util.Scanner;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAccumulator;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
@@ -26,14 +30,16 @@ import org.apache.kafka.common.serialization.StringSerializer;
  * java -cp 'cluster-tests/target/kafka/lib/*' cluster-tests/bench/KafkaTopics.java SERVERS STEP
  * </pre>
  *
- * STEP is one of together, turn, led, "kill PID" or "drain GB". "kill PID" kills a broker: run it
- * after together, and restart the broker yourself. "drain GB" moves data off broker 4 of four.
+ * STEP is one of together, turn, led, delete, "kill PID", "drain GB" or "pauses RATE". "kill PID"
+ * kills a broker: run it after together, and restart the broker yourself. "drain GB" moves data off
+ * broker 4 of four. "pauses RATE" publishes so many events a second, while you restart brokers.
  */
 public final class KafkaTopics {
   private static final int TOPICS = Integer.getInteger("figures.topics", 2_000);
   private static final int PROBES = 32;
   private static final int DRAINED = 4;
   private static final int DRAINED_PARTITIONS = 6;
+  private static final int PAUSE_PARTITIONS = 3;
   private static final int EVENT_BYTES = 100_000;
 
   private static void time(String what, Step step) throws Exception {
@@ -64,6 +70,7 @@ public final class KafkaTopics {
       } catch (java.util.concurrent.ExecutionException notYet) {
         whole = false;
       }
+      TimeUnit.MILLISECONDS.sleep(whole ? 0 : 50);
     }
   }
 
@@ -143,6 +150,45 @@ public final class KafkaTopics {
     }
   }
 
+  /** For each line of input, waits for all replicas. Then prints the longest pause since the last. */
+  private static void pauses(Admin admin, Properties config, int rate) throws Exception {
+    admin.createTopics(List.of(new NewTopic("pause", PAUSE_PARTITIONS, (short) 3))).all().get();
+    awaitWhole(admin, List.of("pause"));
+    LongAccumulator longest = new LongAccumulator(Math::max, 0);
+    for (int p = 0; p < PAUSE_PARTITIONS; p++) {
+      int partition = p;
+      Thread load = new Thread(() -> steady(config, partition, rate / PAUSE_PARTITIONS, longest));
+      load.setDaemon(true);
+      load.start();
+    }
+    for (Scanner lines = new Scanner(System.in); lines.hasNextLine(); ) {
+      String when = lines.nextLine();
+      awaitWhole(admin, List.of("pause"));
+      System.out.printf("%-20s  %.2f s%n", when, longest.getThenReset() / 1e9);
+    }
+  }
+
+  private static void steady(Properties config, int partition, int rate, LongAccumulator longest) {
+    Properties own = new Properties();
+    own.putAll(config);
+    own.put("batch.size", "131072");
+    var producer = new KafkaProducer<>(own, new ByteArraySerializer(), new ByteArraySerializer());
+    AtomicLong last = new AtomicLong(System.nanoTime());
+    for (long due = System.nanoTime(); ; due += 1_000_000_000L / rate) {
+      LockSupport.parkNanos(due - System.nanoTime());
+      producer.send(
+          new ProducerRecord<>("pause", partition, null, new byte[1_000]),
+          (stored, fault) -> {
+            long now = System.nanoTime();
+            if (fault == null) {
+              longest.accumulate(now - last.getAndSet(now));
+            } else {
+              System.err.println("a publish failed: " + fault);
+            }
+          });
+    }
+  }
+
   public static void main(String[] args) throws Exception {
     Properties config = new Properties();
     config.put("bootstrap.servers", args[0]);
@@ -177,6 +223,15 @@ public final class KafkaTopics {
                 }
               });
         }
+        case "delete" ->
+            time(
+                "deleted one after the other",
+                () -> {
+                  for (String topic : turn) {
+                    admin.deleteTopics(List.of(topic)).all().get();
+                  }
+                });
+        case "pauses" -> pauses(admin, config, Integer.parseInt(args[2]));
         case "kill" -> kill(admin, producer, together, Long.parseLong(args[2]));
         case "drain" -> drain(admin, config, Double.parseDouble(args[2]));
         default -> time("whole after a restart", () -> awaitWhole(admin, turn));

@@ -28,7 +28,7 @@ import java.util.concurrent.ScheduledExecutorService;
  * 4  router                               → partition, controller, raft
  * 3  coordinator                          → partition
  * 3  partition | controller               → raft, core images and readers, store
- * 2  raft                                 → raft.election, raft.disk → raft.ratis → raft.group
+ * 2  raft                                 → .election, .disk → .ratis → .interceptor → .group
  * 2  raft and the packages in it          → core, store
  * 1  core.log | core.metadata | core.group → store, batch, model
  * 0  store, model, config, disk, metrics, security, trace
@@ -198,7 +198,7 @@ class HouseTest {
           .resideOutsideOfPackage(RAFT)
           .should()
           .dependOnClassesThat(
-              resideInAnyPackage(NODE + ".raft.election", NODE + ".raft.ratis")
+              resideInAPackage(NODE + ".raft.[election|interceptor|ratis]")
                   .and(not(nameMatching(".*\\.RatisMetrics(\\$.*)?"))));
 
   @ArchTest

@@ -44,9 +44,10 @@ public enum FailPoint {
   AFTER_ACK("io.flotilla.node.partition.Partition", "complete", When.EXIT),
   /** A follower is about to confirm entries to its leader. */
   BEFORE_CONFIRM(
-      "io.flotilla.node.raft.ratis.FlushedReplyInterceptor", "limitToFlushed", When.ENTER),
+      "io.flotilla.node.raft.interceptor.FlushedReplyInterceptor", "limitToFlushed", When.ENTER),
   /** It has checked its log and is about to send the confirmation. */
-  AFTER_CONFIRM("io.flotilla.node.raft.ratis.FlushedReplyInterceptor", "limitToFlushed", When.EXIT),
+  AFTER_CONFIRM(
+      "io.flotilla.node.raft.interceptor.FlushedReplyInterceptor", "limitToFlushed", When.EXIT),
   /** A node is about to open a replica that is to move to it. */
   BEFORE_OPENING(Names.HOSTED, "open", When.ENTER),
   /** It is open, without a vote. */

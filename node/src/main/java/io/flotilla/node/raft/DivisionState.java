@@ -4,7 +4,7 @@ import io.flotilla.node.raft.group.CopyState;
 import io.flotilla.node.raft.group.OpenRaftGroups;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftMemberState;
-import io.flotilla.node.raft.ratis.ApplyBacklogInterceptor.Progress;
+import io.flotilla.node.raft.interceptor.ApplyBacklogInterceptor.Progress;
 import java.io.IOException;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.DivisionInfo;

@@ -3,7 +3,7 @@ package io.flotilla.node.raft;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.raft.group.RaftGroupUuids;
 import io.flotilla.node.raft.group.RebuildSource;
-import io.flotilla.node.raft.ratis.ClosedRaftGroupInterceptor;
+import io.flotilla.node.raft.interceptor.ClosedRaftGroupInterceptor;
 import io.flotilla.node.raft.ratis.LogThreads;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,6 +1,7 @@
 package io.flotilla.node.raft.ratis;
 
 import io.flotilla.node.raft.group.RaftGroupIds;
+import io.flotilla.node.raft.interceptor.ApplyBacklogInterceptor;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -1,6 +1,12 @@
 package io.flotilla.node.raft.ratis;
 
 import io.flotilla.node.config.RaftConfig;
+import io.flotilla.node.raft.interceptor.ApplyBacklogInterceptor;
+import io.flotilla.node.raft.interceptor.ClosedRaftGroupInterceptor;
+import io.flotilla.node.raft.interceptor.FlushedReplyInterceptor;
+import io.flotilla.node.raft.interceptor.PeerIdInterceptor;
+import io.flotilla.node.raft.interceptor.PeerServiceInterceptor;
+import io.flotilla.node.raft.interceptor.VoteInterceptor;
 import java.io.File;
 import java.time.Duration;
 import java.util.List;

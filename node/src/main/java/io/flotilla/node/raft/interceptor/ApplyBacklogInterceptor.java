@@ -1,4 +1,4 @@
-package io.flotilla.node.raft.ratis;
+package io.flotilla.node.raft.interceptor;
 
 import java.util.NavigableMap;
 import java.util.TreeMap;

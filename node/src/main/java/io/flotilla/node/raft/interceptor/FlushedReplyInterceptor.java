@@ -1,4 +1,4 @@
-package io.flotilla.node.raft.ratis;
+package io.flotilla.node.raft.interceptor;
 
 import java.util.function.ToLongFunction;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -19,12 +19,12 @@ import org.apache.ratis.util.ProtoUtils;
  * This class changes such a reply to INCONSISTENCY, so the leader sends the unflushed entries
  * again. Thread-safe; runs on the thread that sends the reply.
  */
-final class FlushedReplyInterceptor implements ServerInterceptor {
+public final class FlushedReplyInterceptor implements ServerInterceptor {
 
   /** The index up to which a group's log is on disk; negative when the group is not open here. */
   private final ToLongFunction<RaftGroupId> flushed;
 
-  FlushedReplyInterceptor(ToLongFunction<RaftGroupId> flushed) {
+  public FlushedReplyInterceptor(ToLongFunction<RaftGroupId> flushed) {
     this.flushed = flushed;
   }
 

@@ -1,4 +1,4 @@
-package io.flotilla.node.raft.ratis;
+package io.flotilla.node.raft.interceptor;
 
 import io.flotilla.node.raft.group.RaftGroupIds;
 import java.io.IOException;

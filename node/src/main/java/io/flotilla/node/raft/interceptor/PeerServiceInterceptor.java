@@ -1,4 +1,4 @@
-package io.flotilla.node.raft.ratis;
+package io.flotilla.node.raft.interceptor;
 
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
@@ -12,7 +12,7 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
  * admin protocols there. Any client that reached the port could delete groups, or bypass the node's
  * checks on writes. Flotilla uses both protocols only inside the process. Stateless.
  */
-final class PeerServiceInterceptor implements ServerInterceptor {
+public final class PeerServiceInterceptor implements ServerInterceptor {
 
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(

@@ -1,4 +1,4 @@
-package io.flotilla.node.raft.ratis;
+package io.flotilla.node.raft.interceptor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.flotilla.node.raft.ratis;
+package io.flotilla.node.raft.interceptor;
 
 import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * marks the request as in progress before it finds that the log is not open yet. Ratis would then
  * report an installation in progress forever. Thread-safe; runs on the receiving thread.
  */
-final class PeerIdInterceptor implements ServerInterceptor {
+public final class PeerIdInterceptor implements ServerInterceptor {
 
   private final ByteString self;
 
@@ -32,7 +32,7 @@ final class PeerIdInterceptor implements ServerInterceptor {
   /**
    * @param isOpen true only if a group is certainly open on this node
    */
-  PeerIdInterceptor(String peerId, Predicate<RaftGroupId> isOpen) {
+  public PeerIdInterceptor(String peerId, Predicate<RaftGroupId> isOpen) {
     this.isOpen = isOpen;
     this.self = RaftPeerId.valueOf(peerId).toByteString();
   }

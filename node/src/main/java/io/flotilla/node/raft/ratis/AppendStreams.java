@@ -2,7 +2,6 @@ package io.flotilla.node.raft.ratis;
 
 import java.io.IOException;
 import java.lang.ref.WeakReference;
-import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
@@ -25,20 +24,16 @@ import org.slf4j.LoggerFactory;
  * stream is full.
  *
  * <p>Nothing may be cancelled while the appender runs, because Ratis would treat that as a failure
- * of the current pair. The appender's fields are private, so they are read by reflection. If a
- * later Ratis lacks them, this class only logs a warning. Confined to the appender's thread.
+ * of the current pair. Confined to the appender's thread.
  */
 final class AppendStreams {
 
   private static final Logger LOG = LoggerFactory.getLogger(AppendStreams.class);
-  private static final String MISSED =
-      "removed Raft groups may leak memory: cannot read a Ratis field";
   private static final long RECONNECT_NANOS = 500_000_000;
   private static final long POLL_NANOS = 50_000_000;
   private static final long FULL_POLL_NANOS = 1_000_000;
 
   private final GrpcLogAppender appender;
-  private final @Nullable Field present = field(GrpcLogAppender.class, "appendLogRequestObserver");
   // Weak references, so that streams that ended with a lost connection can be collected.
   private final List<WeakReference<Object>> opened = new ArrayList<>();
   private @Nullable Object last;
@@ -50,7 +45,7 @@ final class AppendStreams {
 
   /** Records the current pair of streams. */
   void recordCurrent() {
-    Object now = value(present, appender);
+    Object now = currentPair();
     if (now != null && !now.equals(last)) {
       opened.removeIf(before -> before.get() == null);
       opened.add(new WeakReference<>(now));
@@ -63,7 +58,7 @@ final class AppendStreams {
    * for at most half a second since the previous call.
    */
   void awaitConnection() {
-    while (value(present, appender) == null
+    while (currentPair() == null
         && System.nanoTime() - attemptNanos < RECONNECT_NANOS
         && !Thread.currentThread().isInterrupted()
         && isUnreachable()) {
@@ -84,10 +79,9 @@ final class AppendStreams {
 
   /** Whether there are entries to send, and flow control would block the thread that sends them. */
   boolean isFull() {
-    Object pair = value(present, appender);
+    Object pair = currentPair();
     return pair != null
-        && value(field(pair.getClass(), "appendLog"), pair)
-            instanceof ClientCallStreamObserver<?> stream
+        && RatisFields.get(pair, "appendLog") instanceof ClientCallStreamObserver<?> stream
         && !stream.isReady()
         && appender.hasAppendEntries();
   }
@@ -95,7 +89,7 @@ final class AppendStreams {
   private boolean isUnreachable() {
     try {
       Object client = appender.getServerRpc().getProxies().getProxy(appender.getFollowerId());
-      return value(field(client.getClass(), "channel"), client) instanceof ManagedChannel channel
+      return RatisFields.get(client, "channel") instanceof ManagedChannel channel
           && channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE;
     } catch (IOException e) {
       LOG.debug("the server is being closed", e);
@@ -110,8 +104,8 @@ final class AppendStreams {
     for (WeakReference<Object> one : opened) {
       Object pair = one.get();
       if (pair != null) {
-        cancel(value(field(pair.getClass(), "appendLog"), pair));
-        cancel(value(field(pair.getClass(), "heartbeat"), pair));
+        cancel(RatisFields.get(pair, "appendLog"));
+        cancel(RatisFields.get(pair, "heartbeat"));
       }
     }
     opened.clear();
@@ -123,23 +117,7 @@ final class AppendStreams {
     }
   }
 
-  private static @Nullable Field field(Class<?> type, String name) {
-    try {
-      Field field = type.getDeclaredField(name);
-      field.setAccessible(true);
-      return field;
-    } catch (NoSuchFieldException e) {
-      LOG.warn(MISSED, e);
-      return null;
-    }
-  }
-
-  private static @Nullable Object value(@Nullable Field field, Object of) {
-    try {
-      return field == null ? null : field.get(of);
-    } catch (IllegalAccessException e) {
-      LOG.warn(MISSED, e);
-      return null;
-    }
+  private @Nullable Object currentPair() {
+    return RatisFields.get(GrpcLogAppender.class, appender, "appendLogRequestObserver");
   }
 }

@@ -2,15 +2,13 @@ package io.flotilla.node.raft.ratis;
 
 import com.google.common.util.concurrent.ForwardingExecutorService;
 import com.google.common.util.concurrent.Uninterruptibles;
-import java.lang.reflect.Field;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.AwaitToRun;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Makes the two threads of a Raft log end safely when Ratis 3.3.0 closes the log.
@@ -20,13 +18,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The writer thread gets five minutes to finish its write. Ratis waits for three seconds. Then
  * it closes the file and frees the buffer, even if the thread still uses them.
- *
- * <p>The fields are private, so they are accessed by reflection. If a later Ratis lacks them, this
- * class only logs a warning.
  */
 public final class LogThreads {
 
-  private static final Logger LOG = LoggerFactory.getLogger(LogThreads.class);
   private static final Duration WRITE_MAX = Duration.ofMinutes(5);
 
   private LogThreads() {}
@@ -34,16 +28,12 @@ public final class LogThreads {
   /** Call before the replica is closed. */
   public static void prepareClose(RaftServer.Division division) {
     RaftLog log = division.getRaftLog();
-    try {
-      if (field(log, "cacheEviction").get(log) instanceof AwaitToRun eviction) {
-        eviction.close();
-      }
-      Object worker = field(log, "fileLogWorker").get(log);
-      Field executor = field(worker, "workerThreadExecutor");
-      executor.set(worker, withLongTimeout((ExecutorService) executor.get(worker)));
-    } catch (ReflectiveOperationException e) {
-      LOG.warn("closing a Raft log may deadlock or fail: cannot access a Ratis field", e);
+    if (RatisFields.get(log, "cacheEviction") instanceof AwaitToRun eviction) {
+      eviction.close();
     }
+    Object worker = Objects.requireNonNull(RatisFields.get(log, "fileLogWorker"));
+    Object writer = Objects.requireNonNull(RatisFields.get(worker, "workerThreadExecutor"));
+    RatisFields.set(worker, "workerThreadExecutor", withLongTimeout((ExecutorService) writer));
   }
 
   private static ExecutorService withLongTimeout(ExecutorService writer) {
@@ -58,11 +48,5 @@ public final class LogThreads {
         return Uninterruptibles.awaitTerminationUninterruptibly(writer, WRITE_MAX);
       }
     };
-  }
-
-  private static Field field(Object owner, String name) throws NoSuchFieldException {
-    Field field = owner.getClass().getDeclaredField(name);
-    field.setAccessible(true);
-    return field;
   }
 }

@@ -1,7 +1,7 @@
 package org.apache.ratis.server.raftlog.segmented;
 
+import io.flotilla.node.raft.ratis.RatisFields;
 import java.io.IOException;
-import java.lang.reflect.Field;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -27,14 +27,8 @@ final class EntryLoader extends LogSegment.LogEntryLoader {
 
   /** Replaces the segment's loader. Call it before an entry is evicted. */
   static void install(LogSegment segment, SizeInBytes entryBytesMax) {
-    try {
-      Field loader = LogSegment.class.getDeclaredField("cacheLoader");
-      loader.setAccessible(true);
-      synchronized (segment) { // guards cacheLoader
-        loader.set(segment, new EntryLoader(segment, entryBytesMax));
-      }
-    } catch (ReflectiveOperationException e) {
-      throw new LinkageError("this version of Ratis is not supported; see docs/ratis.md", e);
+    synchronized (segment) { // guards cacheLoader
+      RatisFields.set(segment, "cacheLoader", new EntryLoader(segment, entryBytesMax));
     }
   }
 

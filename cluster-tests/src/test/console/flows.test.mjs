@@ -172,7 +172,7 @@ test('the console can be used with the keyboard alone', async () => {
   await page.getByRole('heading', { name: /orders-\d@\d+/ }).waitFor();
   await page.keyboard.press('Escape');
   await page.getByRole('dialog').waitFor({ state: 'detached' });
-  assert.doesNotMatch(page.url(), /event=/);
+  await page.waitForURL((url) => !url.hash.includes('event='));
   await page.context().close();
 });
 

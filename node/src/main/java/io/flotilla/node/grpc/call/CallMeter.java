@@ -18,8 +18,8 @@ import io.grpc.protobuf.StatusProto;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Counts every call once, by its result, including calls that {@link CallGate} rejects. It is the
- * outermost interceptor. Runs on the call's thread; thread-safe.
+ * Counts every call once, by its result, including calls that {@link CallGate} rejects. Tracks
+ * which calls are open. It is the outermost interceptor. Runs on the call's thread; thread-safe.
  */
 public final class CallMeter implements ServerInterceptor {
 

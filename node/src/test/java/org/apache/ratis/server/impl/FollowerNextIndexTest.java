@@ -11,7 +11,10 @@ import org.apache.ratis.server.raftlog.RaftLogIndex;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Makes the appender's call that comes too late when a response overtakes it. */
+/**
+ * Makes the appender's call that comes too late when a response overtakes it. It is in Ratis'
+ * package to reach the leader's state; the patch is in raft.ratis.
+ */
 class FollowerNextIndexTest {
 
   @Test

@@ -29,13 +29,25 @@ public interface Admin {
   List<TopicResult> createTopics(List<NewTopic> topics);
 
   /** Lists all topics, sorted by name, without their partitions. */
-  List<TopicDescription> listTopics();
+  default List<TopicDescription> listTopics() {
+    return listTopics("");
+  }
 
   /** Lists the topics whose names begin with the prefix, without their partitions. */
-  List<TopicDescription> listTopics(String prefix);
+  default List<TopicDescription> listTopics(String prefix) {
+    return listTopics(prefix, false);
+  }
+
+  /** Lists topics, optionally with their sizes. For sizes, all nodes are queried. */
+  List<TopicDescription> listTopics(String prefix, boolean includeSizes);
 
   /** Describes a topic with its partitions. */
-  TopicDescription describeTopic(String topic);
+  default TopicDescription describeTopic(String topic) {
+    return describeTopic(topic, false);
+  }
+
+  /** Describes a topic, optionally with its sizes. For sizes, all nodes are queried. */
+  TopicDescription describeTopic(String topic, boolean includeSizes);
 
   /**
    * Changes the settings of a topic that is in use, or adds partitions. Returns the changed topic,

@@ -10,9 +10,15 @@ import org.jspecify.annotations.Nullable;
  * @param raftGroup the Raft group that carries it
  * @param replicas the nodes that hold it; the first one is the preferred leader
  * @param leader the leader as last reported; null when none is known
+ * @param storedBytes bytes of the retained events on one replica, after compression; null if sizes
+ *     were not requested, or if no replica responded
  */
 public record PartitionDescription(
-    int partition, long raftGroup, List<Integer> replicas, @Nullable Leader leader) {
+    int partition,
+    long raftGroup,
+    List<Integer> replicas,
+    @Nullable Leader leader,
+    @Nullable Long storedBytes) {
 
   public PartitionDescription {
     replicas = List.copyOf(replicas);

@@ -12,6 +12,7 @@ package io.flotilla.client;
  * @param highWatermark the first offset it cannot read yet
  * @param lagEvents how many events it is behind the leader
  * @param appliedIndex the Raft index it has applied
+ * @param storedBytes bytes of the events that it keeps, after compression
  */
 public record ReplicaDescription(
     String topic,
@@ -22,7 +23,8 @@ public record ReplicaDescription(
     long logStartOffset,
     long highWatermark,
     long lagEvents,
-    long appliedIndex) {
+    long appliedIndex,
+    long storedBytes) {
 
   /** The role of a replica in its Raft group. */
   public enum Role {

@@ -2,6 +2,7 @@ package io.flotilla.client;
 
 import java.time.Instant;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A topic.
@@ -16,6 +17,8 @@ import java.util.List;
  * @param ownSettings the settings that are set on the topic itself
  * @param earlierPartitionCounts its partition count before each increase. Use {@link KeyPartition}
  *     with these counts to find the older events of a key
+ * @param storedBytes the sum of its partitions' sizes; null if sizes were not requested, or if one
+ *     is not known
  */
 public record TopicDescription(
     String name,
@@ -26,7 +29,8 @@ public record TopicDescription(
     List<PartitionDescription> partitions,
     TopicSettings settings,
     TopicSettings ownSettings,
-    List<Integer> earlierPartitionCounts) {
+    List<Integer> earlierPartitionCounts,
+    @Nullable Long storedBytes) {
 
   public TopicDescription {
     partitions = List.copyOf(partitions);

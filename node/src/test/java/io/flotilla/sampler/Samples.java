@@ -29,7 +29,7 @@ public final class Samples {
   }
 
   static ReplicaDescription replica(int partition, int node, Role role, long end) {
-    return new ReplicaDescription("orders", partition, node, role, 4, 0, end, 0, end);
+    return new ReplicaDescription("orders", partition, node, role, 4, 0, end, 0, end, 0);
   }
 
   private static TopicDescription topic(long id) {
@@ -42,7 +42,8 @@ public final class Samples {
         List.of(),
         TopicSettings.NONE,
         TopicSettings.NONE,
-        List.of());
+        List.of(),
+        null);
   }
 
   public static ClusterSample sample(

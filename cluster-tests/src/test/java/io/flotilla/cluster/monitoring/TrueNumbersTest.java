@@ -35,6 +35,9 @@ class TrueNumbersTest {
     cluster.awaitCaughtUp(); // Any replica answers, with what it has.
     double bytes = storedBytes("counted", 3);
     Scrape told = Scrape.of(cluster);
+    assertThat(told.sum("flotilla_topic_stored_bytes", "topic", "counted"))
+        .as("three replicas, with the headers of the batches")
+        .isBetween(3 * bytes, 3 * (bytes + 21 * 100));
     assertThat(told.sum("flotilla_published_events_total", "topic", "counted")).isEqualTo(700);
     assertThat(told.sum("flotilla_published_bytes_total", "topic", "counted")).isEqualTo(bytes);
     assertThat(told.sum("flotilla_delivered_events_total", "topic", "counted"))
@@ -141,7 +144,7 @@ class TrueNumbersTest {
     fresh.removeIf(name -> name.startsWith("jvm_")); // A kind of GC that had not run before.
     fresh.removeIf(name -> name.contains("rpc=")); // A call that had not been made to this node.
     fresh.removeIf(name -> name.contains("group=")); // From another test, exported only now.
-    assertThat(fresh).as("of 100 partitions").hasSizeLessThanOrEqualTo(4);
+    assertThat(fresh).as("of 100 partitions").hasSizeLessThanOrEqualTo(5);
     assertThat(fresh).allMatch(name -> name.contains("topic=wide"));
     assertThat(after.series()).noneMatch(one -> one.labels().containsKey("partition"));
     System.out.println("series a node: " + after.series().size());
@@ -161,7 +164,7 @@ class TrueNumbersTest {
     int leader = cluster.awaitLeader("single", 1);
 
     Scrape told = Scrape.of(cluster, leader, "/metrics/partitions?topic=single");
-    assertThat(told.series()).hasSize(6 * 2);
+    assertThat(told.series()).hasSize(7 * 2);
     assertThat(told.sum("flotilla_partition_leading", "partition", "1")).isEqualTo(1);
     Await.until(
         "its replica has all",

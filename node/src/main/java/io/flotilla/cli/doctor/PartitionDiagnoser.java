@@ -128,7 +128,8 @@ final class PartitionDiagnoser {
               : leader != null && leader.nodeId() == node ? Role.LEADER : Role.FOLLOWER;
       long term = leader == null ? 0 : leader.term();
       replicas.add(
-          new ReplicaDescription(which.topic(), which.partition(), node, role, term, 0, 0, 0, 0));
+          new ReplicaDescription(
+              which.topic(), which.partition(), node, role, term, 0, 0, 0, 0, 0));
     }
     return replicas;
   }

@@ -47,7 +47,7 @@ final class TopicDescribeCommand extends WatchableAction {
   @Override
   protected void queryAndPrint(FlotillaClient client, Printer printer) {
     Admin admin = client.admin();
-    TopicDescription topic = admin.describeTopic(name);
+    TopicDescription topic = admin.describeTopic(name, true);
     Map<Integer, Long> starts = offsets(admin, StartPosition.earliest(), printer);
     Map<Integer, Long> ends =
         starts.isEmpty() ? Map.of() : offsets(admin, StartPosition.latest(), printer);
@@ -59,7 +59,8 @@ final class TopicDescribeCommand extends WatchableAction {
             topic.replicationFactor(),
             topic.created(),
             topic.partitions().stream().map(p -> row(p, starts, ends)).toList(),
-            SettingText.rows(topic.settings(), topic.ownSettings()));
+            SettingText.rows(topic.settings(), topic.ownSettings()),
+            topic.storedBytes());
     printer.one(detail, d -> text(d, printer.wide()));
   }
 
@@ -85,7 +86,8 @@ final class TopicDescribeCommand extends WatchableAction {
         partition.leader() == null ? null : partition.leader().nodeId(),
         partition.leader() == null ? null : partition.leader().term(),
         starts.get(partition.partition()),
-        ends.get(partition.partition()));
+        ends.get(partition.partition()),
+        partition.storedBytes());
   }
 
   private List<String> text(TopicDetail topic, boolean wide) {
@@ -97,6 +99,15 @@ final class TopicDescribeCommand extends WatchableAction {
             + ", "
             + Text.count(topic.replicationFactor(), "replica")
             + " each");
+    Long bytes = topic.storedBytes();
+    lines.add(
+        "stored    "
+            + (bytes == null
+                ? "not known: a partition has no replica that responds"
+                : Text.bytes(bytes)
+                    + ", "
+                    + Text.bytes(bytes * topic.replicationFactor())
+                    + " with all replicas"));
     lines.add("created   " + Text.time(topic.created(), utc()));
     for (TopicDetail.SettingRow setting : topic.settings()) {
       lines.add(
@@ -112,7 +123,8 @@ final class TopicDescribeCommand extends WatchableAction {
             .number("GROUP", row -> String.valueOf(row.group()))
             .number("LOG START", PartitionRow::logStart)
             .number("END", PartitionRow::end)
-            .number("EVENTS", TopicDescribeCommand::events);
+            .number("EVENTS", TopicDescribeCommand::events)
+            .number("SIZE", row -> TopicDetail.size(row.storedBytes()));
     lines.addAll(table.render(topic.partitions(), wide));
     return lines;
   }

@@ -1,6 +1,7 @@
 package io.flotilla.cli.topic;
 
 import io.flotilla.cli.output.Doc;
+import io.flotilla.cli.output.Text;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +15,13 @@ record TopicDetail(
     @Doc("How many replicas each has.") int replicationFactor,
     @Doc("When it was created.") Instant created,
     @Doc("Its partitions, in order.") List<PartitionRow> partitions,
-    @Doc("Its settings.") List<SettingRow> settings) {
+    @Doc("Its settings.") List<SettingRow> settings,
+    @Doc("Bytes of its events on one replica, after compression; null if not known.")
+        @Nullable Long storedBytes) {
+
+  static String size(@Nullable Long bytes) {
+    return bytes == null ? Text.NONE : Text.bytes(bytes);
+  }
 
   /** One setting. */
   @Doc("A setting.")
@@ -33,6 +40,7 @@ record TopicDetail(
       @Doc("The node that leads; null when none is known.") @Nullable Integer leader,
       @Doc("The term in which it leads.") @Nullable Long term,
       @Doc("The first retained offset; null if no node reported it.") @Nullable Long logStart,
-      @Doc("The offset that the next event gets; null if no node reported it.")
-          @Nullable Long end) {}
+      @Doc("The offset that the next event gets; null if no node reported it.") @Nullable Long end,
+      @Doc("Bytes of its events on one replica, after compression; null if not known.")
+          @Nullable Long storedBytes) {}
 }

@@ -9,12 +9,19 @@ import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code flotilla topic list [PREFIX]}. */
 @Examples(
-    value = {"flotilla topic list", "flotilla topic list orders.", "flotilla topic list --watch"},
+    value = {
+      "flotilla topic list",
+      "flotilla topic list orders. --by-size",
+      "flotilla topic list --watch"
+    },
     seeAlso = {"flotilla topic describe"})
 final class TopicListCommand extends WatchableAction {
 
@@ -25,13 +32,21 @@ final class TopicListCommand extends WatchableAction {
       @Doc("Its id, which is never reused.") long topicId,
       @Doc("How many partitions.") int partitions,
       @Doc("How many replicas each has.") int replicas,
-      @Doc("When it was created.") Instant created) {}
+      @Doc("When it was created.") Instant created,
+      @Doc("Bytes of its events on one replica, after compression; null if not known.")
+          @Nullable Long storedBytes) {}
+
+  private static final Comparator<Row> LARGEST_FIRST =
+      Comparator.comparing(Row::storedBytes, Comparator.nullsLast(Comparator.reverseOrder()));
 
   @Parameters(
       paramLabel = "PREFIX",
       arity = "0..1",
       description = "Only names that begin with this.")
   String prefix = "";
+
+  @Option(names = "--by-size", description = "The largest topics first. SIZE counts one replica.")
+  boolean bySize;
 
   @Override
   public Shape shape() {
@@ -46,7 +61,7 @@ final class TopicListCommand extends WatchableAction {
   @Override
   protected void queryAndPrint(FlotillaClient client, Printer printer) {
     List<Row> rows =
-        client.admin().listTopics(prefix).stream()
+        client.admin().listTopics(prefix, true).stream()
             .map(
                 topic ->
                     new Row(
@@ -54,13 +69,16 @@ final class TopicListCommand extends WatchableAction {
                         topic.topicId(),
                         topic.partitionCount(),
                         topic.replicationFactor(),
-                        topic.created()))
+                        topic.created(),
+                        topic.storedBytes()))
+            .sorted(bySize ? LARGEST_FIRST : Comparator.comparing(Row::name))
             .toList();
     Table<Row> table =
         new Table<Row>()
             .text("TOPIC", Row::name)
             .number("PARTITIONS", Row::partitions)
             .number("REPLICAS", Row::replicas)
+            .number("SIZE", row -> TopicDetail.size(row.storedBytes()))
             .text("CREATED", row -> Text.time(row.created(), utc()))
             .wideNumber("ID", row -> String.valueOf(row.topicId()));
     printer.list(rows, table, whenEmpty());

@@ -8,13 +8,13 @@ import java.util.List;
  * Which metrics this node offers, and where it pushes them. Keys {@code metrics.*}. {@code
  * /metrics} itself is served whenever {@code http.port} is set.
  *
- * @param topicsMax Number of topics that get their own time series, four each. The topics with the
- *     most traffic are chosen. All others are summed under {@code topic="_other"}. Default 200.
- *     Raise it to see more topics; lower it to store fewer series.
+ * @param topicsMax Number of topics that get their own time series, five each. The topics with the
+ *     most traffic are chosen; for sizes, the largest. All others are summed under {@code
+ *     topic="_other"}. Default 200. Raise it to see more topics; lower it to store fewer series.
  * @param groupsMax Number of consumer groups that get their own time series, four each. The groups
  *     with the most lag are chosen. All others are summed under {@code group="_other"}. Default
  *     100. Raise it to see more groups; lower it to store fewer series.
- * @param partitions Serves {@code /metrics/partitions}: six series for each replica on this node.
+ * @param partitions Serves {@code /metrics/partitions}: seven series for each replica on this node.
  *     Default false. Set it to examine single partitions.
  * @param otlpUrl Where metrics are pushed as OTLP over HTTP, such as {@code
  *     http://collector:4318/v1/metrics}; empty = nowhere. Headers and attributes come from {@code

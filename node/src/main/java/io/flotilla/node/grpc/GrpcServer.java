@@ -193,7 +193,7 @@ public final class GrpcServer {
     NettyServerBuilder builder = builder(config, security);
     socket.serve(builder);
     AdminService admin =
-        new AdminService(router, controller, defaults, topicAutoCreate, threads, streams);
+        new AdminService(router, controller, defaults, topicAutoCreate, self, threads, streams);
     for (BindableService service :
         List.of(
             new ProducerService(

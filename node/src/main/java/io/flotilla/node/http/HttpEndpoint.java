@@ -160,7 +160,7 @@ public final class HttpEndpoint implements AutoCloseable {
           exchange,
           HttpURLConnection.HTTP_NOT_FOUND,
           TEXT,
-          "not found: set metrics.partitions to true to get six series per replica\n");
+          "not found: set metrics.partitions to true to get seven series per replica\n");
       return;
     }
     String query = exchange.getRequestURI().getQuery();

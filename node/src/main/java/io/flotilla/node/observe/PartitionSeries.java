@@ -12,7 +12,7 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Metrics for each replica on this node, six series each, served on request as {@code
+ * Metrics for each replica on this node, seven series each, served on request as {@code
  * /metrics/partitions}. The text is built for each request, so even a thousand partitions retain no
  * memory. Thread-safe.
  */
@@ -32,6 +32,10 @@ final class PartitionSeries {
               "flotilla_partition_end_offset",
               "The first offset that cannot be read on this node yet.",
               row -> row.partition.highWatermark()),
+          column(
+              "flotilla_partition_stored_bytes",
+              "Bytes of the events that the replica keeps, after compression.",
+              row -> row.partition.status().storedBytes()),
           column(
               "flotilla_partition_leading",
               "1 if this node leads the partition, else 0.",

@@ -1,11 +1,18 @@
 package io.flotilla.node.observe;
 
 import com.google.common.base.Suppliers;
+import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
+import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.metrics.Metric;
 import io.flotilla.node.metrics.NodeMeters;
+import io.flotilla.node.metrics.SeriesByLabel;
+import io.flotilla.node.metrics.TrafficMeters;
 import io.flotilla.node.model.Time;
+import io.flotilla.node.partition.ReplicaStatus;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -38,6 +45,12 @@ final class ReplicaMetrics {
       Metric.gauge(
           "flotilla_partitions_in_flight_bytes",
           "Bytes of batches that leaders on this node have accepted and not yet acknowledged.");
+  private static final Metric STORED =
+      Metric.gauge(
+          "flotilla_topic_stored_bytes",
+          "Bytes of the topic's events in the replicas on this node, after compression. The"
+              + " largest topics have their own series.",
+          "topic");
   private static final Metric GROUPS =
       Metric.gauge("flotilla_raft_groups", "Raft groups with a replica on this node.");
   private static final Metric MOVING =
@@ -75,6 +88,7 @@ final class ReplicaMetrics {
           LEADERLESS,
           UNDERREPLICATED,
           IN_FLIGHT,
+          STORED,
           GROUPS,
           MOVING,
           STUCK,
@@ -103,5 +117,34 @@ final class ReplicaMetrics {
     meters.gauge(APPLY_LAG, () -> now.get().applyLag());
     meters.gauge(FOLLOWER_ENTRIES, () -> now.get().followerEntries());
     meters.gauge(FOLLOWER_SECONDS, () -> now.get().followerSeconds());
+    SeriesByLabel stored = meters.series(STORED);
+    meters.beforeRead(
+        () -> stored.set(largest(storedBytes(of), of.config().metrics().topicsMax())));
+  }
+
+  private static Map<String, Double> storedBytes(MetricSources of) {
+    MetadataImage image = of.images().get();
+    Map<String, Double> bytes = new HashMap<>();
+    for (ReplicaStatus replica : of.partitions().replicas()) {
+      TopicInfo topic = image.topic(replica.partition().topicId());
+      if (topic != null) {
+        bytes.merge(topic.name(), (double) replica.storedBytes(), Double::sum);
+      }
+    }
+    return bytes;
+  }
+
+  /** Keeps the largest values, and sums the others. */
+  private static Map<String, Double> largest(Map<String, Double> values, int count) {
+    Map<String, Double> kept = new HashMap<>();
+    values.entrySet().stream()
+        .sorted(Map.Entry.<String, Double>comparingByValue().reversed())
+        .forEachOrdered(
+            one ->
+                kept.merge(
+                    kept.size() < count ? one.getKey() : TrafficMeters.OTHER,
+                    one.getValue(),
+                    Double::sum));
+    return kept;
   }
 }

@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +52,7 @@ public final class Partition {
   private final LongAdder corruptReads;
   private final TailCache.Tail tail;
   private final TopicTraffic traffic;
+  final AtomicLong storedBytes = new AtomicLong(-1); // set by PartitionSet; -1 until then
 
   Partition(
       PartitionId id,
@@ -358,7 +360,7 @@ public final class Partition {
     return replica.isQuarantined();
   }
 
-  ReplicaStatus status() {
+  public ReplicaStatus status() {
     RaftGroupStatus group = replica.status();
     boolean damaged = quarantined() && group.role() != RaftGroupStatus.Role.LEADER;
     return new ReplicaStatus(
@@ -367,7 +369,8 @@ public final class Partition {
         group.term(),
         logStartOffset(),
         highWatermark(),
-        group.appliedIndex());
+        group.appliedIndex(),
+        Math.max(0, storedBytes.get()));
   }
 
   public GroupCommitter committer() {

@@ -16,6 +16,7 @@ import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.store.Store;
+import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.work.TaskThread;
 import java.time.Duration;
 import java.util.Comparator;
@@ -217,6 +218,14 @@ public final class PartitionSet implements LogListener, AutoCloseable {
   }
 
   @Override
+  public void resized(PartitionId id, long storedBytes) {
+    Partition partition = open.get(id);
+    if (partition != null) {
+      partition.storedBytes.set(storedBytes);
+    }
+  }
+
+  @Override
   public void dropped(PartitionId id) {
     dropped.add(id);
     Partition partition = open.remove(id);
@@ -329,8 +338,9 @@ public final class PartitionSet implements LogListener, AutoCloseable {
               traffic.topic(id.topicId()));
       open.put(id, partition);
       // Entries applied between reading the state and registering the partition were not announced.
-      LogReader reader = new LogReader(store, id);
-      partition.advanced(reader.state().getLogStartOffset(), reader.state().getNextOffset());
+      PartitionState state = partition.state();
+      partition.advanced(state.getLogStartOffset(), state.getNextOffset());
+      partition.storedBytes.compareAndSet(-1, state.getStoredBytes());
       if (dropped.contains(id)) { // Its topic was deleted; the local metadata is behind.
         dropped(id);
       }

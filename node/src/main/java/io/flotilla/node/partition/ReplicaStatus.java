@@ -9,6 +9,7 @@ import io.flotilla.node.model.PartitionId;
  * @param logStartOffset the first offset kept
  * @param highWatermark the first offset not yet readable here
  * @param appliedIndex the Raft index its group has applied
+ * @param storedBytes the size of the stored batches
  */
 public record ReplicaStatus(
     PartitionId partition,
@@ -16,4 +17,5 @@ public record ReplicaStatus(
     long term,
     long logStartOffset,
     long highWatermark,
-    long appliedIndex) {}
+    long appliedIndex,
+    long storedBytes) {}

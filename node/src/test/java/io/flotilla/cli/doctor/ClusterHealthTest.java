@@ -38,8 +38,8 @@ final class ClusterHealthTest {
             1,
             1,
             List.of(
-                new ReplicaDescription("orders", 0, 1, Role.LEADER, 1, 0, 9, 0, 9),
-                new ReplicaDescription("orders", 0, 2, second, 1, 0, 9, 0, 9)),
+                new ReplicaDescription("orders", 0, 1, Role.LEADER, 1, 0, 9, 0, 9, 0),
+                new ReplicaDescription("orders", 0, 2, second, 1, 0, 9, 0, 9, 0)),
             1,
             false,
             List.of(1, 2),

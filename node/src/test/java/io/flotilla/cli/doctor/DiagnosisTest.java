@@ -67,7 +67,7 @@ final class DiagnosisTest {
   }
 
   private static ReplicaDescription replica(int node, Role role, long lag) {
-    return new ReplicaDescription("orders", 0, node, role, 1, 0, 9, lag, 9);
+    return new ReplicaDescription("orders", 0, node, role, 1, 0, 9, lag, 9, 0);
   }
 
   private Diagnosis diagnose() {

@@ -55,7 +55,7 @@ final class PartitionDiagnoserTest {
   }
 
   private static ReplicaDescription replica(int node, Role role, long lag) {
-    return new ReplicaDescription("orders", 2, node, role, 7, 0, 90, lag, 90);
+    return new ReplicaDescription("orders", 2, node, role, 7, 0, 90, lag, 90, 0);
   }
 
   private PartitionCase diagnose() {
@@ -78,7 +78,7 @@ final class PartitionDiagnoserTest {
             stuck,
             List.of());
     PartitionDescription partition =
-        new PartitionDescription(2, 5, List.of(1, 2, 3), new Leader(1, "h", 9001, 7));
+        new PartitionDescription(2, 5, List.of(1, 2, 3), new Leader(1, "h", 9001, 7), null);
     return new PartitionDiagnoser(ORDERS, partition, cluster).diagnose(ORDERS);
   }
 
@@ -102,7 +102,7 @@ final class PartitionDiagnoserTest {
   @Test
   void problemsOfOtherPartitionsAreIgnored() {
     nodes.set(3, silent(4, null));
-    replicas.add(new ReplicaDescription("users", 0, 4, Role.UNKNOWN, 0, 0, 0, 0, 0));
+    replicas.add(new ReplicaDescription("users", 0, 4, Role.UNKNOWN, 0, 0, 0, 0, 0, 0));
     assertThat(diagnose().result()).isEqualTo("ok");
   }
 

@@ -79,7 +79,7 @@ final class Seen {
           Role role = node == down ? Role.UNKNOWN : leads ? Role.LEADER : Role.FOLLOWER;
           long end = 1_000_000L + topic;
           replicas.add(
-              new ReplicaDescription(topic(topic), partition, node, role, 4, 0, end, 0, end));
+              new ReplicaDescription(topic(topic), partition, node, role, 4, 0, end, 0, end, 0));
         }
       }
     }
@@ -141,7 +141,8 @@ final class Seen {
                     List.of(),
                     TopicSettings.NONE,
                     TopicSettings.NONE,
-                    List.of()))
+                    List.of(),
+                    null))
         .toList();
   }
 

@@ -40,7 +40,7 @@ class MetricsReferenceTest {
 
       ## Each partition
 
-      If `metrics.partitions` is true, `/metrics/partitions` serves six series for each replica on
+      If `metrics.partitions` is true, `/metrics/partitions` serves seven series for each replica on
       the node; `?topic=NAME` limits them to one topic.
 
       """;
@@ -67,7 +67,7 @@ class MetricsReferenceTest {
               assertThat(metric.labels()).isSubsetOf("topic", "group", "rpc", "reason");
               assertThat(metric.bounds()).hasSizeLessThanOrEqualTo(12).isSorted();
             });
-    assertThat(MetricsSetup.PARTITION_METRICS).hasSize(6);
+    assertThat(MetricsSetup.PARTITION_METRICS).hasSize(7);
   }
 
   private static String table(List<Metric> metrics) {

@@ -92,12 +92,7 @@ public final class AdminCalls implements Admin {
   }
 
   @Override
-  public List<TopicDescription> listTopics() {
-    return listTopics("");
-  }
-
-  @Override
-  public List<TopicDescription> listTopics(String prefix) {
+  public List<TopicDescription> listTopics(String prefix, boolean includeSizes) {
     Arguments.notNull("prefix", prefix);
     List<TopicDescription> topics = new ArrayList<>();
     String token = "";
@@ -107,6 +102,7 @@ public final class AdminCalls implements Admin {
               .setPageSize(PAGE_SIZE)
               .setPageToken(token)
               .setPrefix(prefix)
+              .setIncludeSizes(includeSizes)
               .build();
       ListTopicsResponse page = admin(stub -> stub.listTopics(request), UnaryCalls.Repeat.READ);
       page.getTopicsList().forEach(topic -> topics.add(Wire.topic(topic)));
@@ -116,9 +112,10 @@ public final class AdminCalls implements Admin {
   }
 
   @Override
-  public TopicDescription describeTopic(String topic) {
+  public TopicDescription describeTopic(String topic, boolean includeSizes) {
     Arguments.notNull("topic", topic);
-    return Wire.topic(describe(topic, timeout));
+    var request = DescribeTopicRequest.newBuilder().setTopic(topic).setIncludeSizes(includeSizes);
+    return Wire.topic(describe(request.build(), timeout));
   }
 
   /** Describes a topic and caches the result. */

@@ -66,11 +66,13 @@ public final class Wire {
                         p.getPartition(),
                         p.getRaftGroup(),
                         p.getReplicasList(),
-                        CallErrors.leader(p.getLeader())))
+                        CallErrors.leader(p.getLeader()),
+                        p.hasStoredBytes() ? p.getStoredBytes() : null))
             .toList(),
         SettingsWire.read(topic.getSettings()),
         SettingsWire.read(topic.getOwnSettings()),
-        topic.getEarlierPartitionCountsList());
+        topic.getEarlierPartitionCountsList(),
+        topic.hasStoredBytes() ? topic.getStoredBytes() : null);
   }
 
   static PartitionOffsetInfo offset(ListedOffset listed) {
@@ -224,7 +226,8 @@ public final class Wire {
         replica.getLogStartOffset(),
         replica.getHighWatermark(),
         replica.getLagEvents(),
-        replica.getAppliedIndex());
+        replica.getAppliedIndex(),
+        replica.getStoredBytes());
   }
 
   /** Null for 0, which means "none" in the protocol. */

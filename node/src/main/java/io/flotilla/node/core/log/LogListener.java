@@ -13,6 +13,9 @@ public interface LogListener {
   /** Compaction changed the partition's batches. {@link #appended} is no longer called for it. */
   default void compacted(PartitionId partition) {}
 
+  /** Receives the bytes of the stored batches, after an append, a trim or a compaction. */
+  default void resized(PartitionId partition, long storedBytes) {}
+
   /** The partition's topic was deleted. This node's metadata may not show that yet. */
   default void dropped(PartitionId partition) {}
 
@@ -30,6 +33,11 @@ public interface LogListener {
       @Override
       public void compacted(PartitionId partition) {
         listener.get().compacted(partition);
+      }
+
+      @Override
+      public void resized(PartitionId partition, long storedBytes) {
+        listener.get().resized(partition, storedBytes);
       }
 
       @Override

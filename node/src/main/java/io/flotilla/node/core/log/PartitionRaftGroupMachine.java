@@ -193,12 +193,15 @@ public final class PartitionRaftGroupMachine implements StateMachine {
     dropped.clear();
     for (PartitionId partition : compacted) {
       listener.compacted(partition);
-      requireNonNull(logs.get(partition)).reclaim(store);
+      EventLog log = requireNonNull(logs.get(partition));
+      listener.resized(partition, log.state().getStoredBytes());
+      log.reclaim(store);
     }
     compacted.clear();
     for (PartitionId partition : changed) {
       EventLog log = requireNonNull(logs.get(partition));
       listener.appended(partition, log.takeAppended());
+      listener.resized(partition, log.state().getStoredBytes());
       listener.advanced(partition, log.state().getLogStartOffset(), log.state().getNextOffset());
       log.reclaim(store);
     }

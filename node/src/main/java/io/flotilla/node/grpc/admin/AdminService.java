@@ -38,6 +38,7 @@ import io.flotilla.proto.v1.VerifyPartitionRequest;
 import io.flotilla.proto.v1.VerifyPartitionResponse;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
@@ -58,6 +59,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   private final ImageWait images;
   private final TopicCalls topics;
   private final TopicsOnDemand onDemand;
+  private final ReplicaCollector collector;
 
   /**
    * @param defaults the values of settings that a topic does not set
@@ -68,6 +70,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
       Controller controller,
       StoredTopicSettings defaults,
       boolean autoCreate,
+      SelfDescription self,
       CallThreads threads,
       OpenStreams streams) {
     this.defaults = defaults;
@@ -80,6 +83,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     this.verifications = VerifyCall.threads();
     this.topics = new TopicCalls(router, controller, defaults, leader, images, threads);
     this.onDemand = new TopicsOnDemand(router, topics, autoCreate);
+    this.collector = new ReplicaCollector(router, self);
   }
 
   /** The component that creates topics automatically for producers. */
@@ -201,9 +205,20 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
   @Override
   public void listTopics(ListTopicsRequest request, StreamObserver<ListTopicsResponse> observer) {
-    observer.onNext(
-        TopicPages.page(router.wholeImage(), request, defaults, CallScope.current().caller()));
-    observer.onCompleted();
+    CallScope scope = CallScope.current();
+    ListTopicsResponse page =
+        TopicPages.page(router.wholeImage(), request, defaults, scope.caller());
+    var response =
+        sizedIf(request.getIncludeSizes(), page.getTopicsList(), scope)
+            .thenApply(sized -> page.toBuilder().clearTopics().addAllTopics(sized).build());
+    UnaryAnswer.answer(observer, response, scope, threads);
+  }
+
+  private CompletableFuture<List<Topic>> sizedIf(
+      boolean wanted, List<Topic> described, CallScope scope) {
+    return wanted
+        ? collector.withSizes(described, scope)
+        : CompletableFuture.completedFuture(described);
   }
 
   @Override
@@ -214,15 +229,13 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
         request.getPublishing()
             ? onDemand.demand(request.getTopic(), 0, scope)
             : CompletableFuture.completedFuture(null);
-    UnaryAnswer.answer(
-        observer, there.thenApply(known -> described(request.getTopic())), scope, threads);
-  }
-
-  private DescribeTopicResponse described(String name) {
-    TopicInfo topic = router.topic(name, 0);
-    return DescribeTopicResponse.newBuilder()
-        .setTopic(Descriptions.full(router.image(), topic, defaults))
-        .build();
+    var response =
+        there
+            .thenApply(known -> router.topic(request.getTopic(), 0))
+            .thenApply(topic -> Descriptions.full(router.image(), topic, defaults))
+            .thenCompose(topic -> sizedIf(request.getIncludeSizes(), List.of(topic), scope))
+            .thenApply(one -> DescribeTopicResponse.newBuilder().setTopic(one.get(0)).build());
+    UnaryAnswer.answer(observer, response, scope, threads);
   }
 
   @Override

@@ -219,7 +219,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
   @Override
   public void describeReplicas(
       DescribeReplicasRequest request, StreamObserver<DescribeReplicasResponse> observer) {
-    observer.onNext(self.replicas());
+    observer.onNext(self.replicas(request));
     observer.onCompleted();
   }
 

@@ -1,11 +1,13 @@
 package io.flotilla.node.grpc.admin;
 
+import com.google.common.collect.Comparators;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.PeerCalls;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.DescribeReplicasRequest;
 import io.flotilla.proto.internal.v1.DescribeReplicasResponse;
+import io.flotilla.proto.v1.Topic;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -43,10 +45,32 @@ final class ReplicaCollector {
 
   /** The response of each node. Nodes that did not respond are omitted. */
   CompletableFuture<Map<Integer, Response>> collect(MetadataImage image, CallScope scope) {
-    CallScope asking = scope.asking(ASKING_MAX);
+    return collect(image, DescribeReplicasRequest.getDefaultInstance(), scope.asking(ASKING_MAX));
+  }
+
+  /** Adds sizes to the topics. A node that hangs uses at most half of the caller's time. */
+  CompletableFuture<List<Topic>> withSizes(List<Topic> topics, CallScope scope) {
+    if (topics.isEmpty()) {
+      return CompletableFuture.completedFuture(topics);
+    }
+    var request = DescribeReplicasRequest.newBuilder();
+    topics.forEach(topic -> request.addTopicIds(Math.toIntExact(topic.getTopicId())));
+    CallScope asking = scope.asking(Comparators.min(ASKING_MAX, scope.left().dividedBy(2)));
+    return collect(router.image(), request.build(), asking)
+        .thenApply(
+            reported ->
+                Replicas.withSizes(
+                    topics,
+                    reported.values().stream()
+                        .flatMap(one -> one.answer().getReplicasList().stream())
+                        .toList()));
+  }
+
+  private CompletableFuture<Map<Integer, Response>> collect(
+      MetadataImage image, DescribeReplicasRequest request, CallScope asking) {
     Map<Integer, CompletableFuture<Optional<Response>>> asked = new HashMap<>();
     for (int node : image.nodes().keySet()) {
-      asked.put(node, ask(node, asking));
+      asked.put(node, ask(node, request, asking));
     }
     return PeerCalls.all(List.copyOf(asked.values()))
         .thenApply(
@@ -59,14 +83,15 @@ final class ReplicaCollector {
             });
   }
 
-  private CompletableFuture<Optional<Response>> ask(int node, CallScope asking) {
+  private CompletableFuture<Optional<Response>> ask(
+      int node, DescribeReplicasRequest request, CallScope asking) {
     if (node == router.nodeId()) {
-      return CompletableFuture.completedFuture(Optional.of(new Response(self.replicas(), 0L)));
+      return CompletableFuture.completedFuture(
+          Optional.of(new Response(self.replicas(request), 0L)));
     }
     long sentMs = self.clockMs();
     CompletableFuture<DescribeReplicasResponse> answer;
     try {
-      var request = DescribeReplicasRequest.getDefaultInstance();
       answer = PeerCalls.future(asking.toPeer(router.peer(node)).describeReplicas(request));
     } catch (RuntimeException e) {
       answer = CompletableFuture.failedFuture(e);

@@ -7,6 +7,7 @@ import io.flotilla.node.partition.ReplicaState;
 import io.flotilla.node.partition.ReplicaStatus;
 import io.flotilla.proto.v1.Replica;
 import io.flotilla.proto.v1.ReplicaRole;
+import io.flotilla.proto.v1.Topic;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -44,6 +45,7 @@ final class Replicas {
                 .setLogStartOffset(status.logStartOffset())
                 .setHighWatermark(status.highWatermark())
                 .setAppliedIndex(status.appliedIndex())
+                .setStoredBytes(status.storedBytes())
                 .build());
       }
     }
@@ -77,6 +79,35 @@ final class Replicas {
       }
     }
     return all;
+  }
+
+  /** Adds sizes to the topics. A partition has the size of the replica that has applied most. */
+  static List<Topic> withSizes(List<Topic> topics, List<Replica> reported) {
+    Map<Key, Replica> newest = new HashMap<>();
+    for (Replica replica : reported) {
+      newest.merge(
+          new Key(replica.getTopic(), replica.getPartition()),
+          replica,
+          (a, b) -> a.getAppliedIndex() >= b.getAppliedIndex() ? a : b);
+    }
+    return topics.stream().map(topic -> withSize(topic, newest)).toList();
+  }
+
+  private static Topic withSize(Topic topic, Map<Key, Replica> newest) {
+    Topic.Builder sized = topic.toBuilder();
+    long bytes = 0;
+    int known = 0;
+    for (int i = 0; i < topic.getPartitionCount(); i++) {
+      Replica replica = newest.get(new Key(topic.getName(), i));
+      if (replica != null) {
+        known++;
+        bytes += replica.getStoredBytes();
+        if (i < sized.getPartitionsCount()) {
+          sized.getPartitionsBuilder(i).setStoredBytes(replica.getStoredBytes());
+        }
+      }
+    }
+    return (known == topic.getPartitionCount() ? sized.setStoredBytes(bytes) : sized).build();
   }
 
   private static List<Integer> nodes(MetadataImage image, TopicInfo topic, int partition) {

@@ -2,14 +2,21 @@ package io.flotilla.node.grpc.admin;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.flotilla.node.config.PartitionConfig;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.grpc.access.SecurityReport;
+import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
+import io.flotilla.node.partition.ReplicaStatus;
 import io.flotilla.node.router.PeerReports;
 import io.flotilla.node.router.Router;
+import io.flotilla.proto.internal.v1.DescribeReplicasRequest;
 import io.flotilla.proto.internal.v1.DescribeReplicasResponse;
 import java.lang.management.ManagementFactory;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
 
 /** Describes this node for other nodes: replicas, disk, clock, limits, elections. Thread-safe. */
@@ -44,7 +51,28 @@ public final class SelfDescription {
     this.time = time;
   }
 
-  DescribeReplicasResponse replicas() {
+  DescribeReplicasResponse replicas(DescribeReplicasRequest request) {
+    return request.getTopicIdsCount() == 0 ? everything() : replicasOf(request.getTopicIdsList());
+  }
+
+  private DescribeReplicasResponse replicasOf(List<Integer> topicIds) {
+    MetadataImage image = router.image();
+    List<ReplicaStatus> statuses = new ArrayList<>();
+    for (int topicId : Set.copyOf(topicIds)) {
+      TopicInfo topic = image.topic(topicId);
+      for (int i = 0; topic != null && i < topic.partitionCount(); i++) {
+        var partition = router.readable(new PartitionId(topicId, i));
+        if (partition != null) {
+          statuses.add(partition.status());
+        }
+      }
+    }
+    return DescribeReplicasResponse.newBuilder()
+        .addAllReplicas(Replicas.here(image, router.nodeId(), statuses))
+        .build();
+  }
+
+  private DescribeReplicasResponse everything() {
     DescribeReplicasResponse.Builder description =
         DescribeReplicasResponse.newBuilder()
             .addAllStuckMoves(stuckMoves.get())

@@ -118,14 +118,14 @@ public record SavedLogin(Path folder) {
       try {
         String now = Files.readString(token());
         if (Collections.disjoint(Pem.certificates(Files.readString(ca())), trust.authorities())) {
-          throw new IllegalStateException(NodeTrust.OTHER_CLUSTER);
+          throw new SecurityException(NodeTrust.OTHER_CLUSTER);
         }
         last.set(now);
         return now;
       } catch (IOException | GeneralSecurityException e) {
         String before = last.get();
         if (before == null) {
-          throw new IllegalStateException("cannot read the saved login: " + e, e);
+          throw new SecurityException("cannot read the saved login: " + e, e);
         }
         return before;
       }

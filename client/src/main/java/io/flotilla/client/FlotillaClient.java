@@ -211,6 +211,9 @@ public final class FlotillaClient implements AutoCloseable {
      * Authenticates this client with a token. The supplier is called for each request, so that a
      * token can be replaced while the program runs. Needs {@link #trust}: a token is never sent
      * without encryption.
+     *
+     * <p>If the supplier throws, the request is retried (TOKEN_UNAVAILABLE). A {@link
+     * SecurityException} means that waiting does not help, and counts as UNAUTHENTICATED.
      */
     public Builder token(Supplier<String> source) {
       Arguments.notNull("source", source);

@@ -1,5 +1,6 @@
 package io.flotilla.retry;
 
+import com.google.rpc.Code;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.ErrorSpec;
 import io.flotilla.proto.types.v1.Options;
@@ -23,6 +24,28 @@ public final class ErrorCatalogue {
   public static ErrorSpec spec(ErrorReason reason) {
     ErrorSpec spec = SPECS.get(reason);
     return spec != null ? spec : spec(ErrorReason.ERROR_REASON_INTERNAL);
+  }
+
+  /**
+   * The options of an error that a client has received. Without a known reason, as from the
+   * transport or a proxy, the status code decides.
+   */
+  public static ErrorSpec spec(@Nullable ErrorReason reason, Code code) {
+    ErrorSpec known = reason == null ? null : SPECS.get(reason);
+    if (known != null) {
+      return known;
+    }
+    ErrorSpec.Builder spec = ErrorSpec.newBuilder().setCode(code.getNumber());
+    switch (code) {
+      case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED, UNKNOWN, INTERNAL, ABORTED, OK ->
+          spec.setRetry(Retry.RETRY_UNKNOWN_OUTCOME);
+      case RESOURCE_EXHAUSTED -> spec.setRetry(Retry.RETRY_LATER);
+      // gRPC reports a proxy's HTTP statuses 401, 403 and 404 with these codes.
+      case UNAUTHENTICATED, PERMISSION_DENIED, UNIMPLEMENTED ->
+          spec.setRetry(Retry.RETRY_NEVER).setTemporary(true);
+      default -> spec.setRetry(Retry.RETRY_NEVER);
+    }
+    return spec.build();
   }
 
   public static Retry retry(ErrorReason reason) {

@@ -10,7 +10,6 @@ import io.flotilla.client.internal.connection.CallError;
 import io.flotilla.client.internal.connection.CallErrors;
 import io.flotilla.client.internal.connection.ClusterConnection;
 import io.flotilla.client.internal.connection.ServerRoute;
-import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.CommitOffsetsResponse;
 import io.flotilla.proto.v1.CommitResult;
@@ -153,7 +152,7 @@ public final class OffsetCommitClient {
         done.completeExceptionally(why.toException());
         return;
       }
-      if (!why.is(ErrorReason.ERROR_REASON_QUOTA)) {
+      if (why.serverFault()) {
         cluster.topology().avoid(route);
       }
       later(why);

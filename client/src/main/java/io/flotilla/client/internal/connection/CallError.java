@@ -1,5 +1,6 @@
 package io.flotilla.client.internal.connection;
 
+import com.google.rpc.Code;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.FlotillaClientException.Kind;
 import io.flotilla.client.Leader;
@@ -7,6 +8,8 @@ import io.flotilla.client.ServerAttempt;
 import io.flotilla.client.ServerAttempt.Reached;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Retry;
+import io.flotilla.retry.ErrorCatalogue;
+import io.flotilla.retry.ErrorClass;
 import io.grpc.Status;
 import java.util.List;
 import java.util.Map;
@@ -49,10 +52,23 @@ public record CallError(
     return reason == other;
   }
 
+  public ErrorClass errorClass() {
+    return ErrorClass.of(ErrorCatalogue.spec(reason, Code.forNumber(code.value())));
+  }
+
+  /** Whether the error passes by itself, so that a call retries until its timeout. */
   public boolean retryable() {
-    return retry == Retry.RETRY_ELSEWHERE
-        || retry == Retry.RETRY_LATER
-        || retry == Retry.RETRY_UNKNOWN_OUTCOME;
+    return errorClass() == ErrorClass.TRANSIENT;
+  }
+
+  /** Whether the error never passes, so that even a consumer stops trying. */
+  public boolean permanent() {
+    return errorClass() == ErrorClass.PERMANENT;
+  }
+
+  /** Whether the server or its connection is at fault, so that another one should be tried. */
+  public boolean serverFault() {
+    return unreachable() || retry == Retry.RETRY_ELSEWHERE || (outcomeUnknown() && !permanent());
   }
 
   /** Whether no server received the call, so nothing was written. */

@@ -2,8 +2,10 @@ package io.flotilla.client.internal.connection;
 
 import com.google.protobuf.Any;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.rpc.Code;
 import com.google.rpc.ErrorInfo;
 import com.google.rpc.RetryInfo;
+import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.Leader;
 import io.flotilla.client.ServerAttempt.Reached;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -11,6 +13,7 @@ import io.flotilla.proto.types.v1.Failure;
 import io.flotilla.proto.types.v1.LeaderHint;
 import io.flotilla.proto.types.v1.Retry;
 import io.flotilla.retry.ErrorCatalogue;
+import io.flotilla.retry.ErrorClass;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.protobuf.StatusProto;
@@ -74,7 +77,10 @@ public final class CallErrors {
       }
     }
     if (!ours && status.getCode() == Status.Code.UNAUTHENTICATED) {
-      reason = ErrorReason.ERROR_REASON_UNAUTHENTICATED; // Rejected without our details.
+      reason =
+          status.getCause() instanceof Credentials.TokenUnavailableException
+              ? ErrorReason.ERROR_REASON_TOKEN_UNAVAILABLE
+              : ErrorReason.ERROR_REASON_UNAUTHENTICATED; // Rejected without our details.
     }
     return new CallError(
         reason,
@@ -88,17 +94,13 @@ public final class CallErrors {
         status.getCause());
   }
 
-  /** Without a known reason, as from the transport or a proxy, the status code decides. */
   private static Retry retryOf(ErrorReason reason, Status.Code code) {
-    if (reason != ErrorReason.UNRECOGNIZED && reason != ErrorReason.ERROR_REASON_UNSPECIFIED) {
-      return ErrorCatalogue.retry(reason);
-    }
-    return switch (code) {
-      case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED, UNKNOWN, INTERNAL, ABORTED, OK ->
-          Retry.RETRY_UNKNOWN_OUTCOME;
-      case RESOURCE_EXHAUSTED -> Retry.RETRY_LATER;
-      default -> Retry.RETRY_NEVER;
-    };
+    return ErrorCatalogue.spec(reason, Code.forNumber(code.value())).getRetry();
+  }
+
+  /** The class of an error that a call of this client has thrown. */
+  public static ErrorClass classOf(FlotillaClientException thrown) {
+    return ErrorClass.of(ErrorCatalogue.spec(thrown.reason(), Code.valueOf(thrown.code())));
   }
 
   /** The non-retryable error for a TLS client and a plaintext server; null for any other status. */

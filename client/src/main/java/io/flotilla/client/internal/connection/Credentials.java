@@ -84,11 +84,30 @@ public record Credentials(
     return token == null ? options : options.withCallCredentials(new Bearer(token));
   }
 
+  /** The token supplier has failed, and may work again later. */
+  static final class TokenUnavailableException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    TokenUnavailableException(Throwable cause) {
+      super(cause);
+    }
+  }
+
   private static final class Bearer extends CallCredentials {
     private final Supplier<String> token;
 
     Bearer(Supplier<String> token) {
       this.token = token;
+    }
+
+    private String supplied() {
+      try {
+        return token.get().strip();
+      } catch (SecurityException rejected) {
+        throw rejected;
+      } catch (Exception | Error e) { // Also checked ones: other JVM languages throw them.
+        throw new TokenUnavailableException(e);
+      }
     }
 
     /** gRPC would log any other header value, and then send the call without it. */
@@ -106,11 +125,11 @@ public record Credentials(
           () -> {
             Metadata headers = new Metadata();
             try {
-              headers.put(AUTHORIZATION, "Bearer " + checked(token.get().strip()));
+              headers.put(AUTHORIZATION, "Bearer " + checked(supplied()));
             } catch (RuntimeException e) {
               applier.fail(
                   Status.UNAUTHENTICATED
-                      .withDescription("the token cannot be read: " + e)
+                      .withDescription("the token cannot be read: " + e.getMessage())
                       .withCause(e));
               return;
             }

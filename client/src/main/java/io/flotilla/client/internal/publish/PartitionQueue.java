@@ -153,7 +153,7 @@ final class PartitionQueue {
             connection = null;
             if (error.is(ErrorReason.ERROR_REASON_PRODUCER_FENCED)) {
               fenced(from, error, null);
-            } else if (error.retryable() || error.outcomeUnknown()) {
+            } else if (error.retryable() || error.serverFault()) {
               pause(from.route(), error);
             } else {
               failEverything(error);

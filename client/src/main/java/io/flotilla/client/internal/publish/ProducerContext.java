@@ -274,13 +274,12 @@ final class ProducerContext implements AutoCloseable {
     @Override
     public void onError(Throwable thrown) {
       CallError error = CallErrors.read(thrown);
-      if (error.retryable() || error.outcomeUnknown()) {
+      if (error.retryable() || error.serverFault()) {
         int inRow;
         synchronized (ProducerContext.this) {
           inRow = ++failures;
         }
-        if (!error.is(ErrorReason.ERROR_REASON_THROTTLED)
-            && !error.is(ErrorReason.ERROR_REASON_QUOTA)) {
+        if (error.serverFault()) {
           topology.avoid(route);
         }
         later(ProducerContext.this::openProducer, Backoff.pauseMs(inRow, error.retryAfterMs()));

@@ -4,7 +4,6 @@ import io.flotilla.client.internal.connection.CallError;
 import io.flotilla.client.internal.connection.CallErrors;
 import io.flotilla.client.internal.connection.Channels;
 import io.flotilla.client.internal.connection.ServerRoute;
-import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.Ack;
 import io.flotilla.proto.v1.OpenPublish;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
@@ -233,7 +232,7 @@ final class PublishConnection
   public void onError(Throwable thrown) {
     CallError error = CallErrors.read(thrown);
     // A stream that this client has cancelled says nothing about its node.
-    if (!gone() && error.retryable() && !error.is(ErrorReason.ERROR_REASON_QUOTA)) {
+    if (!gone() && error.serverFault()) {
       context.topology().avoid(route);
     }
     lost(error);

@@ -7,7 +7,6 @@ import io.flotilla.client.internal.connection.CallError;
 import io.flotilla.client.internal.connection.CallErrors;
 import io.flotilla.client.internal.connection.ClusterConnection;
 import io.flotilla.client.internal.connection.ServerRoute;
-import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.StoredBatch;
 import io.flotilla.proto.v1.FetchPartition;
 import io.flotilla.proto.v1.FetchStreamResponse;
@@ -252,7 +251,7 @@ public final class Fetcher {
     if (!isOpen(stream)) {
       return;
     }
-    if (error.retryable() && !error.is(ErrorReason.ERROR_REASON_QUOTA)) {
+    if (error.serverFault()) {
       cluster.topology().avoid(stream.route());
     }
     lost(stream);

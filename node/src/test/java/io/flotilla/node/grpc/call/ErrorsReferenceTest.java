@@ -26,7 +26,8 @@ class ErrorsReferenceTest {
       - *elsewhere*: nothing was written; retry on another node, or on this one a little later.
       - *later*: nothing was written; retry after the delay in `google.rpc.RetryInfo`.
       - *same sequence*: it may have been written; retry with the same producer id and sequence.
-      - *no*: the same call fails again until its cause is fixed.
+      - *once fixed*: the same call fails until its cause is fixed. A consumer keeps trying.
+      - *no*: do not repeat the same call.
 
       | Reason | gRPC status | Retry | Cause | What to do |
       |---|---|---|---|---|
@@ -50,7 +51,7 @@ class ErrorsReferenceTest {
         .formatted(
             name,
             Status.fromCodeValue(spec.getCode()).getCode(),
-            retry(spec.getRetry()),
+            spec.getTemporary() ? "once fixed" : retry(spec.getRetry()),
             sentence(spec.getBecause()),
             sentence(spec.getRemedy()));
   }

@@ -28,7 +28,7 @@ import io.flotilla.node.metrics.NodeMeters;
 import io.flotilla.node.metrics.RequestMeters;
 import io.flotilla.node.metrics.TrafficMeters;
 import io.flotilla.node.model.FeatureLevel;
-import io.flotilla.node.model.NodeIdentity;
+import io.flotilla.node.model.IdentityCheck;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.model.TrustedTime;
 import io.flotilla.node.observe.LeaderChanges;
@@ -53,6 +53,7 @@ import io.flotilla.node.router.Recovery;
 import io.flotilla.node.router.Registration;
 import io.flotilla.node.router.ReportExchange;
 import io.flotilla.node.router.Router;
+import io.flotilla.node.router.SenderHeaders;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.rocks.RocksSettings;
@@ -82,7 +83,7 @@ public final class FlotillaNode implements AutoCloseable {
   private final NodeConfig config;
   private final BiConsumer<String, Throwable> fatal;
   private final IdentityFile identityFile;
-  private volatile NodeIdentity identity;
+  private final IdentityCheck identity;
 
   private final ServiceHealth health = new ServiceHealth();
   private final MetadataImages images = new MetadataImages();
@@ -133,7 +134,10 @@ public final class FlotillaNode implements AutoCloseable {
     PartitionConfig partitionConfig = memory.partitions(config);
     identityFile = new IdentityFile(config.dir());
     security = new NodeSecurity(config);
-    channels = new PeerChannels(config.grpc().messageBytesMax(), security);
+    identity =
+        new IdentityCheck(identityFile.open(config.id()), config.self().grpcAddress(), Time.SYSTEM);
+    channels =
+        new PeerChannels(config.grpc().messageBytesMax(), security, new SenderHeaders(identity));
     book = new AddressBook(config.nodes());
     StartupRecovery startup =
         new StartupRecovery(
@@ -144,12 +148,12 @@ public final class FlotillaNode implements AutoCloseable {
             channels,
             this.fatal);
     store = startup.openStore();
-    identity = startup.identity();
+    identity.become(startup.identity());
     raft =
         new RaftHost(
             raftConfig,
             config.dir().resolve(RAFT),
-            identity.peerId(),
+            identity.self().peerId(),
             book,
             store,
             this::open,
@@ -185,10 +189,11 @@ public final class FlotillaNode implements AutoCloseable {
     replicas = controller.balancer(new RaftGroupSizes(router, recovery));
     reports =
         new ReportExchange(
-            () -> identity, diskGuard, book, router, channels, config.topics(), recovery, peers);
+            identity::self, diskGuard, book, router, channels, config.topics(), recovery, peers);
     raft.rebuildFrom(new PeerRaftGroupSource(router));
     router.readiness().whenReady(health::whole);
-    registration = new Registration(router, config.self(), identity, config.rack(), Version.get());
+    registration =
+        new Registration(router, config.self(), identity.self(), config.rack(), Version.get());
     StoredTopicSettings defaults =
         SettingRules.defaults(config.topics().retentionTime(), config.topics().retentionBytes());
     cleaner = new LogCleaner(partitions, images::get, defaults, trusted);
@@ -204,7 +209,7 @@ public final class FlotillaNode implements AutoCloseable {
                 coordinators, partitions, config.groups().offsetRetention(), time),
             defaults,
             config.topics().autoCreate(),
-            () -> identity,
+            identity,
             reports,
             diskGuard::status,
             Consoles.facts(config, leaderChanges),
@@ -264,12 +269,13 @@ public final class FlotillaNode implements AutoCloseable {
     web.start();
     MetadataImage known = observer.stored();
     FeatureLevel.demandKnown(known.featureLevel());
-    Bootstrap bootstrap = new Bootstrap(identity, Bootstrap.nodes(config, known), book, channels);
-    identity = bootstrap.enter(identityFile, reports.process());
+    Bootstrap bootstrap =
+        new Bootstrap(identity.self(), Bootstrap.nodes(config, known), book, channels);
+    identity.become(bootstrap.enter(identityFile, reports.process()));
     stage = Stage.OPENING;
     reports.start(known);
     raft.start();
-    metadata.start(raft, observer, identity, bootstrap.recoveries());
+    metadata.start(raft, observer, identity.self(), bootstrap.recoveries());
     partitions.start();
     coordinators.start();
     balancer.start();
@@ -285,7 +291,7 @@ public final class FlotillaNode implements AutoCloseable {
         "node serves node={} grpc={} cluster={} ms={}",
         config.id(),
         DisplayFormat.address(config.self().host(), grpc.port()),
-        identity.clusterId(),
+        identity.self().clusterId(),
         (System.nanoTime() - started) / 1_000_000);
   }
 
@@ -376,7 +382,7 @@ public final class FlotillaNode implements AutoCloseable {
     @Override
     public long votesFrom(long group) {
       RaftGroupInfo info = metadata.image().group(group);
-      long placed = info == null ? -1 : info.votesFrom(identity.peerId());
+      long placed = info == null ? -1 : info.votesFrom(identity.self().peerId());
       return group == RaftGroupIds.METADATA ? observer.votesFrom() : placed;
     }
 

@@ -1,5 +1,6 @@
 package io.flotilla.node.config;
 
+import io.flotilla.words.DisplayFormat;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.regex.Pattern;
@@ -77,5 +78,10 @@ public record ClusterNode(int id, String host, int grpcPort, int raftPort) {
 
   private static boolean port(int port) {
     return port > 0 && port < 65536;
+  }
+
+  /** The client port, as host:port. */
+  public String grpcAddress() {
+    return DisplayFormat.address(host, grpcPort);
   }
 }

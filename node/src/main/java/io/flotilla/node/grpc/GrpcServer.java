@@ -26,6 +26,7 @@ import io.flotilla.node.grpc.call.ClusterConnectivity;
 import io.flotilla.node.grpc.call.ConnectionAge;
 import io.flotilla.node.grpc.call.Deflate;
 import io.flotilla.node.grpc.call.FaultBarrier;
+import io.flotilla.node.grpc.call.IdentityGate;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.Parsing;
 import io.flotilla.node.grpc.call.RequestMemory;
@@ -43,7 +44,7 @@ import io.flotilla.node.grpc.publish.ProducerService;
 import io.flotilla.node.grpc.quota.Quotas;
 import io.flotilla.node.grpc.read.ConsumerService;
 import io.flotilla.node.metrics.RequestMeters;
-import io.flotilla.node.model.NodeIdentity;
+import io.flotilla.node.model.IdentityCheck;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.router.ReportExchange;
 import io.flotilla.node.router.Route;
@@ -128,7 +129,7 @@ public final class GrpcServer {
       GroupDependencies groups,
       StoredTopicSettings defaults,
       boolean topicAutoCreate,
-      Supplier<NodeIdentity> identity,
+      IdentityCheck identity,
       ReportExchange reports,
       Supplier<DiskStatus> disk,
       NodeFacts facts,
@@ -206,7 +207,7 @@ public final class GrpcServer {
                 connectivity,
                 defaults,
                 topicAutoCreate,
-                identity,
+                identity::self,
                 self,
                 silence,
                 reports.recovery(),
@@ -219,11 +220,18 @@ public final class GrpcServer {
             new GroupAdminService(router, groupCalls, committedOffsets, threads),
             new AccessService(router, report, threads, Time.SYSTEM),
             new CoordinatorService(groups.coordinators(), threads, streams),
-            new PeerService(router, identity, self, threads, local, reports))) {
+            new PeerService(router, identity::self, self, threads, local, reports))) {
       var guarded =
           Parsing.guarded(
               ServerInterceptors.interceptForward(
-                  service, meter, gate, socket.logins(), new FaultBarrier(), quotas, authorization),
+                  service,
+                  meter,
+                  gate,
+                  socket.logins(),
+                  new IdentityGate(identity),
+                  new FaultBarrier(),
+                  quotas,
+                  authorization),
               requestMemory);
       health.add(guarded.getServiceDescriptor().getName());
       builder.addService(guarded);

@@ -3,11 +3,13 @@ package io.flotilla.node.router;
 import io.flotilla.certs.NodeTls;
 import io.flotilla.node.security.NodeSecurity;
 import io.grpc.ChannelCredentials;
+import io.grpc.ClientInterceptor;
 import io.grpc.ConnectivityState;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -30,12 +32,17 @@ public final class PeerChannels implements AutoCloseable {
 
   private final int messageBytesMax;
   private final NodeSecurity security;
+  private final List<ClientInterceptor> headers;
   private final Map<String, PeerEncryption> encryption = new ConcurrentHashMap<>();
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
 
   private volatile boolean closed;
 
-  public PeerChannels(int messageBytesMax, NodeSecurity security) {
+  /**
+   * @param headers adds the identity; a node that asks to join has none yet
+   */
+  public PeerChannels(int messageBytesMax, NodeSecurity security, SenderHeaders... headers) {
+    this.headers = List.of(headers);
     this.messageBytesMax = messageBytesMax;
     this.security = security;
   }
@@ -97,6 +104,7 @@ public final class PeerChannels implements AutoCloseable {
                 .build();
     return NettyChannelBuilder.forAddress(host, port, credentials)
         .intercept(peer)
+        .intercept(headers)
         .maxInboundMessageSize(messageBytesMax)
         .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
         .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)

@@ -1,0 +1,61 @@
+package io.flotilla.node.grpc.call;
+
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.IdentityCheck;
+import io.flotilla.node.model.Sender;
+import io.flotilla.node.router.SenderHeaders;
+import io.flotilla.proto.internal.v1.PeerServiceGrpc;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import java.util.Objects;
+
+/**
+ * Applies the {@link IdentityCheck} to the headers of each call on the client port, and names the
+ * cluster in the headers of each response. Hello passes, because nodes learn each other's identity
+ * from it. Its handler applies the same check. Thread-safe.
+ */
+public final class IdentityGate implements ServerInterceptor {
+  private final IdentityCheck identity;
+
+  public IdentityGate(IdentityCheck identity) {
+    this.identity = identity;
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    try {
+      check(call.getMethodDescriptor(), headers);
+    } catch (FlotillaException rejection) {
+      var status = StatusMapper.toStatus(rejection);
+      call.close(
+          status.getStatus(), Objects.requireNonNullElseGet(status.getTrailers(), Metadata::new));
+      return new ServerCall.Listener<>() {};
+    }
+    return next.startCall(
+        new SimpleForwardingServerCall<>(call) {
+          @Override
+          public void sendHeaders(Metadata response) {
+            response.put(SenderHeaders.CLUSTER, identity.self().clusterId());
+            super.sendHeaders(response);
+          }
+        },
+        headers);
+  }
+
+  private void check(MethodDescriptor<?, ?> method, Metadata headers) {
+    String cluster = headers.get(SenderHeaders.CLUSTER);
+    String node = headers.get(SenderHeaders.NODE);
+    if (node == null) {
+      identity.requireCluster(Objects.requireNonNullElse(cluster, ""));
+    } else if (!method
+        .getFullMethodName()
+        .equals(PeerServiceGrpc.getHelloMethod().getFullMethodName())) {
+      identity.requirePeer(Sender.parse(cluster, node));
+    }
+  }
+}

@@ -223,9 +223,9 @@ public interface Admin {
 
   /**
    * Commits offsets, for applications that assign partitions themselves. Each offset is that of the
-   * next event to process. Fails with GROUP_NOT_EMPTY while the group has members. An offset below
-   * the committed one changes nothing. If one offset is rejected, the others are still committed.
-   * Safe to repeat.
+   * next event to process. Fails with GROUP_NOT_EMPTY while the group has members. An offset may be
+   * below the committed one. If one offset is rejected, the others are still committed. Safe to
+   * repeat.
    */
   void commitOffsets(String group, Map<TopicPartition, Long> offsets);
 

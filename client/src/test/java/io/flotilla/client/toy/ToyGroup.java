@@ -86,6 +86,7 @@ final class ToyGroup {
   private final ToyCluster cluster;
   private final Map<String, Member> members = new LinkedHashMap<>();
   private final Map<Part, Has> owners = new TreeMap<>();
+  private final Map<Part, Long> sequences = new TreeMap<>();
   final Map<Part, Long> committed = new ConcurrentSkipListMap<>();
   long generation;
   private int joins;
@@ -294,7 +295,7 @@ final class ToyGroup {
   }
 
   /** Returns why the commit was refused, or null on success. */
-  synchronized @Nullable ErrorReason commit(Part part, long by, long offset) {
+  synchronized @Nullable ErrorReason commit(Part part, long by, long offset, long sequence) {
     Has has = owners.get(part);
     if (by == 0 && !members.isEmpty()) {
       return ErrorReason.ERROR_REASON_GROUP_NOT_EMPTY;
@@ -302,7 +303,9 @@ final class ToyGroup {
     if (by != 0 && (has == null || has.generation != by)) {
       return ErrorReason.ERROR_REASON_MEMBER_FENCED;
     }
-    committed.merge(part, offset, Math::max);
+    if (sequences.merge(part, sequence, Math::max) == sequence) {
+      committed.put(part, offset);
+    }
     return null;
   }
 

@@ -40,13 +40,13 @@ final class ToyGroupService extends GroupConsumerServiceGrpc.GroupConsumerServic
     cluster.commits.incrementAndGet();
     CommitOffsetsResponse.Builder answer = CommitOffsetsResponse.newBuilder();
     for (OffsetCommit commit : request.getOffsetsList()) {
-      answer.addResults(commit(cluster.group(request.getGroup()), commit));
+      answer.addResults(commit(cluster.group(request.getGroup()), commit, request.getSequence()));
     }
     observer.onNext(answer.build());
     observer.onCompleted();
   }
 
-  private CommitResult commit(ToyGroup group, OffsetCommit commit) {
+  private CommitResult commit(ToyGroup group, OffsetCommit commit, long sequence) {
     Topic topic = cluster.topics.get(commit.getTopic());
     CommitResult.Builder result =
         CommitResult.newBuilder().setTopic(commit.getTopic()).setPartition(commit.getPartition());
@@ -57,7 +57,7 @@ final class ToyGroupService extends GroupConsumerServiceGrpc.GroupConsumerServic
     }
     ToyGroup.Part part =
         new ToyGroup.Part(commit.getTopic(), topic.getTopicId(), commit.getPartition());
-    ErrorReason refused = group.commit(part, commit.getGeneration(), commit.getOffset());
+    ErrorReason refused = group.commit(part, commit.getGeneration(), commit.getOffset(), sequence);
     return refused == null
         ? result.setCommittedOffset(group.committed.getOrDefault(part, 0L)).build()
         : result.setFailure(node.failure(refused, "refused: " + refused)).build();

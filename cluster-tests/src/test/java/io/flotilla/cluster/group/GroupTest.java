@@ -115,9 +115,9 @@ class GroupTest {
         assertThat(committed("manual", "groups-manual", node)).isEqualTo(offset);
       }
     }
-    assertThat(commit(1, 3).getCommittedOffset()).as("never falls").isEqualTo(5);
+    assertThat(commit(1, 3).getCommittedOffset()).as("moves back").isEqualTo(3);
     assertThat(commit(1, 6).getFailure().getReason().name()).contains("OFFSET_OUT_OF_RANGE");
-    assertThat(committed("manual", "groups-manual", 1)).isEqualTo(5);
+    assertThat(committed("manual", "groups-manual", 1)).isEqualTo(3);
   }
 
   private static CommitResult commit(int node, long offset) {

@@ -96,7 +96,7 @@ final class GroupMember extends Client {
     return newest;
   }
 
-  /** Commits a harmless offset. The only possible violation is that it is accepted. */
+  /** Commits offset 0. It is a violation if that is accepted. */
   private void commitAsGhost(int partition, long generation) {
     boolean accepted = false;
     try {

@@ -23,7 +23,7 @@ enum Invariant {
   G1("a partition of a group has one owner, and every partition is somebody's"),
   G2("generations rise, and each next owner's is higher than the one before"),
   G3("lower generations than the one that committed last are refused, and those not given out"),
-  G4("a committed offset falls only when it is reset or forgotten"),
+  G4("a committed offset falls only by its owner's newest commit, or when reset or forgotten"),
   G5("a committed offset is between 0 and the end of the log"),
   G6("a committed offset that was acknowledged is read back"),
   G7("no event is passed over by a group's members"),

@@ -2,6 +2,7 @@ package io.flotilla.node.simulation;
 
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.CommitOffset;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.Map;
@@ -19,6 +20,7 @@ final class OffsetLedger {
     long generation;
     long offset;
     long committedMs;
+    long sequence;
     long delivered;
   }
 
@@ -102,6 +104,11 @@ final class OffsetLedger {
     }
     Held next = held == null ? new Held() : held;
     long before = next.offset;
+    if (next.generation != command.getGeneration() || command.hasReset()) {
+      next.sequence = 0;
+    }
+    CommitOffset commit = command.getCommit();
+    boolean newest = commit.getOrder().getSequence() > next.sequence;
     switch (command.getActionCase()) {
       case CLAIM -> {
         tally.count(Tally.Event.CLAIMED);
@@ -114,8 +121,11 @@ final class OffsetLedger {
       }
       case COMMIT -> {
         tally.count(Tally.Event.COMMITTED);
-        next.offset = Math.max(next.offset, command.getCommit().getOffset());
-        next.committedMs = Math.max(next.committedMs, timeMs);
+        if (newest || commit.getForwardOnly()) {
+          next.offset = Math.max(newest ? 0 : before, commit.getOffset());
+          next.committedMs = Math.max(next.committedMs, timeMs);
+          next.sequence = Math.max(next.sequence, commit.getOrder().getSequence());
+        }
         Invariant.G7.holds(
             next.offset <= next.delivered,
             "%s, %s: %d is committed, members were given up to %d",
@@ -135,7 +145,7 @@ final class OffsetLedger {
     next.generation = command.getGeneration();
     long answered = outcome.getCommittedOffset().getOffset();
     Invariant.G4.holds(
-        command.hasReset() || held == null || answered >= before,
+        command.hasReset() || newest || held == null || answered >= before,
         "%s, %s falls from %d to %d",
         id,
         command.getGroup(),

@@ -10,6 +10,7 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.ClaimOffset;
 import io.flotilla.proto.state.v1.CommitOffset;
+import io.flotilla.proto.state.v1.CommitOrder;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.state.v1.GroupTopic;
@@ -18,6 +19,7 @@ import io.flotilla.proto.state.v1.MemberState;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OwnedPartition;
 import io.flotilla.proto.types.v1.ErrorReason;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -43,6 +45,7 @@ final class SimMember {
     final SimReader reader;
     boolean asked;
     boolean claimed;
+    final List<CommitOffset> commits = new ArrayList<>();
 
     Share(long generation, SimReader reader) {
       this.generation = generation;
@@ -182,10 +185,24 @@ final class SimMember {
     share.reader.read(id, node, READ_BYTES);
     OffsetLedger committedOffsets = world.history().partition(id).committedOffsets();
     committedOffsets.delivered(group, share.generation, share.reader.position());
-    CommitOffset.Builder commit =
-        CommitOffset.newBuilder().setOffset(share.reader.position()).setClaimed(true);
+    CommitOffset commit = nextCommit(share);
+    share.commits.add(commit);
     world.propose(
         id, command(share).setCommit(commit), (end, outcome) -> committed(id, share, outcome));
+  }
+
+  /** In turn: a commit, one that moves back, a late copy of the first, an acknowledgement. */
+  private static CommitOffset nextCommit(Share share) {
+    int sent = share.commits.size();
+    long position = share.reader.position();
+    CommitOffset.Builder commit = CommitOffset.newBuilder().setOffset(position).setClaimed(true);
+    CommitOrder order = CommitOrder.newBuilder().setCommitterId(1).setSequence(sent + 1).build();
+    return switch (sent % 4) {
+      case 0 -> commit.setOrder(order).build();
+      case 1 -> commit.setOrder(order).setOffset(position / 2).build();
+      case 2 -> share.commits.get(sent - 2);
+      default -> commit.setForwardOnly(true).build();
+    };
   }
 
   private OffsetCommand.Builder command(Share share) {

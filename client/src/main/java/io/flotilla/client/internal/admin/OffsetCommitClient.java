@@ -16,6 +16,7 @@ import io.flotilla.proto.v1.CommitResult;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
 import io.flotilla.proto.v1.OffsetCommit;
 import io.grpc.stub.StreamObserver;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -24,13 +25,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Commits offsets of a consumer group with CommitOffsets calls, not on the member's stream. So
  * commits continue while that stream is replaced. They may be retried on any server, because a
- * duplicate or late commit changes nothing. Never blocks. Thread-safe.
+ * duplicate or late commit changes nothing: the later call of {@link #commit} wins. Never blocks.
+ * Thread-safe.
  */
 public final class OffsetCommitClient {
 
@@ -42,6 +45,11 @@ public final class OffsetCommitClient {
 
   /** Extra wait after a commit's timeout. No result by then means that the client is closed. */
   private static final Duration GRACE = Duration.ofSeconds(1);
+
+  /** All commits of this process have one order. The id is never 0. */
+  private static final long COMMITTER_ID = new SecureRandom().nextLong() | 1;
+
+  private static final AtomicLong LAST_SEQUENCE = new AtomicLong();
 
   /**
    * The offset to commit for one partition.
@@ -82,6 +90,7 @@ public final class OffsetCommitClient {
     final CompletableFuture<Void> done = new CompletableFuture<>();
     private final ArrayDeque<Item> due;
     private final long deadline;
+    private final long sequence = LAST_SEQUENCE.incrementAndGet();
     private final BiConsumer<Item, Long> committed;
     private final List<TopicPartition> refused = new ArrayList<>();
     private @Nullable CallError error; // the first non-retryable error
@@ -101,7 +110,11 @@ public final class OffsetCommitClient {
         return;
       }
       List<Item> some = new ArrayList<>();
-      CommitOffsetsRequest.Builder request = CommitOffsetsRequest.newBuilder().setGroup(group);
+      CommitOffsetsRequest.Builder request =
+          CommitOffsetsRequest.newBuilder()
+              .setGroup(group)
+              .setCommitterId(COMMITTER_ID)
+              .setSequence(sequence);
       while (!due.isEmpty() && some.size() < ITEMS_MAX) {
         Item item = due.removeFirst();
         some.add(item);

@@ -4,6 +4,8 @@ import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.CommitOffset;
+import io.flotilla.proto.state.v1.CommitOrder;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OffsetMark;
 import io.flotilla.proto.state.v1.OffsetState;
@@ -17,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The committed offsets of consumer groups in a partition: a cache of table COMMITTED_OFFSETS.
  * Confined to the apply thread. A command with a lower generation than the committed offset's is
- * rejected. This fences a member whose partition was reassigned. A rejected command writes nothing.
+ * rejected. This fences a member whose partition was reassigned. Within a generation, a late commit
+ * does not undo a newer one of the same committer. A rejected command writes nothing.
  */
 final class CommittedOffsets {
 
@@ -93,7 +96,7 @@ final class CommittedOffsets {
               .setCommittedUnixMs(timeMs)
               .setUncommitted(true);
     } else {
-      next = now.toBuilder();
+      next = inGeneration(now, command.getGeneration());
       if (now.getOffset() < start) {
         outcome.setResetFromOffset(now.getOffset());
         // A rate measured across the jump would count trimmed events as processed.
@@ -110,21 +113,44 @@ final class CommittedOffsets {
       long timeMs,
       PartitionState log,
       WriteBatch batch) {
-    long offset = command.getCommit().getOffset();
+    CommitOffset commit = command.getCommit();
+    long offset = commit.getOffset();
     if (offset < 0 || offset > log.getNextOffset()) {
       return refused(ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE, now);
     }
-    if (now == null && command.getCommit().getClaimed()) {
+    if (now == null && commit.getClaimed()) {
       return refused(ErrorReason.ERROR_REASON_MEMBER_FENCED, null);
     }
-    OffsetState.Builder next = now == null ? OffsetState.newBuilder() : now.toBuilder();
-    next.setOffset(Math.max(offset, next.getOffset()))
+    OffsetState.Builder next =
+        now == null ? OffsetState.newBuilder() : inGeneration(now, command.getGeneration());
+    if (commit.hasOrder()) {
+      if (isSuperseded(commit.getOrder(), next.getOrder())) {
+        return AppendOutcome.newBuilder().setCommittedOffset(next).build();
+      }
+      next.setOrder(commit.getOrder());
+    }
+    if (commit.getForwardOnly()) {
+      offset = Math.max(offset, next.getOffset());
+    } else if (offset < next.getOffset()) {
+      next.clearMark().clearOlderMark(); // A rate across the jump would be too low.
+    }
+    next.setOffset(offset)
         .setGeneration(command.getGeneration())
         .setCommittedUnixMs(Math.max(timeMs, next.getCommittedUnixMs()))
         .clearUncommitted();
     mark(next, log);
     OffsetState written = put(command.getGroup(), next.build(), batch);
     return AppendOutcome.newBuilder().setCommittedOffset(written).build();
+  }
+
+  /** Sequences start again in a new generation. */
+  private static OffsetState.Builder inGeneration(OffsetState now, long generation) {
+    return now.getGeneration() == generation ? now.toBuilder() : now.toBuilder().clearOrder();
+  }
+
+  private static boolean isSuperseded(CommitOrder commit, CommitOrder last) {
+    return commit.getCommitterId() == last.getCommitterId()
+        && commit.getSequence() <= last.getSequence();
   }
 
   private static void mark(OffsetState.Builder next, PartitionState log) {

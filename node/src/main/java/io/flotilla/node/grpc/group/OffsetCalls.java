@@ -54,13 +54,13 @@ public final class OffsetCalls {
     check(request);
     List<Wanted> all = request.getOffsetsList().stream().map(this::wanted).toList();
     if (all.stream().noneMatch(Wanted::isManual)) {
-      return commit(request.getGroup(), all, ConsumerGroupOutcome.getDefaultInstance(), scope);
+      return commit(request, all, ConsumerGroupOutcome.getDefaultInstance(), scope);
     }
     return groups
         .open(request.getGroup(), scope)
         .thenApply(generations -> new Opened(all, generations))
         .exceptionally(fault -> Opened.without(all, StatusMapper.refusal(fault)))
-        .thenCompose(open -> commit(request.getGroup(), open.wanted, open.generations, scope));
+        .thenCompose(open -> commit(request, open.wanted, open.generations, scope));
   }
 
   /** The offsets to commit, after the coordinator has reported whether the group has members. */
@@ -115,6 +115,12 @@ public final class OffsetCalls {
     if (count < 1 || count > OFFSETS_MAX) {
       throw FlotillaException.invalid("offsets must be 1 to " + OFFSETS_MAX + ", were " + count);
     }
+    if (request.getSequence() < 0
+        || (request.getSequence() == 0) != (request.getCommitterId() == 0)) {
+      throw FlotillaException.invalid(
+          "set both a committer_id and a sequence above 0, or neither; were %d and %d"
+              .formatted(request.getCommitterId(), request.getSequence()));
+    }
     Set<String> named = new HashSet<>();
     for (OffsetCommit one : request.getOffsetsList()) {
       FieldChecks.topicId(one.getTopicId());
@@ -135,13 +141,16 @@ public final class OffsetCalls {
   }
 
   private CompletableFuture<CommitOffsetsResponse> commit(
-      String group, List<Wanted> all, ConsumerGroupOutcome generations, CallScope scope) {
+      CommitOffsetsRequest request,
+      List<Wanted> all,
+      ConsumerGroupOutcome generations,
+      CallScope scope) {
     List<GroupOffsets.OffsetUpdate> updates = new ArrayList<>();
     for (Wanted one : all) {
       if (one.id() != null) {
         updates.add(
             new GroupOffsets.OffsetUpdate(
-                one.id(), command(group, one.commit(), generations), null));
+                one.id(), command(request, one.commit(), generations), null));
       }
     }
     return committedOffsets
@@ -158,13 +167,21 @@ public final class OffsetCalls {
   }
 
   private static OffsetCommand command(
-      String group, OffsetCommit one, ConsumerGroupOutcome generations) {
+      CommitOffsetsRequest request, OffsetCommit one, ConsumerGroupOutcome generations) {
     boolean member = one.getGeneration() > 0;
+    CommitOffset.Builder commit =
+        CommitOffset.newBuilder().setOffset(one.getOffset()).setClaimed(member);
+    if (request.getSequence() > 0) {
+      commit
+          .getOrderBuilder()
+          .setCommitterId(request.getCommitterId())
+          .setSequence(request.getSequence());
+    }
     return OffsetCommand.newBuilder()
-        .setGroup(group)
+        .setGroup(request.getGroup())
         .setGeneration(member ? one.getGeneration() : generations.getGeneration())
         .setBornGeneration(member ? 0 : generations.getBornGeneration())
-        .setCommit(CommitOffset.newBuilder().setOffset(one.getOffset()).setClaimed(member))
+        .setCommit(commit)
         .build();
   }
 

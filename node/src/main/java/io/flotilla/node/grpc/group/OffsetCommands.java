@@ -49,7 +49,8 @@ final class OffsetCommands {
     return new GroupOffsets.OffsetUpdate(
         one.id(),
         command(one)
-            .setCommit(CommitOffset.newBuilder().setOffset(offset).setClaimed(true))
+            .setCommit(
+                CommitOffset.newBuilder().setOffset(offset).setClaimed(true).setForwardOnly(true))
             .build(),
         null);
   }

@@ -112,13 +112,40 @@ class CommittedOffsetsTest {
   }
 
   @Test
-  void aCommittedOffsetNeverFallsAndNeverPassesTheEnd() {
+  void anAcknowledgementNeverLowersAnOffsetAndNoCommitPassesTheEnd() {
     apply(claim(1, 0));
     apply(commit(1, 7));
-    assertThat(apply(commit(1, 3)).getCommittedOffset().getOffset()).isEqualTo(7);
+    var ack = of(1).setCommit(CommitOffset.newBuilder().setOffset(3).setForwardOnly(true));
+    assertThat(apply(ack).getCommittedOffset().getOffset()).isEqualTo(7);
     refused(commit(1, 11), ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE);
     refused(commit(1, -1), ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE);
     assertThat(apply(commit(1, 10)).getError()).isEqualTo(DONE);
+  }
+
+  private long commitInOrder(long generation, long committer, long sequence, long offset) {
+    OffsetCommand.Builder command = commit(generation, offset);
+    command.getCommitBuilder().getOrderBuilder().setCommitterId(committer).setSequence(sequence);
+    return apply(command).getCommittedOffset().getOffset();
+  }
+
+  @Test
+  void theOwnerMovesItsOffsetBackAndALateCommitUndoesNothing() {
+    commitInOrder(1, 77, 1, 9);
+    assertThat(commitInOrder(1, 77, 2, 1)).as("back").isEqualTo(1);
+    machine.reopen();
+    apply(claim(1, 0)); // The member resumes on another node.
+    assertThat(commitInOrder(1, 77, 1, 9)).as("a late higher one").isEqualTo(1);
+    commitInOrder(1, 77, 3, 5);
+    assertThat(commitInOrder(1, 77, 2, 1)).as("a late lower one").isEqualTo(5);
+    assertThat(apply(commit(1, 2)).getCommittedOffset().getOffset()).as("no order").isEqualTo(2);
+  }
+
+  @Test
+  void sequencesStartAgainWithAnotherCommitterOrGeneration() {
+    commitInOrder(1, 77, 50, 9);
+    assertThat(commitInOrder(1, 78, 2, 3)).isEqualTo(3);
+    apply(claim(2, 0));
+    assertThat(commitInOrder(2, 78, 1, 4)).isEqualTo(4);
   }
 
   @Test

@@ -222,6 +222,16 @@ public interface Admin {
   void deleteGroupTopic(String group, String topic, boolean dryRun);
 
   /**
+   * Removes a member from its group at once, and returns it. The other members get its partitions,
+   * and process its uncommitted events again. A member that still polls joins again. Fails with
+   * MEMBER_NOT_FOUND if the group has no such member.
+   *
+   * @param member its id, or its instance id
+   * @param dryRun checks everything and removes nothing
+   */
+  GroupMemberDescription removeGroupMember(String group, String member, boolean dryRun);
+
+  /**
    * Commits offsets, for applications that assign partitions themselves. Each offset is that of the
    * next event to process. Fails with GROUP_NOT_EMPTY while the group has members. An offset may be
    * below the committed one. If one offset is rejected, the others are still committed. Safe to

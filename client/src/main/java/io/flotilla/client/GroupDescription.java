@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param created when it was created
  * @param coordinator the node that leads its coordinator; null when none is known
  * @param members its members, by id; empty in lists
- * @param partitions every partition that is assigned or has a committed offset; empty in lists
+ * @param partitions every partition that is assigned, has a committed offset, or appeared while the
+ *     group had no members; empty in lists
  * @param changes its latest changes, newest first; empty in lists
  */
 public record GroupDescription(

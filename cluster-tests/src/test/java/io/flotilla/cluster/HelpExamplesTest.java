@@ -108,8 +108,16 @@ class HelpExamplesTest {
         prepare(words);
       }
       changed = words.stream().anyMatch(CHANGING::contains);
+      boolean removes = words.contains("remove-member");
+      if (removes) { // A static member stays in its group when it ends.
+        done("publish", "orders", "--value", "for the worker");
+        done("subscribe", "orders", "-g", "billing", "--instance-id", "worker-1", "--max", "1");
+      }
       String typed = words.get(0).equals("group") ? "billing\n" : "orders\n";
       Run run = run(example.inputOr(typed), placed(example.shortened()).words());
+      if (removes && words.contains("--dry-run")) {
+        done("group", "remove-member", "billing", "worker-1");
+      }
       if (run.exitCode() != NO || !MAY_SAY_NO.contains(example.text())) {
         boolean changes = words.contains("--dry-run") && words.stream().noneMatch(IDLE::contains);
         assertThat(run.exitCode())

@@ -231,6 +231,7 @@ public final class FlotillaNode implements AutoCloseable {
                 raft,
                 partitions,
                 coordinators,
+                grpc.unclaimedLag(),
                 scrubber,
                 replicas::stuckGroups,
                 security,

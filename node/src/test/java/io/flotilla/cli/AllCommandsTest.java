@@ -56,6 +56,7 @@ final class AllCommandsTest {
             "flotilla group list",
             "flotilla group describe",
             "flotilla group reset",
+            "flotilla group remove-member",
             "flotilla group delete",
             "flotilla cluster describe",
             "flotilla cluster health",

@@ -55,7 +55,7 @@ class GroupTest {
       assertThat(names()).contains("life");
       assertThatThrownBy(() -> reset("life", StartFrom.START_FROM_EARLIEST, false))
           .hasMessageContaining("FAILED_PRECONDITION")
-          .hasMessageContaining("members");
+          .hasMessageContaining("2 members");
 
       ann.leave();
       bob.leave();

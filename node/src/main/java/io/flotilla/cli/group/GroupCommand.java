@@ -25,6 +25,10 @@ public final class GroupCommand {
             "Resets the offsets of a consumer group in a topic. The group must have no members.",
             () -> new GroupResetCommand())
         .with(
+            "remove-member",
+            "Removes a dead or stuck member, so that the others get its partitions.",
+            () -> new GroupRemoveMemberCommand())
+        .with(
             "delete",
             "Deletes a consumer group without members, or its committed offsets in one topic.",
             () -> new GroupDeleteCommand());

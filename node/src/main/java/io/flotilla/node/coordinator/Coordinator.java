@@ -85,6 +85,11 @@ final class Coordinator {
     return session == null ? 0 : session.node();
   }
 
+  /** The time until a member with a broken stream is removed. */
+  long expiresInMs(String memberId) {
+    return expiries.leftMs(memberId);
+  }
+
   /** On becoming leader: gives members without a session time to reconnect. */
   void lead() {
     if (leads) {
@@ -318,18 +323,18 @@ final class Coordinator {
       return;
     }
     sessions.remove(session.memberId(), session);
+    MemberState successor = image == null ? null : image.memberByInstance(session.instanceId());
     session.end(
-        image != null && hasInstance(image, session.instanceId())
-            ? new FlotillaException(
-                ErrorReason.ERROR_REASON_INSTANCE_FENCED,
-                "another member joined with the same instance id")
-            : FlotillaException.fenced("the member was removed from the group"));
+        successor == null
+            ? FlotillaException.fenced("the member was removed from the group")
+            : replacedBy(successor));
   }
 
-  private static boolean hasInstance(GroupImage image, String instanceId) {
-    return !instanceId.isEmpty()
-        && image.members().values().stream()
-            .anyMatch(member -> member.getInstanceId().equals(instanceId));
+  private static FlotillaException replacedBy(MemberState successor) {
+    return new FlotillaException(
+        ErrorReason.ERROR_REASON_INSTANCE_FENCED,
+        "member %s at %s joined with the same instance id \"%s\""
+            .formatted(successor.getMemberId(), successor.getHost(), successor.getInstanceId()));
   }
 
   /** Applies topic changes to the consumer groups. */

@@ -14,8 +14,10 @@ final class Expiries {
     Runnable after(long ms, Runnable task);
   }
 
+  private record Pending(long dueNanos, Runnable cancel) {}
+
   private final Timer timer;
-  private final Map<String, Runnable> pending = new HashMap<>(); // cancel handles, by member id
+  private final Map<String, Pending> pending = new HashMap<>(); // by member id
 
   Expiries(Timer timer) {
     this.timer = timer;
@@ -24,25 +26,31 @@ final class Expiries {
   /** Schedules the action for the member after a delay. Replaces the member's pending action. */
   void after(long ms, String memberId, Runnable action) {
     cancel(memberId);
-    pending.put(
-        memberId,
+    Runnable cancel =
         timer.after(
             ms,
             () -> {
               pending.remove(memberId);
               action.run();
-            }));
+            });
+    pending.put(memberId, new Pending(System.nanoTime() + ms * 1_000_000, cancel));
+  }
+
+  /** The time until the member's action runs; 0 if it has none. */
+  long leftMs(String memberId) {
+    Pending one = pending.get(memberId);
+    return one == null ? 0 : Math.max(0, (one.dueNanos - System.nanoTime()) / 1_000_000);
   }
 
   void cancel(String memberId) {
-    Runnable before = pending.remove(memberId);
+    Pending before = pending.remove(memberId);
     if (before != null) {
-      before.run();
+      before.cancel.run();
     }
   }
 
   void cancelAll() {
-    pending.values().forEach(Runnable::run);
+    pending.values().forEach(one -> one.cancel.run());
     pending.clear();
   }
 }

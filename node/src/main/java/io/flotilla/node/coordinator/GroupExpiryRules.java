@@ -1,5 +1,6 @@
 package io.flotilla.node.coordinator;
 
+import io.flotilla.node.core.group.Discovery;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.DeleteGroup;
@@ -10,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The expiry rules of a consumer group. The whole group expires when it has had no members for a
- * long time. A topic is dropped from the group when no member has subscribed to it for that long. A
- * subscribed topic is never dropped. Stateless.
+ * long time. A topic or pattern is dropped from the group when no member has subscribed to it for
+ * that long. A subscribed topic is never dropped. Stateless.
  */
 final class GroupExpiryRules {
 
@@ -36,7 +37,7 @@ final class GroupExpiryRules {
             .filter(topic -> topic.getLeftUnixMs() < beforeMs)
             .map(GroupTopic::getTopicId)
             .toList();
-    return left.isEmpty()
+    return left.isEmpty() && !Discovery.hasExpired(group, beforeMs)
         ? null
         : command
             .setForgetTopics(

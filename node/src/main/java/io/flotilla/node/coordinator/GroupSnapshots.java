@@ -41,7 +41,11 @@ final class GroupSnapshots {
     if (members) {
       for (MemberState member : image.members().values()) {
         snapshot.addMembers(member.toByteString());
-        snapshot.addNodes(coordinator.nodeOf(member.getMemberId()));
+        String id = member.getMemberId();
+        snapshot.addNodes(coordinator.nodeOf(id));
+        if (coordinator.nodeOf(id) == 0) {
+          snapshot.putExpiresInMs(id, coordinator.expiresInMs(id));
+        }
       }
     }
     return snapshot.build();

@@ -40,6 +40,7 @@ import io.flotilla.node.grpc.group.GroupOffsets;
 import io.flotilla.node.grpc.group.LocalOffsets;
 import io.flotilla.node.grpc.group.OffsetCalls;
 import io.flotilla.node.grpc.group.OffsetCleaner;
+import io.flotilla.node.grpc.group.UnclaimedLag;
 import io.flotilla.node.grpc.publish.ProducerService;
 import io.flotilla.node.grpc.quota.Quotas;
 import io.flotilla.node.grpc.read.ConsumerService;
@@ -117,6 +118,7 @@ public final class GrpcServer {
   private final ClientSocket socket;
   private final Server server;
   private final OffsetCleaner cleaner;
+  private final UnclaimedLag unclaimedLag;
   private final ClusterConnectivity connectivity;
   private final ConsoleLogins consoleLogins;
   private volatile boolean leaving;
@@ -175,6 +177,7 @@ public final class GrpcServer {
             router, groupCalls, committedOffsets, limits, config, threads, streams, traces);
     cleaner =
         new OffsetCleaner(groups.partitions(), groupCalls, groups.offsetRetention(), groups.time());
+    unclaimedLag = new UnclaimedLag(groups.coordinators(), router, committedOffsets);
     SecurityReport report = new SecurityReport(security, router, streams);
     SelfDescription self =
         new SelfDescription(
@@ -289,6 +292,7 @@ public final class GrpcServer {
       throw new UncheckedIOException("cannot listen for clients: " + e.getMessage(), e);
     }
     cleaner.start();
+    unclaimedLag.start();
     connectivity.start();
     LOG.info("listening for clients port={}", port());
   }
@@ -351,6 +355,7 @@ public final class GrpcServer {
   private void leave() {
     leaving = true;
     cleaner.close();
+    unclaimedLag.close();
     connectivity.close();
   }
 
@@ -359,5 +364,9 @@ public final class GrpcServer {
     if (!server.awaitTermination(FORCE_WAIT.toMillis(), TimeUnit.MILLISECONDS)) {
       LOG.error("the gRPC server did not stop in time");
     }
+  }
+
+  public UnclaimedLag unclaimedLag() {
+    return unclaimedLag;
   }
 }

@@ -5,6 +5,7 @@ import io.flotilla.node.metrics.Metric;
 import io.flotilla.node.metrics.NodeMeters;
 import io.flotilla.node.metrics.SeriesByLabel;
 import io.flotilla.node.metrics.TrafficMeters;
+import io.flotilla.node.model.Lag;
 import io.flotilla.node.model.Time;
 import java.util.Collection;
 import java.util.Comparator;
@@ -27,7 +28,8 @@ final class GroupMetrics {
           "Events that the consumer group has not committed, in all partitions that this node"
               + " leads. Sum over all nodes for the group's total. A topic that no member reads"
               + " stops counting after a minute. If the group has no members, all its topics"
-              + " count.",
+              + " count. Partitions that appear meanwhile are reported by the node that"
+              + " coordinates it.",
           "group");
   private static final Metric LAG_SECONDS =
       Metric.gauge(
@@ -91,12 +93,11 @@ final class GroupMetrics {
     reportMembers(groups.get());
   }
 
-  private void reportLag(Map<String, LagSampler.Lag> lags) {
+  private void reportLag(Map<String, Lag> lags) {
     long now = time.unixMs();
-    Map<String, LagSampler.Lag> reported = new HashMap<>();
-    Comparator<Map.Entry<String, LagSampler.Lag>> worst =
-        Comparator.<Map.Entry<String, LagSampler.Lag>>comparingDouble(
-                one -> one.getValue().seconds(now))
+    Map<String, Lag> reported = new HashMap<>();
+    Comparator<Map.Entry<String, Lag>> worst =
+        Comparator.<Map.Entry<String, Lag>>comparingDouble(one -> one.getValue().seconds(now))
             .thenComparingLong(one -> one.getValue().events())
             .reversed();
     lags.entrySet().stream()
@@ -106,7 +107,7 @@ final class GroupMetrics {
                 reported.merge(
                     reported.size() < groupsMax ? one.getKey() : TrafficMeters.OTHER,
                     one.getValue(),
-                    LagSampler.Lag::plus));
+                    Lag::plus));
     Map<String, Double> events = new HashMap<>();
     Map<String, Double> seconds = new HashMap<>();
     reported.forEach(

@@ -1,6 +1,7 @@
 package io.flotilla.node.observe;
 
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Lag;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.partition.Partition;
@@ -27,41 +28,24 @@ final class LagSampler {
   private static final int REST_TIMES = 20;
   private static final int READS_MAX = 1_000;
 
-  /**
-   * The lag of a consumer group in the partitions that this node leads.
-   *
-   * @param events events not yet processed, summed over the partitions
-   * @param oldestMs when the oldest of them was appended, in milliseconds since 1970; 0 = none
-   */
-  record Lag(long events, long oldestMs) {
-
-    static final Lag NONE = new Lag(0, 0);
-
-    Lag plus(Lag other) {
-      long oldest =
-          oldestMs == 0 || other.oldestMs == 0
-              ? Math.max(oldestMs, other.oldestMs)
-              : Math.min(oldestMs, other.oldestMs);
-      return new Lag(events + other.events, oldest);
-    }
-
-    double seconds(long nowMs) {
-      return oldestMs == 0 ? 0 : Math.max(0, nowMs - oldestMs) / 1e3;
-    }
-  }
-
   private record Key(PartitionId partition, String group) {}
 
   private record Oldest(long offset, Waiting waiting) {}
 
   private final Supplier<Collection<Partition>> partitions;
+  private final Supplier<Map<String, Lag>> unclaimed;
   private final Time time;
   private Map<Key, Oldest> oldest = new HashMap<>();
   private Map<String, Lag> lags = Map.of();
   private long nextSample;
   private int reads;
 
-  LagSampler(Supplier<Collection<Partition>> partitions, Time time) {
+  /**
+   * @param unclaimed the lag that no partition's leader knows of; it is added
+   */
+  LagSampler(
+      Supplier<Collection<Partition>> partitions, Supplier<Map<String, Lag>> unclaimed, Time time) {
+    this.unclaimed = unclaimed;
     this.partitions = partitions;
     this.time = time;
     this.nextSample = time.nanos();
@@ -79,7 +63,7 @@ final class LagSampler {
   }
 
   private void sample() {
-    Map<String, Lag> sums = new HashMap<>();
+    Map<String, Lag> sums = new HashMap<>(unclaimed.get());
     Map<Key, Oldest> known = new HashMap<>();
     reads = 0;
     for (Partition partition : partitions.get()) {

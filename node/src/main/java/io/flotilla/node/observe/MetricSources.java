@@ -4,6 +4,7 @@ import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.coordinator.CoordinatorSet;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.disk.DiskStatus;
+import io.flotilla.node.grpc.group.UnclaimedLag;
 import io.flotilla.node.grpc.verify.Scrubber;
 import io.flotilla.node.partition.PartitionSet;
 import io.flotilla.node.raft.RaftHost;
@@ -21,6 +22,7 @@ public record MetricSources(
     RaftHost raft,
     PartitionSet partitions,
     CoordinatorSet coordinators,
+    UnclaimedLag unclaimedLag,
     Scrubber scrubber,
     IntSupplier stuckGroups,
     NodeSecurity security,

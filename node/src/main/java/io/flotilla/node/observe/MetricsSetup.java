@@ -49,7 +49,7 @@ public final class MetricsSetup implements AutoCloseable {
         new GroupMetrics(
             meters,
             of.config().metrics().groupsMax(),
-            new LagSampler(of.partitions()::partitions, Time.SYSTEM),
+            new LagSampler(of.partitions()::partitions, of.unclaimedLag()::lags, Time.SYSTEM),
             of.coordinators()::led,
             Time.SYSTEM);
     meters.beforeRead(

@@ -7,6 +7,7 @@ import io.flotilla.client.ClusterRecovery;
 import io.flotilla.client.CommittedOffset;
 import io.flotilla.client.FeatureLevels;
 import io.flotilla.client.GroupDescription;
+import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.GroupReset;
 import io.flotilla.client.LeaderMove;
 import io.flotilla.client.NewTopic;
@@ -352,6 +353,13 @@ public final class AdminCalls implements Admin {
     Arguments.notNull("group", group);
     Arguments.notNull("topic", topic);
     groups.deleteTopic(group, topic, dryRun);
+  }
+
+  @Override
+  public GroupMemberDescription removeGroupMember(String group, String member, boolean dryRun) {
+    Arguments.notNull("group", group);
+    Arguments.notNull("member", member);
+    return groups.removeMember(group, member, dryRun);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.flotilla.client.internal.admin;
 
 import io.flotilla.client.CommittedOffset;
 import io.flotilla.client.GroupDescription;
+import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.GroupReset;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.TopicPartition;
@@ -16,6 +17,7 @@ import io.flotilla.proto.v1.GroupAdminServiceGrpc.GroupAdminServiceBlockingStub;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
 import io.flotilla.proto.v1.ListGroupsRequest;
 import io.flotilla.proto.v1.ListGroupsResponse;
+import io.flotilla.proto.v1.RemoveGroupMemberRequest;
 import io.flotilla.proto.v1.ResetGroupRequest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -95,6 +97,17 @@ final class GroupAdminCalls {
             .setValidateOnly(dryRun)
             .build();
     var unused = call(stub -> stub.deleteGroup(request), UnaryCalls.Repeat.IDEMPOTENT);
+  }
+
+  GroupMemberDescription removeMember(String group, String member, boolean dryRun) {
+    var request =
+        RemoveGroupMemberRequest.newBuilder()
+            .setGroup(group)
+            .setMember(member)
+            .setValidateOnly(dryRun)
+            .build();
+    UnaryCalls.Repeat repeat = dryRun ? UnaryCalls.Repeat.READ : UnaryCalls.Repeat.ONCE;
+    return GroupWire.member(call(stub -> stub.removeGroupMember(request), repeat).getMember());
   }
 
   void commit(String group, Map<TopicPartition, Long> offsets) {

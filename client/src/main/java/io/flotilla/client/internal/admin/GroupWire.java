@@ -55,7 +55,7 @@ final class GroupWire {
     };
   }
 
-  private static GroupMemberDescription member(GroupMember member) {
+  static GroupMemberDescription member(GroupMember member) {
     return new GroupMemberDescription(
         member.getMemberId(),
         member.getInstanceId(),

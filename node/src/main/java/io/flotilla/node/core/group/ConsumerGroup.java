@@ -3,6 +3,7 @@ package io.flotilla.node.core.group;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
+import io.flotilla.proto.state.v1.FenceGroup;
 import io.flotilla.proto.state.v1.ForgetTopics;
 import io.flotilla.proto.state.v1.GroupEvent;
 import io.flotilla.proto.state.v1.GroupTopic;
@@ -10,7 +11,6 @@ import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.state.v1.MemberState;
 import io.flotilla.proto.state.v1.PartitionRef;
 import io.flotilla.proto.state.v1.ReleaseOwned;
-import io.flotilla.proto.state.v1.RemovalReason;
 import io.flotilla.proto.state.v1.RemoveMember;
 import io.flotilla.proto.state.v1.UpdateTopics;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -133,10 +133,17 @@ final class ConsumerGroup {
               .formatted(count, GroupLimits.TOPICS_MAX, partitions, GroupLimits.PARTITIONS_MAX));
     }
     for (GroupTopic topic : join.getKnownTopicsList()) {
-      GroupTopic known = remembered(topic.getTopicId());
-      int first = known == null ? topic.getPartitions() : known.getFirstDiscovered();
-      put(topic, first);
+      put(topic, firstDiscovered(topic));
     }
+    state = Discovery.subscribe(state, join);
+  }
+
+  private int firstDiscovered(GroupTopic topic) {
+    GroupTopic known = remembered(topic.getTopicId());
+    if (known != null) {
+      return known.getFirstDiscovered();
+    }
+    return Discovery.isNew(state, topic.getTopicId(), topic.getName()) ? 0 : topic.getPartitions();
   }
 
   private @Nullable GroupTopic remembered(int topicId) {
@@ -179,8 +186,13 @@ final class ConsumerGroup {
     Member gone = members.remove(command.getMemberId());
     if (gone != null) {
       fenceDue |= !gone.owned.isEmpty();
-      boolean left = command.getReason() == RemovalReason.REMOVAL_REASON_LEFT;
-      addEvent(timeMs, gone.name() + (left ? " left" : " stopped responding and was removed"));
+      String how =
+          switch (command.getReason()) {
+            case REMOVAL_REASON_LEFT -> " left";
+            case REMOVAL_REASON_REQUESTED -> " was removed by request";
+            default -> " stopped responding and was removed";
+          };
+      addEvent(timeMs, gone.name() + how);
     }
   }
 
@@ -233,6 +245,10 @@ final class ConsumerGroup {
             topic ->
                 command.getTopicIdsList().contains(topic.getTopicId())
                     && (before == 0 || topic.getLeftUnixMs() < before));
+    state =
+        before == 0
+            ? Discovery.dismiss(state, command.getTopicIdsList())
+            : Discovery.expire(state, before);
   }
 
   /** Throws if the group has members. */
@@ -240,7 +256,7 @@ final class ConsumerGroup {
     if (!members.isEmpty()) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_GROUP_NOT_EMPTY,
-          "consumer group \"" + state.getName() + "\" has " + members.size() + " members");
+          "consumer group \"" + state.getName() + "\" has members");
     }
   }
 
@@ -248,7 +264,10 @@ final class ConsumerGroup {
     state = state.toBuilder().setIdleSinceUnixMs(timeMs).build();
   }
 
-  void fence(long timeMs) {
+  void fence(FenceGroup command, long timeMs) {
+    if (command.hasTopic()) {
+      put(command.getTopic(), firstDiscovered(command.getTopic()));
+    }
     fenceDue = true;
     touch(timeMs);
     addEvent(timeMs, "was reset, in a new generation");
@@ -282,6 +301,7 @@ final class ConsumerGroup {
   /** Computes each member's target assignment, and assigns the partitions that have no owner. */
   void share(long timeMs) {
     leaveTopics(timeMs);
+    state = Discovery.markEnded(state, members.values(), timeMs);
     int assignor = assignorInForce();
     Map<String, SortedSet<PartitionId>> shares =
         PartitionAssignor.of(assignor).assign(members, topics.values());

@@ -198,7 +198,7 @@ public final class ConsumerGroupMachine implements StateMachine {
       case FENCE -> {
         ConsumerGroup group = existing(name);
         group.demandEmpty();
-        group.fence(timeMs);
+        group.fence(command.getFence(), timeMs);
       }
       case FORGET_TOPICS -> existing(name).forget(command.getForgetTopics());
       case DELETE -> delete(name, command.getDelete().getIfIdleSinceBeforeUnixMs(), batch);

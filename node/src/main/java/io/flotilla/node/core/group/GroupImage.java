@@ -24,6 +24,14 @@ public record GroupImage(
     return null;
   }
 
+  /** The member that holds an instance id; null when none does, or the id is empty. */
+  public @Nullable MemberState memberByInstance(String instanceId) {
+    return members.values().stream()
+        .filter(member -> !instanceId.isEmpty() && member.getInstanceId().equals(instanceId))
+        .findFirst()
+        .orElse(null);
+  }
+
   /** Whether the group has members, and has not reached the generation. */
   public boolean hasMembersBefore(long generation) {
     return !members.isEmpty() && state.getGeneration() < generation;

@@ -20,6 +20,9 @@ public final class GroupLimits {
   /** Maximum topic names and patterns that one member subscribes to. */
   public static final int SUBSCRIPTIONS_MAX = 100;
 
+  /** Maximum names and patterns that a group remembers. Those that ended first are dropped. */
+  public static final int SUBSCRIPTIONS_KEPT = 500;
+
   /** How many recent changes are kept in a consumer group's history. */
   public static final int EVENTS_KEPT = 20;
 

@@ -84,6 +84,9 @@ final class Permissions {
           caller.demand(OPERATION_READ, RESOURCE_TOPIC, r.getTopic());
         });
     change(
+        GroupAdminServiceGrpc.getRemoveGroupMemberMethod(),
+        (caller, r) -> caller.demand(OPERATION_DELETE, RESOURCE_GROUP, r.getGroup()));
+    change(
         GroupAdminServiceGrpc.getDeleteGroupMethod(),
         (caller, r) -> {
           caller.demand(OPERATION_DELETE, RESOURCE_GROUP, r.getGroup());

@@ -9,13 +9,11 @@ import io.flotilla.node.grpc.call.PageToken;
 import io.flotilla.node.grpc.call.PeerCalls;
 import io.flotilla.node.grpc.call.UnaryAnswer;
 import io.flotilla.node.model.Coordinators;
-import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.GroupSnapshot;
 import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.DeleteGroup;
-import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.ConsumerGroup;
 import io.flotilla.proto.v1.DeleteGroupRequest;
 import io.flotilla.proto.v1.DeleteGroupResponse;
@@ -24,6 +22,8 @@ import io.flotilla.proto.v1.DescribeGroupResponse;
 import io.flotilla.proto.v1.GroupAdminServiceGrpc;
 import io.flotilla.proto.v1.ListGroupsRequest;
 import io.flotilla.proto.v1.ListGroupsResponse;
+import io.flotilla.proto.v1.RemoveGroupMemberRequest;
+import io.flotilla.proto.v1.RemoveGroupMemberResponse;
 import io.flotilla.proto.v1.ResetGroupRequest;
 import io.flotilla.proto.v1.ResetGroupResponse;
 import io.grpc.stub.StreamObserver;
@@ -35,8 +35,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * gRPC service that lists, describes, resets and deletes consumer groups. Runs on flotilla-call;
- * thread-safe.
+ * gRPC service that lists, describes, resets and deletes consumer groups, and removes members. Runs
+ * on flotilla-call; thread-safe.
  */
 public final class GroupAdminService extends GroupAdminServiceGrpc.GroupAdminServiceImplBase {
 
@@ -46,6 +46,7 @@ public final class GroupAdminService extends GroupAdminServiceGrpc.GroupAdminSer
   private final GroupDescriber describer;
   private final GroupResetCall reset;
   private final GroupTopicDelete topicDelete;
+  private final GroupMembers members;
   private final CallThreads threads;
 
   public GroupAdminService(
@@ -54,6 +55,7 @@ public final class GroupAdminService extends GroupAdminServiceGrpc.GroupAdminSer
     this.describer = new GroupDescriber(router, calls, committedOffsets);
     this.reset = new GroupResetCall(router, calls, committedOffsets, threads);
     this.topicDelete = new GroupTopicDelete(router, calls, committedOffsets);
+    this.members = new GroupMembers(calls, describer);
     this.threads = threads;
   }
 
@@ -144,7 +146,7 @@ public final class GroupAdminService extends GroupAdminServiceGrpc.GroupAdminSer
         !request.getTopic().isEmpty()
             ? topicDelete.run(request, scope)
             : request.getValidateOnly()
-                ? calls.read(group, false, scope).thenAccept(GroupAdminService::demandEmpty)
+                ? calls.read(group, true, scope).thenAccept(GroupMembers::requireNone)
                 : delete(group, scope);
     UnaryAnswer.answer(
         observer, done.thenApply(any -> DeleteGroupResponse.getDefaultInstance()), scope, threads);
@@ -157,16 +159,20 @@ public final class GroupAdminService extends GroupAdminServiceGrpc.GroupAdminSer
             .setDelete(DeleteGroup.getDefaultInstance())
             .build();
     return calls
-        .read(group, false, scope)
-        .thenCompose(found -> calls.propose(command, scope))
+        .read(group, true, scope)
+        .thenAccept(GroupMembers::requireNone)
+        .thenCompose(empty -> calls.propose(command, scope))
         .thenAccept(done -> LOG.info("consumer group deleted by request consumerGroup={}", group));
   }
 
-  static void demandEmpty(GroupSnapshot snapshot) {
-    if (snapshot.getMemberCount() > 0) {
-      throw new FlotillaException(
-          ErrorReason.ERROR_REASON_GROUP_NOT_EMPTY,
-          "the consumer group has " + snapshot.getMemberCount() + " members");
-    }
+  @Override
+  public void removeGroupMember(
+      RemoveGroupMemberRequest request, StreamObserver<RemoveGroupMemberResponse> observer) {
+    CallScope scope = CallScope.current();
+    var response =
+        members
+            .remove(request, scope)
+            .thenApply(member -> RemoveGroupMemberResponse.newBuilder().setMember(member).build());
+    UnaryAnswer.answer(observer, response, scope, threads);
   }
 }

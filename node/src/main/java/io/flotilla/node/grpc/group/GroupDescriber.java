@@ -86,20 +86,35 @@ final class GroupDescriber {
   CompletableFuture<ConsumerGroup> describe(String group, CallScope scope) {
     return calls
         .read(group, true, scope)
-        .thenCompose(
-            snapshot -> {
-              ConsumerGroupState state = state(snapshot);
-              List<PartitionId> all = new ArrayList<>();
-              for (TopicInfo topic : router.image().topics().values()) {
-                for (int i = 0; i < topic.partitionCount(); i++) {
-                  all.add(new PartitionId(topic.topicId(), i));
-                }
-              }
-              return committedOffsets
-                  .readApplied(group, state.getBornGeneration(), all, scope.asking(READ_MAX))
-                  .thenApply(known -> describe(snapshot, state, known))
-                  .thenApply(description -> visible(description, scope.caller()));
+        .thenCompose(snapshot -> describe(snapshot, scope.asking(READ_MAX)))
+        .thenApply(description -> visible(description, scope.caller()));
+  }
+
+  private CompletableFuture<ConsumerGroup> describe(GroupSnapshot snapshot, CallScope scope) {
+    ConsumerGroupState state = state(snapshot);
+    Set<PartitionId> discovered = GroupLag.discovered(state, router.image());
+    List<PartitionId> others = new ArrayList<>();
+    for (TopicInfo topic : router.image().topics().values()) {
+      for (int i = 0; i < topic.partitionCount(); i++) {
+        others.add(topic.partition(i));
+      }
+    }
+    others.removeAll(discovered);
+    return committedOffsets
+        .readApplied(state, others, false, scope)
+        .thenCombine(
+            committedOffsets.readApplied(state, discovered, true, scope),
+            (some, more) -> {
+              Map<PartitionId, OffsetSnapshot> known = new HashMap<>(some);
+              known.putAll(more);
+              return describe(snapshot, state, known, discovered);
             });
+  }
+
+  /** The members, as far as the caller may see their topics. Asks no partition. */
+  List<GroupMember> members(GroupSnapshot snapshot, Caller caller) {
+    return visible(describe(snapshot, state(snapshot), Map.of(), Set.of()), caller)
+        .getMembersList();
   }
 
   /** Removes the topics that the caller may not describe. */
@@ -132,7 +147,10 @@ final class GroupDescriber {
   }
 
   private ConsumerGroup describe(
-      GroupSnapshot snapshot, ConsumerGroupState state, Map<PartitionId, OffsetSnapshot> known) {
+      GroupSnapshot snapshot,
+      ConsumerGroupState state,
+      Map<PartitionId, OffsetSnapshot> known,
+      Set<PartitionId> discovered) {
     Map<Integer, String> names = names(state);
     ConsumerGroup.Builder group = builder(snapshot, state);
     Map<PartitionId, String> owners = new HashMap<>();
@@ -149,9 +167,11 @@ final class GroupDescriber {
     known.forEach(
         (id, committed) -> {
           String owner = owners.get(id);
-          if (owner != null || !committed.getCommittedOffset().isEmpty()) {
+          boolean isNew = discovered.contains(id);
+          if (owner != null || isNew || !committed.getCommittedOffset().isEmpty()) {
             boolean unread = snapshot.getMemberCount() > 0 && !read.contains(id.topicId());
-            partitions.put(id, GroupLag.partition(name(id, names), owner, unread, committed));
+            partitions.put(
+                id, GroupLag.partition(name(id, names), owner, unread, isNew, committed));
           }
         });
     group.addAllPartitions(partitions.values());

@@ -1,11 +1,21 @@
 package io.flotilla.node.grpc.group;
 
+import io.flotilla.node.core.group.Discovery;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.Messages;
+import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.OffsetSnapshot;
+import io.flotilla.proto.state.v1.ConsumerGroupState;
+import io.flotilla.proto.state.v1.GroupTopic;
 import io.flotilla.proto.state.v1.OffsetMark;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.v1.GroupPartition;
 import io.flotilla.proto.v1.TopicPartition;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The lag of a consumer group in a partition, in events and in time. Stateless. */
@@ -19,13 +29,44 @@ final class GroupLag {
   private GroupLag() {}
 
   /**
+   * The partitions that appeared after the group had subscribed. All their events are lag until it
+   * commits there. Of a group with members, only the topics that they read count.
+   */
+  static Set<PartitionId> discovered(ConsumerGroupState group, MetadataImage image) {
+    boolean empty = group.getIdleSinceUnixMs() != 0;
+    Map<Integer, Integer> known = new HashMap<>();
+    for (GroupTopic topic : empty ? group.getLeftList() : group.getTopicsList()) {
+      known.put(topic.getTopicId(), topic.getFirstDiscovered());
+    }
+    Set<PartitionId> found = new HashSet<>();
+    for (TopicInfo topic : image.topics().values()) {
+      Integer first = known.get(topic.topicId());
+      if (first == null) {
+        first =
+            empty && Discovery.isNew(group, topic.topicId(), topic.name())
+                ? 0
+                : topic.partitionCount();
+      }
+      for (int i = first; i < topic.partitionCount(); i++) {
+        found.add(topic.partition(i));
+      }
+    }
+    return found;
+  }
+
+  /**
    * Describes a group's progress in one partition.
    *
    * @param owner the member that owns the partition; null if none
    * @param unread whether the group has members, but none of them reads the topic
+   * @param discovered whether the group starts at the log start if it has no committed offset
    */
   static GroupPartition partition(
-      TopicPartition name, @Nullable String owner, boolean unread, OffsetSnapshot snapshot) {
+      TopicPartition name,
+      @Nullable String owner,
+      boolean unread,
+      boolean discovered,
+      OffsetSnapshot snapshot) {
     GroupPartition.Builder result =
         GroupPartition.newBuilder()
             .setTopic(name.getTopic())
@@ -38,7 +79,13 @@ final class GroupLag {
     }
     result.setLogStartOffset(snapshot.getLogStartOffset()).setEndOffset(snapshot.getEndOffset());
     if (!snapshot.getCommittedOffset().isEmpty()) {
-      lag(result, state(snapshot), snapshot);
+      OffsetState committed = state(snapshot);
+      result
+          .setCommittedOffset(committed.getOffset())
+          .setCommittedUnixMs(committed.getCommittedUnixMs());
+      lag(result, committed, snapshot);
+    } else if (discovered) {
+      lag(result, OffsetState.getDefaultInstance(), snapshot);
     }
     return result.build();
   }
@@ -49,18 +96,10 @@ final class GroupLag {
 
   private static void lag(
       GroupPartition.Builder result, OffsetState committed, OffsetSnapshot snapshot) {
-    result
-        .setCommittedOffset(committed.getOffset())
-        .setCommittedUnixMs(committed.getCommittedUnixMs());
     if (result.getUnread()) {
       return;
     }
-    // Events that were trimmed or removed by compaction can no longer be processed.
-    long next =
-        Math.max(
-            snapshot.hasWaitingOffset() ? snapshot.getWaitingOffset() : committed.getOffset(),
-            snapshot.getLogStartOffset());
-    long lag = Math.max(0, snapshot.getEndOffset() - next);
+    long lag = events(committed.getOffset(), snapshot);
     result.setLagEvents(lag);
     long oldest = snapshot.getOldestUnprocessedUnixMs();
     if (lag > 0 && oldest > 0) {
@@ -71,6 +110,15 @@ final class GroupLag {
     if (committed.hasMark()) {
       rates(result, committed, snapshot, lag);
     }
+  }
+
+  /** Events that were trimmed or removed by compaction do not count. */
+  static long events(long from, OffsetSnapshot snapshot) {
+    long next =
+        Math.max(
+            snapshot.hasWaitingOffset() ? snapshot.getWaitingOffset() : from,
+            snapshot.getLogStartOffset());
+    return Math.max(0, snapshot.getEndOffset() - next);
   }
 
   private static void rates(

@@ -19,6 +19,7 @@ import io.flotilla.proto.internal.v1.ReadOffsetsRequest;
 import io.flotilla.proto.internal.v1.ReadOffsetsResponse;
 import io.flotilla.proto.internal.v1.UpdateOffsetsRequest;
 import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.types.v1.Retry;
@@ -128,27 +129,26 @@ public final class GroupOffsets {
   /** A linearizable read of a group's committed offsets. An unreadable one has an error instead. */
   CompletableFuture<Map<PartitionId, OffsetSnapshot>> read(
       String group, long bornGeneration, Collection<PartitionId> ids, CallScope scope) {
-    return read(group, bornGeneration, ids, true, scope);
+    return read(request(group, bornGeneration).setLinearizable(true).build(), ids, scope);
   }
 
-  /** Like {@link #read}, but returns the leaders' applied state without a majority check. */
+  /**
+   * Like {@link #read}, but returns the leaders' applied state without a majority check.
+   *
+   * @param discovered whether the group starts at the log start where it has no committed offset
+   */
   CompletableFuture<Map<PartitionId, OffsetSnapshot>> readApplied(
-      String group, long bornGeneration, Collection<PartitionId> ids, CallScope scope) {
-    return read(group, bornGeneration, ids, false, scope);
+      ConsumerGroupState group, Collection<PartitionId> ids, boolean discovered, CallScope scope) {
+    var request = request(group.getName(), group.getBornGeneration()).setDiscovered(discovered);
+    return read(request.build(), ids, scope);
+  }
+
+  private static ReadOffsetsRequest.Builder request(String group, long bornGeneration) {
+    return ReadOffsetsRequest.newBuilder().setGroup(group).setBornGeneration(bornGeneration);
   }
 
   private CompletableFuture<Map<PartitionId, OffsetSnapshot>> read(
-      String group,
-      long bornGeneration,
-      Collection<PartitionId> ids,
-      boolean linearizable,
-      CallScope scope) {
-    ReadOffsetsRequest request =
-        ReadOffsetsRequest.newBuilder()
-            .setGroup(group)
-            .setBornGeneration(bornGeneration)
-            .setLinearizable(linearizable)
-            .build();
+      ReadOffsetsRequest request, Collection<PartitionId> ids, CallScope scope) {
     return ask(
         ids,
         scope,

@@ -12,6 +12,7 @@ import io.flotilla.proto.internal.v1.OffsetSnapshot;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.state.v1.FenceGroup;
+import io.flotilla.proto.state.v1.GroupTopic;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.ResetOffset;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -58,10 +59,10 @@ final class GroupResetCall {
     List<PartitionId> ids =
         partitions.stream().map(partition -> router.partition(topic, partition)).toList();
     return calls
-        .read(request.getGroup(), false, scope)
+        .read(request.getGroup(), true, scope)
         .thenCompose(
             snapshot -> {
-              GroupAdminService.demandEmpty(snapshot);
+              GroupMembers.requireNone(snapshot);
               long createdIn = GroupDescriber.state(snapshot).getBornGeneration();
               return committedOffsets.read(request.getGroup(), createdIn, ids, scope);
             })
@@ -95,10 +96,15 @@ final class GroupResetCall {
     if (plan.request.getValidateOnly()) {
       return CompletableFuture.completedFuture(answer);
     }
+    GroupTopic.Builder topic =
+        GroupTopic.newBuilder()
+            .setTopicId(plan.topic.topicId())
+            .setName(plan.topic.name())
+            .setPartitions(plan.topic.partitionCount());
     ConsumerGroupCommand fence =
         ConsumerGroupCommand.newBuilder()
             .setGroup(plan.request.getGroup())
-            .setFence(FenceGroup.getDefaultInstance())
+            .setFence(FenceGroup.newBuilder().setTopic(topic))
             .build();
     return calls
         .open(plan.request.getGroup(), scope)

@@ -183,6 +183,8 @@ public final class LocalOffsets {
       if (!request.getLinearizable()) {
         waiting(partition, committed.getOffset(), snapshot);
       }
+    } else if (request.getDiscovered()) {
+      waiting(partition, 0, snapshot);
     }
     return snapshot.build();
   }

@@ -1,8 +1,7 @@
-package io.flotilla.node.observe;
+package io.flotilla.node.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.node.observe.LagSampler.Lag;
 import org.junit.jupiter.api.Test;
 
 /** A group's lag in events is the sum over its partitions. Its age is the maximum. */

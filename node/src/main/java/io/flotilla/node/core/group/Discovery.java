@@ -1,0 +1,95 @@
+package io.flotilla.node.core.group;
+
+import io.flotilla.proto.state.v1.ConsumerGroupState;
+import io.flotilla.proto.state.v1.GroupSubscription;
+import io.flotilla.proto.state.v1.GroupTopic;
+import io.flotilla.proto.state.v1.JoinMember;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * Decides which partitions are discovered: they appeared after a consumer group had subscribed, so
+ * it reads them from their earliest event. Subscriptions outlast their members, as committed
+ * offsets do. Pure.
+ */
+public final class Discovery {
+  private Discovery() {}
+
+  /** Whether a topic that the group has no record of was created after a subscription to it. */
+  public static boolean isNew(ConsumerGroupState group, int topicId, String name) {
+    return group.getSubscriptionsList().stream()
+            .anyMatch(
+                one ->
+                    topicId >= one.getFirstNewTopicId()
+                        && new TopicPattern(one.getPattern()).matches(name))
+        && !group.getDismissedTopicIdsList().contains(topicId);
+  }
+
+  /** Adds a joining member's subscriptions. Topic ids increase, so they show what is new. */
+  static ConsumerGroupState subscribe(ConsumerGroupState group, JoinMember join) {
+    int newest =
+        join.getKnownTopicsList().stream().mapToInt(GroupTopic::getTopicId).max().orElse(0);
+    SortedMap<String, GroupSubscription> all = new TreeMap<>();
+    group.getSubscriptionsList().forEach(one -> all.put(one.getPattern(), one));
+    for (String pattern : join.getTopicsList()) {
+      var fresh = GroupSubscription.newBuilder().setPattern(pattern).setFirstNewTopicId(newest + 1);
+      all.merge(pattern, fresh.build(), (old, any) -> old.toBuilder().clearLeftUnixMs().build());
+    }
+    while (all.size() > GroupLimits.SUBSCRIPTIONS_KEPT) {
+      all.remove(
+          Collections.min(all.values(), Comparator.comparingLong(Discovery::endMs)).getPattern());
+    }
+    return with(group, all.values());
+  }
+
+  /** Records when the subscriptions ended that no member has any more. */
+  static ConsumerGroupState markEnded(
+      ConsumerGroupState group, Collection<Member> members, long timeMs) {
+    Set<String> present = new HashSet<>();
+    members.forEach(member -> present.addAll(member.row().getTopicsList()));
+    ConsumerGroupState.Builder next = group.toBuilder();
+    for (GroupSubscription.Builder one : next.getSubscriptionsBuilderList()) {
+      if (one.getLeftUnixMs() == 0 && !present.contains(one.getPattern())) {
+        one.setLeftUnixMs(timeMs);
+      }
+    }
+    return next.build();
+  }
+
+  /** Whether a subscription ended before that time, in milliseconds since 1970. */
+  public static boolean hasExpired(ConsumerGroupState group, long beforeMs) {
+    return group.getSubscriptionsList().stream().anyMatch(one -> endMs(one) < beforeMs);
+  }
+
+  static ConsumerGroupState expire(ConsumerGroupState group, long beforeMs) {
+    return with(
+        group,
+        group.getSubscriptionsList().stream().filter(one -> endMs(one) >= beforeMs).toList());
+  }
+
+  /** These topics no longer count as new. */
+  static ConsumerGroupState dismiss(ConsumerGroupState group, List<Integer> topicIds) {
+    List<Integer> all =
+        Stream.concat(group.getDismissedTopicIdsList().stream(), topicIds.stream())
+            .distinct()
+            .toList();
+    List<Integer> kept = all.subList(Math.max(0, all.size() - GroupLimits.TOPICS_MAX), all.size());
+    return group.toBuilder().clearDismissedTopicIds().addAllDismissedTopicIds(kept).build();
+  }
+
+  private static long endMs(GroupSubscription one) {
+    return one.getLeftUnixMs() == 0 ? Long.MAX_VALUE : one.getLeftUnixMs();
+  }
+
+  private static ConsumerGroupState with(
+      ConsumerGroupState group, Collection<GroupSubscription> subscriptions) {
+    return group.toBuilder().clearSubscriptions().addAllSubscriptions(subscriptions).build();
+  }
+}

@@ -1,0 +1,68 @@
+package io.flotilla.node.core.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.proto.state.v1.GroupTopic;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests which topics a group reads from their first event, whatever its start position. */
+class DiscoveryTest {
+  private final Groups groups = new Groups().topic("t1", 1);
+
+  private List<String> discoveredAfterJoin(String pattern) {
+    groups.reopen();
+    groups.apply(groups.join("next", pattern));
+    return groups.image().state().getTopicsList().stream()
+        .filter(topic -> topic.getFirstDiscovered() == 0)
+        .map(GroupTopic::getName)
+        .toList();
+  }
+
+  private void joinAndLeave(String pattern) {
+    groups.apply(groups.join("a", pattern));
+    groups.apply(Groups.remove("a", true));
+  }
+
+  @Test
+  void aTopicIsDiscoveredThoughOnlyMembersOfOtherTopicsWerePresent() {
+    groups.apply(groups.join("other", "t1"));
+    joinAndLeave("t2*");
+    groups.topic("t20", 1).topic("t30", 1);
+    assertThat(discoveredAfterJoin("t*")).containsExactly("t20");
+  }
+
+  @Test
+  void aTopicIsDiscoveredThoughAJoinReportsItFirst() {
+    groups.apply(groups.join("a", "t*"));
+    groups.topic("t2", 1);
+    assertThat(discoveredAfterJoin("t*")).containsExactly("t2");
+  }
+
+  @Test
+  void aTopicWhoseOffsetsWereDeletedIsNotDiscovered() {
+    joinAndLeave("t*");
+    groups.topic("t2", 1).topic("t3", 1);
+    groups.apply(Groups.forget(0, 2));
+    assertThat(discoveredAfterJoin("t*")).containsExactly("t3");
+  }
+
+  @Test
+  void aSubscriptionExpiresOnlyAfterItsLastMemberHasLeft() {
+    groups.apply(groups.join("stays", "t3"));
+    joinAndLeave("t2");
+    groups.apply(Groups.forget(groups.timeMs + 1));
+    groups.topic("t2", 1).topic("t3", 1);
+    assertThat(discoveredAfterJoin("t*")).containsExactly("t3");
+  }
+
+  @Test
+  void atTheLimitTheSubscriptionThatEndedFirstIsDropped() {
+    for (int i = 0; i <= GroupLimits.SUBSCRIPTIONS_KEPT; i++) {
+      groups.timeMs++;
+      joinAndLeave("t" + (i + 2));
+    }
+    groups.topic("t2", 1).topic("t3", 1);
+    assertThat(discoveredAfterJoin("t*")).containsExactly("t3");
+  }
+}

@@ -21,6 +21,9 @@ import java.nio.file.StandardOpenOption;
  */
 public final class AtomicFileOutputStream extends FilterOutputStream {
 
+  /** The marker that ReplacedRatisClasses looks for. */
+  public static final boolean REPLACED_BY_FLOTILLA = true;
+
   public static final String TMP_EXTENSION = ".tmp";
 
   private final File target;

@@ -13,6 +13,9 @@ import java.util.zip.Checksum;
  */
 public final class PureJavaCrc32C implements Checksum {
 
+  /** The marker that ReplacedRatisClasses looks for. */
+  public static final boolean REPLACED_BY_FLOTILLA = true;
+
   private final CRC32C checksum = new CRC32C();
 
   @Override

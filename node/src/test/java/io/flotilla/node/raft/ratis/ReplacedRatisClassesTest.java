@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -29,6 +30,8 @@ import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Uses Java Flight Recorder to observe which files are synced to disk. Ratis' original classes run
@@ -143,6 +146,25 @@ class ReplacedRatisClassesTest {
           .isInstanceOf(IllegalStateException.class)
           .hasMessageContaining(META)
           .hasMessageContaining("ahead of it on the class path");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {META, CRC, LOG})
+  void aMergedJarWithOneOfTheLibrarysOwnClassesDoesNotStart(String original) throws Exception {
+    try (URLClassLoader stock = stock()) {
+      for (String name : List.of(META, CRC, LOG, ReplacedRatisClasses.class.getName())) {
+        String file = name.replace('.', '/') + ".class";
+        Files.createDirectories(folder.resolve(file).getParent());
+        try (InputStream in = (name.equals(original) ? stock : ours()).getResourceAsStream(file)) {
+          Files.copy(in, folder.resolve(file));
+        }
+      }
+    }
+    URL[] one = {folder.toUri().toURL()};
+    try (URLClassLoader merged = new URLClassLoader(one, ClassLoader.getPlatformClassLoader())) {
+      assertThatThrownBy(() -> ReplacedRatisClasses.check(merged))
+          .hasMessageContaining(original + " comes from");
     }
   }
 

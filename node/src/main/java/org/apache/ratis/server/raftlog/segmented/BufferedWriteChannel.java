@@ -26,6 +26,9 @@ import org.apache.ratis.util.function.CheckedConsumer;
  */
 final class BufferedWriteChannel implements Closeable {
 
+  /** The marker that ReplacedRatisClasses looks for. */
+  public static final boolean REPLACED_BY_FLOTILLA = true;
+
   private static final int LARGE_BYTES = 64 << 10;
   static final int SMALL_WRITES_MIN = 16;
 

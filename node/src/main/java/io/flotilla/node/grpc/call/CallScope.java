@@ -49,14 +49,22 @@ public record CallScope(
   // A response needs time to travel. One that is sent at the deadline would arrive too late.
   private static final long MARGIN_MS_MAX = 200;
 
-  /** The scope of the call that runs on this thread. */
+  /**
+   * The scope of the call that runs on this thread.
+   *
+   * @throws IllegalStateException outside a call's handler: no thread has permissions by default
+   */
   public static CallScope current() {
     CallScope scope = KEY.get();
-    return scope != null ? scope : of(far());
+    if (scope == null) {
+      throw new IllegalStateException("this thread serves no call: pass the CallScope to it");
+    }
+    return scope;
   }
 
-  /** A scope for work that this node starts itself. */
-  public static CallScope of(Deadline deadline) {
+  /** A scope with all permissions, only for work that this node starts itself. */
+  public static CallScope ofNode(Duration timeout) {
+    Deadline deadline = Deadline.after(timeout.toMillis(), TimeUnit.MILLISECONDS);
     return new CallScope(Caller.NODE, false, deadline, () -> false, null);
   }
 

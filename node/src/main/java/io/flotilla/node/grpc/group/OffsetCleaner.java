@@ -16,7 +16,6 @@ import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.work.TaskThread;
-import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,7 +25,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -107,7 +105,7 @@ public final class OffsetCleaner implements AutoCloseable {
       List<String> some = names.subList(from, Math.min(names.size(), from + NAMES_MAX));
       ReadGroupsRequest request =
           ReadGroupsRequest.newBuilder().setCoordinator(coordinator).addAllNames(some).build();
-      CallScope scope = CallScope.of(Deadline.after(ASKING_MAX.toMillis(), TimeUnit.MILLISECONDS));
+      CallScope scope = CallScope.ofNode(ASKING_MAX);
       var unused =
           groups
               .read(request, scope)

@@ -9,7 +9,6 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.work.TaskThread;
-import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -17,7 +16,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Samples, for the metrics, the lag in partitions that appeared while a consumer group had no
@@ -85,7 +83,7 @@ public final class UnclaimedLag implements AutoCloseable {
 
   private void sample(ConsumerGroupState group) throws InterruptedException, ExecutionException {
     Set<PartitionId> ids = GroupLag.discovered(group, router.image());
-    CallScope scope = CallScope.of(Deadline.after(READ_MAX.toMillis(), TimeUnit.MILLISECONDS));
+    CallScope scope = CallScope.ofNode(READ_MAX);
     offsets.readApplied(group, ids, true, scope).get().values().stream()
         .filter(one -> !one.hasFailure() && one.getCommittedOffset().isEmpty())
         .map(one -> new Lag(GroupLag.events(0, one), one.getOldestUnprocessedUnixMs()))

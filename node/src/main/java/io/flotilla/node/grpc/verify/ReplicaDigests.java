@@ -30,7 +30,7 @@ public final class ReplicaDigests {
   /** The most bytes that one digest reads, since it occupies a thread on its node. */
   static final int BYTES_MAX = 16 << 20;
 
-  private static final Duration ASKING_MAX = Duration.ofSeconds(20);
+  static final Duration ASKING_MAX = Duration.ofSeconds(20);
 
   private final Router router;
   private final Executor executor;

@@ -3,10 +3,8 @@ package io.flotilla.node.grpc.access;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.grpc.call.CallScope;
-import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -24,7 +22,7 @@ class AccessServiceTest {
             asked.incrementAndGet() > failures
                 ? CompletableFuture.completedFuture(null)
                 : CompletableFuture.failedFuture(new IllegalStateException("no leader")),
-        CallScope.of(Deadline.after(deadline.toMillis(), TimeUnit.MILLISECONDS)),
+        CallScope.ofNode(deadline),
         Runnable::run);
   }
 

@@ -18,13 +18,16 @@ import org.jspecify.annotations.Nullable;
  * @param compression of batches. Null, the default: zstd, or none where its native code cannot be
  *     loaded, which is logged. Batches that would not get smaller are never compressed
  * @param inFlightBatches batches in flight per partition, 1 to 5
- * @param bufferBytes bytes of events that wait or are in flight, before compression; default 32 MiB
+ * @param bufferBytes bytes of events that wait or are in flight, before compression; default 32
+ *     MiB. One partition may use four fifths. Partitions that report errors leave a quarter free
  * @param maxBlock how long {@code publish} may block on a full buffer before it fails the future;
- *     default 30 s
+ *     default 30 s. After such a failure, further events that do not fit into that partition fail
+ *     at once if only other partitions make progress
  * @param deliveryTimeout the total time allowed for delivering an event, accurate to 0.2 s; default
  *     120 s
- * @param closeTimeout how long {@code close} waits for responses. A process that exits without
- *     {@code close} waits equally long; default 10 s
+ * @param closeTimeout how long {@code close} waits without progress. Each acknowledgement restarts
+ *     it; {@code deliveryTimeout} still applies. A process that exits without {@code close} waits
+ *     equally long; default 10 s
  */
 public record ProducerOptions(
     @Nullable String name,

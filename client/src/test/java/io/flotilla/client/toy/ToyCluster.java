@@ -53,6 +53,9 @@ public final class ToyCluster implements AutoCloseable {
   /** A partition that accepts no batches, or -1 for none. */
   public volatile int leaderless = -1;
 
+  /** The partition whose batches get no response; -1: none. */
+  public volatile int silent = -1;
+
   public volatile int batchBytesMax = 1 << 20;
   public volatile int windowBatches = 64;
   public volatile int windowBytes = 8 << 20;

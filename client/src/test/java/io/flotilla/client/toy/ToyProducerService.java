@@ -119,6 +119,9 @@ final class ToyProducerService extends ProducerServiceGrpc.ProducerServiceImplBa
     }
 
     private void batch(PublishBatch batch) {
+      if (batch.getPartition() == cluster.silent) {
+        return;
+      }
       ToyLog log = cluster.log(batch.getTopic(), batch.getPartition());
       ToyCluster.Fault fault = cluster.fault();
       if (!fitsWindow(batch)) {

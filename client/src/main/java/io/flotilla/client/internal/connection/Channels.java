@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -169,7 +170,16 @@ public final class Channels implements AutoCloseable {
     closed = true;
     opened.forEach(ManagedChannel::shutdownNow);
     callbacks.execute(this::endCallbacksAfterConnections);
-    loops.terminationFuture().awaitUninterruptibly(CLOSE_MS_MAX);
+    try {
+      loops.terminationFuture().await(CLOSE_MS_MAX);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  /** Threads that may block. After {@link #close}, tasks run in the caller's thread. */
+  public Executor callbackThreads() {
+    return callbacks;
   }
 
   private void endCallbacksAfterConnections() {

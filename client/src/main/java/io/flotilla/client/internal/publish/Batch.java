@@ -1,12 +1,17 @@
 package io.flotilla.client.internal.publish;
 
+import io.flotilla.batch.BatchCodec;
 import io.flotilla.client.Event;
 import io.flotilla.client.Position;
+import io.flotilla.client.internal.connection.CallError;
 import io.flotilla.proto.types.v1.EventBatch;
+import io.flotilla.proto.v1.PublishBatch;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +47,9 @@ final class Batch {
 
   /** The last response was SEQUENCE_GAP: the batch is not written, and needs a new sequence. */
   boolean gap;
+
+  /** The last response, if it blames some of the events. The batch is then divided. */
+  @Nullable CallError rejection;
 
   /** Whether the batch is sent as soon as possible, without waiting for more events. */
   boolean skipLinger;
@@ -101,6 +109,43 @@ final class Batch {
   void encode(BatchCompressor compressor) {
     encoded = compressor.encode(unencoded(), size, futures.size(), maxTimestamp);
     bytes = null;
+  }
+
+  /**
+   * Splits the batch into the selected events and the others, each in order. Omits an empty part.
+   *
+   * @param events the decoded events of this batch
+   */
+  List<Batch> split(List<io.flotilla.proto.types.v1.Event> events, IntPredicate selected) {
+    List<Batch> parts = new ArrayList<>();
+    for (IntPredicate side : List.of(selected, selected.negate())) {
+      List<Integer> indexes = IntStream.range(0, events.size()).filter(side).boxed().toList();
+      if (!indexes.isEmpty()) {
+        Batch part = new Batch(createdNanos);
+        indexes.forEach(i -> part.futures.add(futures.get(i)));
+        part.encoded =
+            BatchCodec.encode(
+                indexes.stream().map(events::get).toList(), encoded().getCompression());
+        part.traceparent = traceparent;
+        part.reservedBytes =
+            parts.isEmpty()
+                ? reservedBytes * indexes.size() / events.size()
+                : reservedBytes - parts.get(0).reservedBytes;
+        parts.add(part);
+      }
+    }
+    var unused =
+        parts.get(0).done.runAfterBoth(parts.get(parts.size() - 1).done, () -> done.complete(null));
+    return parts;
+  }
+
+  PublishBatch.Builder request(String topic, int partition) {
+    return PublishBatch.newBuilder()
+        .setTopic(topic)
+        .setPartition(partition)
+        .setFirstSequence(firstSequence)
+        .setEncoded(encoded())
+        .setTraceparent(traceparent);
   }
 
   boolean isEncoded() {

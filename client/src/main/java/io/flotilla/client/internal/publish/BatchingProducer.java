@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -36,6 +37,8 @@ public final class BatchingProducer implements Producer {
 
   /** The approximate memory overhead of an event: its future and its entries in lists. */
   private static final int EVENT_OVERHEAD = 64;
+
+  private static final int PARTITIONS_TRIED_MAX = 32;
 
   private final ProducerOptions options;
   private final ProducerContext context;
@@ -109,33 +112,49 @@ public final class BatchingProducer implements Producer {
       Event event,
       long timestamp,
       int bodySize) {
-    if (!reserve(cost(bodySize))) {
-      return CompletableFuture.failedFuture(full());
-    }
-    CallError ended = context.ended();
-    if (closed || ended != null) {
-      context.budget().release(cost(bodySize));
-      return ended == null
-          ? refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, "the producer is closed")
-          : CompletableFuture.failedFuture(ended.toException());
-    }
     byte[] key = event.key();
     boolean sticks = given == null && key == null;
     int partition =
         given != null
             ? given
             : key != null ? Murmur2.partition(key, partitions) : stickyPartition(topic, partitions);
+    PartitionQueue queue = context.queue(topic, partition);
+    if (sticks && queue.buffer.failing()) {
+      queue = insteadOf(queue, partitions);
+    }
+    if (!reserve(queue.buffer, cost(bodySize))) {
+      return CompletableFuture.failedFuture(full(queue));
+    }
+    CallError ended = context.ended();
+    if (closed || ended != null) {
+      queue.buffer.release(cost(bodySize), false);
+      return ended == null
+          ? refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, "the producer is closed")
+          : CompletableFuture.failedFuture(ended.toException());
+    }
     CompletableFuture<Position> future = new PublishFuture<>();
     context.counters().accepted.increment();
-    boolean batchGone = context.queue(topic, partition).append(event, timestamp, bodySize, future);
+    boolean batchGone = queue.append(event, timestamp, bodySize, future);
     if (sticks && batchGone) {
-      sticky.put(topic, next(topic, partition, partitions));
+      sticky.put(topic, next(topic, queue.partition, partitions));
     }
     return future;
   }
 
-  private boolean reserve(long bytes) {
-    BufferBudget budget = context.budget();
+  /** A partition for events without a key that is not failing; the same one if none is found. */
+  private PartitionQueue insteadOf(PartitionQueue failing, int partitions) {
+    int first = ThreadLocalRandom.current().nextInt(partitions);
+    for (int i = 0; i < Math.min(partitions, PARTITIONS_TRIED_MAX); i++) {
+      PartitionQueue other = context.queue(failing.topic, (first + i) % partitions);
+      if (!other.buffer.failing()) {
+        sticky.put(other.topic, other.partition);
+        return other;
+      }
+    }
+    return failing;
+  }
+
+  private boolean reserve(BufferBudget.Share budget, long bytes) {
     if (Callbacks.running()) {
       return budget.overdraw(bytes);
     }
@@ -148,13 +167,25 @@ public final class BatchingProducer implements Producer {
     return budget.reserve(bytes, Deadlines.nanos(options.maxBlock()));
   }
 
-  private FlotillaClientException full() {
+  private static FlotillaClientException interrupted(Kind kind, String what) {
+    return new FlotillaClientException(
+        kind, "interrupted while " + what, Details.of("CANCELLED"), null);
+  }
+
+  private FlotillaClientException full(PartitionQueue queue) {
+    if (Thread.currentThread().isInterrupted()) {
+      return interrupted(Kind.RETRY, "waiting for space in the producer's buffer");
+    }
     String how =
         Callbacks.running()
             ? " bytes is full, and a callback cannot wait: publish from another thread"
             : " bytes stayed full for "
                 + Deadlines.text(options.maxBlock())
-                + ": events are published faster than the cluster accepts them";
+                + ": events are published faster than "
+                + queue.topic
+                + "-"
+                + queue.partition
+                + " accepts them";
     return new FlotillaClientException(
         Kind.RETRY,
         "the producer's buffer of " + options.bufferBytes() + how,
@@ -205,7 +236,22 @@ public final class BatchingProducer implements Producer {
     if (!done.isDone()) {
       Callbacks.beforeWaiting("flush()");
     }
-    done.join();
+    if (!await(done)) {
+      throw interrupted(Kind.UNKNOWN, "flushing; the events are still being sent");
+    }
+  }
+
+  /** False if the thread was interrupted first. Its flag is kept. */
+  private static boolean await(CompletableFuture<Void> done) {
+    try {
+      done.get();
+      return true;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    } catch (ExecutionException e) {
+      throw new IllegalStateException("this future never fails", e);
+    }
   }
 
   /**
@@ -222,7 +268,7 @@ public final class BatchingProducer implements Producer {
     return context.counters().read(context.budget().used());
   }
 
-  /** Stops accepting events. From now on, responses are awaited only until the close timeout. */
+  /** Stops accepting events. Starts the close timeout. */
   public void closing() {
     closed = true;
     context.closing();
@@ -236,8 +282,8 @@ public final class BatchingProducer implements Producer {
       new Thread(this::end, "flotilla-client-close").start();
     } else if (first) {
       end();
-    } else if (!Callbacks.running()) {
-      ended.join(); // Wait, because a closing client closes the connections next.
+    } else if (!Callbacks.running() && !await(ended)) {
+      context.closeInterrupted(); // A closing client closes the connections next.
     }
   }
 
@@ -252,7 +298,9 @@ public final class BatchingProducer implements Producer {
 
   private void finishSending() {
     long failedBefore = context.counters().failed.sum();
-    send().join();
+    if (!await(send())) {
+      context.closeInterrupted();
+    }
     context.close();
     FlotillaClientException closeFailure = context.closeFailure();
     if (closeFailure != null) {
@@ -272,17 +320,17 @@ public final class BatchingProducer implements Producer {
    *
    * @param answered completes when all of them have a result
    * @param failedBefore events that had failed by then
-   * @param deadline when to stop waiting
    */
   record PendingEvents(
-      ProducerCounters counters,
-      CompletableFuture<Void> answered,
-      long failedBefore,
-      long deadline) {
+      ProducerContext context, CompletableFuture<Void> answered, long failedBefore) {
 
     /** How many events were not written, or are not known to be. */
     long await() {
-      answered.completeOnTimeout(null, deadline - System.nanoTime(), TimeUnit.NANOSECONDS).join();
+      long left;
+      while (!answered.isDone() && (left = context.closeNanosLeft(System.nanoTime())) > 0) {
+        answered.copy().completeOnTimeout(null, left, TimeUnit.NANOSECONDS).join();
+      }
+      ProducerCounters counters = context.counters();
       return counters.unanswered() + counters.failed.sum() - failedBefore;
     }
   }
@@ -290,6 +338,7 @@ public final class BatchingProducer implements Producer {
   PendingEvents pendingEvents() {
     ProducerCounters counters = context.counters();
     long failed = counters.failed.sum();
-    return new PendingEvents(counters, send(), failed, Deadlines.deadline(options.closeTimeout()));
+    context.progressed();
+    return new PendingEvents(context, send(), failed);
   }
 }

@@ -3,13 +3,14 @@ package io.flotilla.client.internal.publish;
 import io.flotilla.client.internal.common.Deadlines;
 
 /**
- * Limits the bytes that a producer buffers. Callers wait for a limited time while it is full.
+ * Limits the bytes that a producer buffers. Callers wait for a limited time while it is full. A
+ * partition that already holds bytes must leave some free, so that it cannot stop the others.
  * Thread-safe.
  */
 final class BufferBudget {
-
   private final long total;
   private long free;
+  private long acknowledgements;
 
   BufferBudget(long bytes) {
     this.total = bytes;
@@ -24,33 +25,83 @@ final class BufferBudget {
     return total - free;
   }
 
-  /** False if the bytes did not become free in time, or the thread was interrupted. */
-  synchronized boolean reserve(long bytes, long nanos) {
-    // Read the clock only if needed: it costs more than the rest of this method.
-    long deadline = free < bytes ? System.nanoTime() + nanos : 0;
-    while (free < bytes) {
-      if (!Deadlines.until(this, deadline)) {
-        return false;
+  /** The bytes of one partition. Guarded by the budget's lock. */
+  final class Share {
+    private long held;
+    private volatile boolean failing;
+
+    /** The producer's acknowledgements when a wait timed out; the maximum if none did. */
+    private long timedOutAt = Long.MAX_VALUE;
+
+    /** Whether events wait for a retry, and none was acknowledged since. */
+    boolean failing() {
+      return failing;
+    }
+
+    /** Records an error after which the partition's batches are retried. */
+    void failed() {
+      synchronized (BufferBudget.this) {
+        failing = held > 0;
       }
     }
-    free -= bytes;
-    return true;
-  }
 
-  /**
-   * Reserves without waiting, for callbacks: they would block the thread that frees bytes. They may
-   * use up to twice the budget. False if that is used up, too.
-   */
-  synchronized boolean overdraw(long bytes) {
-    if (free - bytes < -total) {
-      return false;
+    /**
+     * False if the bytes did not become free in time, or the thread was interrupted. After a
+     * timeout, nobody waits again once other partitions have made progress and this one has not.
+     */
+    boolean reserve(long bytes, long nanos) {
+      synchronized (BufferBudget.this) {
+        // Read the clock only if needed: it costs more than the rest of this method.
+        long deadline = fits(bytes) ? 0 : System.nanoTime() + nanos;
+        while (!fits(bytes)) {
+          if (acknowledgements > timedOutAt) {
+            return false;
+          }
+          if (!Deadlines.until(BufferBudget.this, deadline)) {
+            if (nanos > 0 && held > 0 && !Thread.currentThread().isInterrupted()) {
+              timedOutAt = Math.min(timedOutAt, acknowledgements);
+            }
+            return false;
+          }
+        }
+        take(bytes);
+        return true;
+      }
     }
-    free -= bytes;
-    return true;
-  }
 
-  synchronized void release(long bytes) {
-    free += bytes;
-    notifyAll();
+    private boolean fits(long bytes) {
+      return free - bytes >= (failing ? total : held) / 4;
+    }
+
+    /**
+     * Reserves without waiting, for callbacks: they would block the thread that frees bytes. They
+     * may use up to twice the budget. False if that is used up, too.
+     */
+    boolean overdraw(long bytes) {
+      synchronized (BufferBudget.this) {
+        if (free - bytes < -total) {
+          return false;
+        }
+        take(bytes);
+        return true;
+      }
+    }
+
+    private void take(long bytes) {
+      free -= bytes;
+      held += bytes;
+    }
+
+    void release(long bytes, boolean acknowledged) {
+      synchronized (BufferBudget.this) {
+        take(-bytes);
+        acknowledgements += acknowledged ? 1 : 0;
+        if (acknowledged || held == 0) {
+          failing = false;
+          timedOutAt = Long.MAX_VALUE;
+        }
+        BufferBudget.this.notifyAll();
+      }
+    }
   }
 }

@@ -1,30 +1,115 @@
 package io.flotilla.client.internal.publish;
 
-import java.util.List;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Runs the callbacks that users chain to the futures of published events, in the thread that
- * received the response. A callback must not wait for other responses, because this thread reads
- * them. Such a call fails. Thread-safe.
+ * Completes the futures of one partition in order, which runs the callbacks that users have chained
+ * to them. It borrows a thread for that, so a callback delays neither responses nor timeouts. If a
+ * callback blocks, another thread continues after it. The producer's buffer bounds the queue.
+ * Thread-safe.
  */
 public final class Callbacks {
-
+  private static final Logger LOG = LoggerFactory.getLogger(Callbacks.class);
   private static final ThreadLocal<Boolean> RUNNING = new ThreadLocal<>();
 
-  private Callbacks() {}
+  /** A callback is blocked after this many checks: a second, without pauses of the process. */
+  private static final int CHECKS_MAX = 5;
 
-  static void run(List<Runnable> callbacks) {
-    if (callbacks.isEmpty()) {
+  /** With this many blocked callbacks, the partition's other futures wait for them. */
+  private static final int BLOCKED_MAX = 4;
+
+  private record Task(int steps, IntConsumer step, AtomicInteger next) {}
+
+  private final String partition;
+  private final Executor threads;
+  private final Queue<Task> tasks = new ArrayDeque<>();
+  private volatile boolean due; // there are tasks, and no worker
+  private volatile long worker; // the number of the only worker that may begin a step
+  private int blocked;
+  private int checks;
+  private int checkedStep;
+
+  Callbacks(String partition, Executor threads) {
+    this.partition = partition;
+    this.threads = threads;
+  }
+
+  /** Queues the steps from 0 to {@code steps - 1}. Call {@link #start} afterwards. */
+  synchronized void add(int steps, IntConsumer step) {
+    if (tasks.isEmpty()) {
+      due = true;
+    }
+    tasks.add(new Task(steps, step, new AtomicInteger()));
+  }
+
+  /**
+   * Starts a worker if one is needed. Hold no lock: a closed client has only the caller's thread.
+   */
+  void start() {
+    if (!due) {
       return;
     }
+    long number;
+    synchronized (this) {
+      if (!due) {
+        return;
+      }
+      due = false;
+      number = worker;
+    }
+    threads.execute(() -> work(number));
+  }
+
+  private void work(long number) {
     boolean outermost = !running();
     RUNNING.set(true);
     try {
-      callbacks.forEach(Runnable::run);
+      for (Task task = next(number); task != null; task = next(number)) {
+        int step;
+        while (worker == number && (step = task.next().getAndIncrement()) < task.steps()) {
+          task.step().accept(step);
+        }
+      }
     } finally {
       if (outermost) {
         RUNNING.remove();
       }
+    }
+  }
+
+  private synchronized @Nullable Task next(long number) {
+    if (worker != number) {
+      blocked--;
+      return null;
+    }
+    checks = 0;
+    if (tasks.element().next().get() >= tasks.element().steps()) {
+      tasks.remove();
+    }
+    return tasks.peek();
+  }
+
+  /** Replaces a worker that stays in one callback. The timer calls it, and then {@link #start}. */
+  synchronized void checkBlocked() {
+    int step = tasks.isEmpty() ? 0 : tasks.element().next().get();
+    checks = step > 0 && step == checkedStep && !due ? checks + 1 : 0;
+    checkedStep = step;
+    if (checks >= CHECKS_MAX && blocked < BLOCKED_MAX) {
+      LOG.warn(
+          "a callback of publish blocks, and later ones run before it ends; use thenAcceptAsync"
+              + " partition={}",
+          partition);
+      blocked++;
+      checks = 0;
+      worker++;
+      due = true;
     }
   }
 
@@ -38,7 +123,7 @@ public final class Callbacks {
     if (running()) {
       throw new IllegalStateException(
           call
-              + " cannot wait in a callback: its thread reads the responses. Continue with"
+              + " cannot wait in a callback: its thread completes the futures. Continue with"
               + " thenCompose(position -> producer.publish(...)), or wait in a thread of your"
               + " own, as with thenAcceptAsync");
     }

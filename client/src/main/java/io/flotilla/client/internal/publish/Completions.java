@@ -5,8 +5,9 @@ import io.flotilla.client.FlotillaClientException.Details;
 import io.flotilla.client.FlotillaClientException.Kind;
 import io.flotilla.client.Position;
 import io.flotilla.client.internal.connection.CallError;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,12 +19,16 @@ final class Completions {
   private final String topic;
   private final int partition;
   private final ProducerContext context;
-  private List<Runnable> waiting = new ArrayList<>();
+  private final BufferBudget.Share buffer;
+  final Callbacks callbacks;
+  private CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
 
-  Completions(String topic, int partition, ProducerContext context) {
+  Completions(String topic, int partition, ProducerContext context, BufferBudget.Share buffer) {
     this.topic = topic;
     this.partition = partition;
     this.context = context;
+    this.buffer = buffer;
+    this.callbacks = new Callbacks(topic + "-" + partition, context.callbackThreads());
   }
 
   void written(Batch batch, long firstOffset, boolean duplicate) {
@@ -31,42 +36,35 @@ final class Completions {
       context.counters().duplicates.increment();
     }
     context.counters().acknowledged.add(batch.eventCount());
+    context.progressed();
     finish(
         batch,
-        () -> {
-          for (int i = 0; i < batch.futures.size(); i++) {
-            long offset = firstOffset < 0 ? Position.OFFSET_UNKNOWN : firstOffset + i;
-            batch.futures.get(i).complete(new Position(topic, partition, offset, duplicate));
-          }
+        true,
+        i -> {
+          long offset = firstOffset < 0 ? Position.OFFSET_UNKNOWN : firstOffset + i;
+          batch.futures.get(i).complete(new Position(topic, partition, offset, duplicate));
         });
   }
 
   void failed(Batch batch, FlotillaClientException why) {
     context.counters().failed.add(batch.eventCount());
-    finish(batch, () -> batch.futures.forEach(future -> future.completeExceptionally(why)));
+    finish(batch, false, i -> batch.futures.get(i).completeExceptionally(why));
   }
 
-  private void finish(Batch batch, Runnable futures) {
-    add(
-        () -> {
-          context.budget().release(batch.reservedBytes);
-          futures.run();
-          batch.done.complete(null);
-        });
+  private void finish(Batch batch, boolean acknowledged, IntConsumer complete) {
+    add(() -> buffer.release(batch.reservedBytes, acknowledged));
+    callbacks.add(batch.eventCount(), complete);
+    add(() -> batch.done.complete(null));
+    last = batch.done;
   }
 
   void add(Runnable action) {
-    waiting.add(action);
+    callbacks.add(1, step -> action.run());
   }
 
-  /** Returns the collected completions. The caller runs them without the lock. */
-  List<Runnable> take() {
-    if (waiting.isEmpty()) {
-      return List.of();
-    }
-    List<Runnable> taken = waiting;
-    waiting = new ArrayList<>();
-    return taken;
+  /** Completes after the futures whose results are known now. A callback cannot wait for that. */
+  CompletableFuture<Void> completedSoFar() {
+    return Callbacks.running() ? CompletableFuture.completedFuture(null) : last;
   }
 
   /** The exception for a timeout. {@code last} is the last error received, if any. */

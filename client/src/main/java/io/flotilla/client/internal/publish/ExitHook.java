@@ -5,9 +5,8 @@ import java.util.List;
 
 /**
  * A shutdown hook for processes that exit without closing their client. It waits for responses to
- * the published events, at most for the producers' close timeout. It reports events without a
- * response on standard error. It closes nothing, because other shutdown hooks run concurrently and
- * may still publish.
+ * the published events, as {@code close} does. It reports events without a response on standard
+ * error. It closes nothing, because other shutdown hooks run concurrently and may still publish.
  */
 public final class ExitHook implements AutoCloseable {
 

@@ -10,7 +10,6 @@ import io.flotilla.client.internal.connection.Backoff;
 import io.flotilla.client.internal.connection.CallError;
 import io.flotilla.client.internal.connection.ServerRoute;
 import io.flotilla.proto.types.v1.ErrorReason;
-import io.flotilla.proto.v1.PublishBatch;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,34 +29,13 @@ import org.jspecify.annotations.Nullable;
  *                                             same numbers again ◀── answer is in, then recover
  * </pre>
  *
- * <p>A batch gets its sequences when it is first sent and keeps them on retries, so the cluster
- * detects duplicates. The rules:
- *
- * <ul>
- *   <li><b>Order.</b> {@code unacked} is in sequence order and holds at most five batches, as many
- *       as the cluster tracks. Until a session's first Ack in this partition only one batch is in
- *       flight, because a partition accepts any first sequence from an unknown producer.
- *   <li><b>Retriable error</b> (no leader, throttled), or <b>lost</b>: later batches are rejected
- *       with SEQUENCE_GAP or lost too. When all responses are in, all batches are resent with the
- *       same sequences to the current leader, the first one alone. Lost batches are then {@code
- *       uncertain}.
- *   <li><b>Permanent error</b>: the batch's futures fail, which leaves a gap. If nothing is in
- *       flight and no later batch is uncertain, later batches are renumbered to close it. Otherwise
- *       they are resent unchanged. SEQUENCE_GAP then proves that they are not written, and they
- *       move to a new session. (Sequences must not be reused while an old copy could still arrive:
- *       it would be accepted after the renumbered batch.)
- *   <li><b>Permanent error, but perhaps written</b> by an earlier attempt: the batch fails as
- *       UNKNOWN. Later batches keep their sequences. If it was written, they are accepted. If not,
- *       SEQUENCE_GAP proves that they are not written, and they move to a new session.
- *   <li><b>Timeout</b> with an unknown result: in-flight and uncertain batches fail as UNKNOWN.
- *       Later batches move to a new session, because the next sequence is unknown.
- *   <li><b>The session</b> changes only while no batch has a sequence.
- * </ul>
+ * <p>The comment of {@link Unacked} has the rules for sequences and retries.
  */
 final class PartitionQueue {
 
   final String topic;
   final int partition;
+  final BufferBudget.Share buffer;
   private final ProducerContext context;
   private final ProducerOptions options;
   private final Completions completions;
@@ -79,7 +57,8 @@ final class PartitionQueue {
     this.context = context;
     this.options = options;
     this.pending = new Accumulator(options, context);
-    this.completions = new Completions(topic, partition, context);
+    this.buffer = context.budget().new Share();
+    this.completions = new Completions(topic, partition, context, buffer);
   }
 
   /** Adds an event whose bytes are reserved. True if its batch accepts no more events. */
@@ -110,6 +89,7 @@ final class PartitionQueue {
         () -> {
           unacked.all().forEach(batch -> done.add(batch.done));
           pending.forEach(batch -> done.add(batch.done));
+          done.add(completions.completedSoFar());
           pending.skipLinger();
           pump();
         });
@@ -170,6 +150,7 @@ final class PartitionQueue {
 
   /** Fails the batches that have timed out. Called by the timer. */
   void expire(long nowNanos) {
+    completions.callbacks.checkBlocked();
     locked(
         () -> {
           if (unacked.any(batch -> batch.inDoubt() && context.expired(batch, nowNanos))) {
@@ -191,16 +172,15 @@ final class PartitionQueue {
   /** Runs a change under the lock that guards all fields; compresses and completes outside it. */
   private void locked(Runnable change) {
     List<Batch> sealed;
-    List<Runnable> callbacks;
+
     synchronized (this) {
       change.run();
       sealed = pending.takeUncompressed();
-      callbacks = completions.take();
     }
     try {
       sealed.forEach(batch -> pending.compress(batch, this::wake));
     } finally {
-      Callbacks.run(callbacks);
+      completions.callbacks.start();
     }
   }
 
@@ -223,7 +203,7 @@ final class PartitionQueue {
       if (repeat == null) {
         unacked.number(batch);
       }
-      switch (to.offer(this, batch, request(batch))) {
+      switch (to.offer(this, batch, batch.request(topic, partition), unacked.inFlight() > 0)) {
         case SENT -> sent(batch, repeat != null);
         case GONE -> connection = null;
         case WAIT -> {
@@ -231,15 +211,6 @@ final class PartitionQueue {
         }
       }
     }
-  }
-
-  private PublishBatch.Builder request(Batch batch) {
-    return PublishBatch.newBuilder()
-        .setTopic(topic)
-        .setPartition(partition)
-        .setFirstSequence(batch.firstSequence)
-        .setEncoded(batch.encoded())
-        .setTraceparent(batch.traceparent);
   }
 
   private void sent(Batch batch, boolean again) {
@@ -252,6 +223,7 @@ final class PartitionQueue {
     context.counters().sent(batch.encoded().getPayload().size(), batch.sent);
     batch.sent = true;
     batch.gap = false;
+    batch.rejection = null;
   }
 
   /** The session to use; null while a new one is being requested. */
@@ -301,6 +273,9 @@ final class PartitionQueue {
       batch.uncertain |= error.outcomeUnknown();
       draining = true;
       pause(from.route(), error);
+    } else if (BatchParts.helps(batch, error)) {
+      batch.rejection = error;
+      draining = true;
     } else {
       failRejected(batch, error);
     }
@@ -311,7 +286,10 @@ final class PartitionQueue {
     if (unacked.inFlight() == 0) {
       draining = false;
       Batch head = unacked.head();
-      if (!unacked.closeGap() && head != null && head.gap) {
+      boolean renumbered = unacked.closeGap();
+      if (head != null && head.rejection != null && unacked.canRewind()) {
+        pending.putBack(BatchParts.divide(unacked.rewind(), completions));
+      } else if (head != null && (head.rejection != null || (head.gap && !renumbered))) {
         requeue(unacked.clear());
       }
     }
@@ -321,7 +299,7 @@ final class PartitionQueue {
   /** Requeues batches that are certainly not written. They get new sequence numbers. */
   private void requeue(List<Batch> unwritten) {
     unwritten.forEach(Batch::settleAsUnwritten);
-    pending.putBack(unwritten);
+    pending.putBack(BatchParts.divide(unwritten, completions));
     PublishSession old = session;
     if (old != null) {
       generationLeast = Math.max(generationLeast, old.generation() + 1);
@@ -348,6 +326,7 @@ final class PartitionQueue {
     if (error.code() == Status.Code.NOT_FOUND
         || error.is(ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION)) {
       context.topology().forget(topic);
+      acknowledged = false; // A new topic of this name does not know the producer.
     }
     draining = true;
     if (batch.uncertain || error.outcomeUnknown()) {
@@ -379,6 +358,7 @@ final class PartitionQueue {
   }
 
   private void pause(ServerRoute asked, CallError error) {
+    buffer.failed();
     boolean newLeader = context.correct(topic, partition, asked, error, ++failures);
     if (!paused && !newLeader) {
       paused = true;
@@ -392,6 +372,12 @@ final class PartitionQueue {
   }
 
   private void written(Batch batch, long firstOffset, boolean duplicate) {
+    // A partition that has forgotten the producer accepts any sequence. Parts would come too late.
+    for (Batch earlier : unacked.before(batch)) {
+      if (earlier.rejection != null) {
+        failRejected(earlier, earlier.rejection);
+      }
+    }
     unacked.removeWritten(batch);
     failures = 0;
     acknowledged = true;

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -82,7 +83,9 @@ final class ProducerContext implements AutoCloseable {
   private volatile @Nullable PublishSession session;
   private volatile int batchBytesMax = BATCH_BYTES_UNTIL_OPENED;
   private volatile @Nullable CallError ended;
-  private volatile @Nullable Long closeBy;
+  private volatile boolean closing;
+  private volatile boolean interrupted;
+  private volatile long progressNanos;
   private volatile @Nullable FlotillaClientException closeFailure;
 
   ProducerContext(ProducerOptions options, ClusterConnection cluster) {
@@ -148,30 +151,54 @@ final class ProducerContext implements AutoCloseable {
     batchBytesMax = bytes > 0 ? bytes : options.batchBytes();
   }
 
-  /** Starts the close timeout. No response is awaited after it. */
+  Executor callbackThreads() {
+    return channels.callbackThreads();
+  }
+
+  /** Starts the close timeout. */
   void closing() {
-    if (closeBy == null) {
-      closeBy = Deadlines.deadline(options.closeTimeout());
+    if (!closing) {
+      progressed();
+      closing = true;
     }
+  }
+
+  /** Restarts the close timeout: a batch was acknowledged, or a node reported a quota's delay. */
+  void progressed() {
+    progressNanos = System.nanoTime();
+  }
+
+  long closeNanosLeft(long nowNanos) {
+    return Deadlines.nanos(options.closeTimeout()) - (nowNanos - progressNanos);
+  }
+
+  /** Fails all events without a response, because close() was interrupted. */
+  void closeInterrupted() {
+    interrupted = true;
+    queues().forEach(queue -> queue.expire(System.nanoTime()));
   }
 
   /** Whether the batch has timed out. */
   boolean expired(Batch batch, long nowNanos) {
-    Long end = closeBy;
+
     return nowNanos - batch.createdNanos >= Deadlines.nanos(options.deliveryTimeout())
-        || (end != null && nowNanos - end >= 0);
+        || interrupted
+        || (closing && closeNanosLeft(nowNanos) <= 0);
   }
 
   /** The timeout of a batch, as text for error messages. */
   String timeoutText() {
-    return closeBy == null
+    if (interrupted) {
+      return "before close() was interrupted";
+    }
+    return !closing || closeNanosLeft(System.nanoTime()) > 0
         ? "within " + Deadlines.text(options.deliveryTimeout())
         : "within the close timeout of " + Deadlines.text(options.closeTimeout());
   }
 
   /** Records a timeout that happens during close, so that close() can throw it. */
   FlotillaClientException recordFailure(FlotillaClientException why) {
-    if (closeBy != null && (closeFailure == null || why.kind() == Kind.UNKNOWN)) {
+    if (closing && (closeFailure == null || why.kind() == Kind.UNKNOWN)) {
       closeFailure = why;
     }
     return why;

@@ -4,13 +4,17 @@ import io.flotilla.client.internal.connection.CallError;
 import io.flotilla.client.internal.connection.CallErrors;
 import io.flotilla.client.internal.connection.Channels;
 import io.flotilla.client.internal.connection.ServerRoute;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.Failure;
 import io.flotilla.proto.v1.Ack;
 import io.flotilla.proto.v1.OpenPublish;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.PublishBatch;
 import io.flotilla.proto.v1.PublishStreamRequest;
 import io.flotilla.proto.v1.PublishStreamResponse;
+import io.flotilla.proto.v1.Reject;
 import io.flotilla.proto.v1.Window;
+import io.flotilla.retry.ErrorCatalogue;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import java.util.LinkedHashMap;
@@ -54,6 +58,7 @@ final class PublishConnection
   private long windowBatches;
   private long windowBytes;
   private long usedBytes;
+  private int batchBytesMax;
   private long throttledNanos = createdNanos;
 
   PublishConnection(ServerRoute route, PublishSession session, ProducerContext context) {
@@ -83,14 +88,26 @@ final class PublishConnection
     this.requests = stream;
   }
 
+  /**
+   * Sends the batch if the window has room.
+   *
+   * @param further whether its partition has a batch in flight. It then leaves a quarter of the
+   *     window to other partitions, and is woken by its own response
+   */
   // synchronized: guards all fields that are not final, the two collections and the order of onNext
-  synchronized Offer offer(PartitionQueue queue, Batch batch, PublishBatch.Builder request) {
+  synchronized Offer offer(
+      PartitionQueue queue, Batch batch, PublishBatch.Builder request, boolean further) {
     ClientCallStreamObserver<PublishStreamRequest> stream = requests;
     if (closed || leaving) {
       return Offer.GONE;
     }
     PublishBatch message = request.setBatchId(nextBatchId).build();
     long bytes = message.getSerializedSize();
+    if (further
+        && (inFlight.size() >= windowBatches - windowBatches / 4
+            || usedBytes + bytes > windowBytes - windowBytes / 4)) {
+      return Offer.WAIT;
+    }
     boolean room =
         inFlight.isEmpty() || (inFlight.size() < windowBatches && usedBytes + bytes <= windowBytes);
     if (stream == null || !opened || !room) {
@@ -100,8 +117,28 @@ final class PublishConnection
     usedBytes += bytes;
     inFlight.put(nextBatchId++, new Sent(queue, batch, bytes, System.nanoTime()));
     batch.on = this;
-    stream.onNext(PublishStreamRequest.newBuilder().setBatch(message).build());
+    if (batchBytesMax > 0 && message.getEncoded().getPayload().size() > batchBytesMax) {
+      context.later(() -> onNext(tooLarge(message)), 0);
+    } else {
+      stream.onNext(PublishStreamRequest.newBuilder().setBatch(message).build());
+    }
     return Offer.SENT;
+  }
+
+  /** Rejects a batch for the node, which ends the whole stream if a message is far too large. */
+  private synchronized PublishStreamResponse tooLarge(PublishBatch batch) {
+    ErrorReason reason = ErrorReason.ERROR_REASON_EVENT_TOO_LARGE;
+    var failure =
+        Failure.newBuilder()
+            .setReason(reason)
+            .setCode(ErrorCatalogue.spec(reason).getCode())
+            .setMessage(
+                batch.getEncoded().getUncompressedBytes()
+                    + " bytes are over the node's batch.max-bytes of "
+                    + batchBytesMax);
+    return PublishStreamResponse.newBuilder()
+        .setReject(Reject.newBuilder().setBatchId(batch.getBatchId()).setFailure(failure))
+        .build();
   }
 
   synchronized boolean gone() {
@@ -148,6 +185,7 @@ final class PublishConnection
         context.batchBytesMax(response.getOpened().getBatchBytesMax());
         synchronized (this) {
           opened = true;
+          batchBytesMax = response.getOpened().getBatchBytesMax();
         }
         window(response.getOpened().getWindow());
       }
@@ -193,6 +231,7 @@ final class PublishConnection
     windowBytes = window.getBytes();
     if (window.getThrottled()) {
       throttledNanos = System.nanoTime();
+      context.progressed();
     }
   }
 

@@ -9,8 +9,34 @@ import org.jspecify.annotations.Nullable;
 /**
  * The unacknowledged batches of one partition, in sequence order, and the next sequence. {@code
  * inFlight ≤ size ≤ 5}. The first {@code inFlight} batches are waiting for a response, except while
- * responses are still arriving after an error. Confined to the lock of its {@link PartitionQueue},
- * whose comment has the rules.
+ * responses are still arriving after an error. Confined to the lock of its {@link PartitionQueue}.
+ *
+ * <p>A batch gets its sequences when it is first sent and keeps them on retries, so the cluster
+ * detects duplicates. The rules:
+ *
+ * <ul>
+ *   <li><b>Order.</b> The list is in sequence order and holds at most five batches, as many as the
+ *       cluster tracks. Until a session's first Ack in this partition only one batch is in flight,
+ *       because a partition accepts any first sequence from an unknown producer.
+ *   <li><b>Retriable error</b> (no leader, throttled), or <b>lost</b>: later batches are rejected
+ *       with SEQUENCE_GAP or lost too. When all responses are in, all batches are resent with the
+ *       same sequences to the current leader, the first one alone. Lost batches are then {@code
+ *       uncertain}.
+ *   <li><b>Rejected for some of its events</b>, and certainly not written: once it is first and all
+ *       responses are in, it is divided ({@link BatchParts}). The parts take its place, and all
+ *       batches are renumbered.
+ *   <li><b>Permanent error</b>: the batch's futures fail, which leaves a gap. If nothing is in
+ *       flight and no later batch is uncertain, later batches are renumbered to close it. Otherwise
+ *       they are resent unchanged. SEQUENCE_GAP then proves that they are not written, and they
+ *       move to a new session. (Sequences must not be reused while an old copy could still arrive:
+ *       it would be accepted after the renumbered batch.)
+ *   <li><b>Permanent error, but perhaps written</b> by an earlier attempt: the batch fails as
+ *       UNKNOWN. Later batches keep their sequences. If it was written, they are accepted. If not,
+ *       SEQUENCE_GAP proves that they are not written, and they move to a new session.
+ *   <li><b>Timeout</b> with an unknown result: in-flight and uncertain batches fail as UNKNOWN.
+ *       Later batches move to a new session, because the next sequence is unknown.
+ *   <li><b>The session</b> changes only while no batch has a sequence.
+ * </ul>
  */
 final class Unacked {
 
@@ -40,6 +66,10 @@ final class Unacked {
 
   boolean any(Predicate<Batch> condition) {
     return batches.stream().anyMatch(condition);
+  }
+
+  List<Batch> before(Batch batch) {
+    return List.copyOf(batches.subList(0, batches.indexOf(batch)));
   }
 
   @Nullable Batch head() {
@@ -125,6 +155,19 @@ final class Unacked {
     }
     hole = NONE;
     return true;
+  }
+
+  /** Whether the sequence numbers of all batches may be used again, if the first is not written. */
+  boolean canRewind() {
+    return hole == NONE && !any(Batch::inDoubt);
+  }
+
+  /** Removes and returns all batches. The next batch gets the sequence number of the first. */
+  List<Batch> rewind() {
+    List<Batch> all = new ArrayList<>(batches);
+    nextSequence = all.get(0).firstSequence;
+    batches.clear();
+    return all;
   }
 
   /** Resets the sequence, and removes and returns all numbered batches. */

@@ -128,7 +128,7 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Closes producers, subscribers and group consumers, then the connections. Fails like {@link
+   * Closes group consumers, then producers and subscribers, then the connections. Fails like {@link
    * Producer#close} if events were not acknowledged in time.
    */
   @Override

@@ -1,89 +1,66 @@
 package io.flotilla.client;
 
-import java.time.Duration;
 import java.util.Collection;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 
 /**
  * A member of a consumer group. It reads the partitions assigned to it, in order within each, and
- * commits its offsets. Nothing is committed automatically unless {@code commitOnNextPoll} is set or
- * {@link #run} is used. An event that was not committed is delivered again to the next owner of its
- * partition.
+ * commits its offsets. An event that was not committed is delivered again to the next owner of its
+ * partition. {@link EventReader} describes handlers and errors.
  *
- * <p>Use one thread to poll, commit, seek and pause. Any thread may call {@code close}, {@code
- * assignment} and {@code positions}. The membership does not depend on polling: the client's
- * threads keep it alive, however long processing takes. But a revoked partition is released only in
- * {@code poll}, or between two events of {@code run}, unless none of its events was delivered. If a
- * revoke timeout is set, a member that does not poll in time loses the partition.
+ * <p>Events that a handler of {@link #run} or {@link #process} has processed are committed in the
+ * background, about ten times a second. These commits are retried until they succeed. Events that
+ * {@code poll} has returned count as processed at {@link #commit()}, or with {@code
+ * commitOnNextPoll} at the next poll. If their processing fails, {@link #seek} back to them first.
+ * A handler gets polled events again if they do not count as processed yet.
  *
- * <p>A commit marks all earlier events as processed. To process the events of a partition in
- * parallel, poll some, wait until all of them are done, and then commit:
+ * <p>To process the events of a partition in parallel, wait for all of them in the handler. Events
+ * of one key that must keep their order belong in one task.
  *
  * <pre>{@code
- * List<ReceivedEvent> events = consumer.poll(Duration.ofSeconds(1), 500);
- * CompletableFuture.allOf(
- *         events.stream()
- *             .map(event -> CompletableFuture.runAsync(() -> process(event), threads))
- *             .toArray(CompletableFuture[]::new))
- *     .join(); // throws what failed: nothing of this is committed, and it is delivered again
- * consumer.commit();
+ * consumer.process(Duration.ofSeconds(5), 100, events ->
+ *     CompletableFuture.allOf(
+ *             events.stream()
+ *                 .map(event -> CompletableFuture.runAsync(() -> process(event), threads))
+ *                 .toArray(CompletableFuture[]::new))
+ *         .join());
  * }</pre>
  *
- * <p>Events of one key that must keep their order belong in one task.
+ * <p>The assignment changes only inside {@code poll}, or between two calls of a handler. So {@code
+ * seek} and {@code pause} accept every partition of {@link #assignment}, even if the group has
+ * revoked it meanwhile. Any thread may call {@code assignment} and {@code positions}.
  *
- * <p>When the connection is lost, the consumer connects to another server, and reading continues
- * meanwhile. If the membership has ended, the consumer calls {@link GroupListener#lost} and joins
- * again.
+ * <p>The client's threads keep the membership alive. A member that does not poll for {@link
+ * GroupOptions#maxPollInterval} leaves the group. When the connection is lost, the consumer
+ * connects to another server, and reading continues meanwhile. If the membership has ended, the
+ * next poll calls {@link GroupListener#lost} and joins again.
  *
- * <p>{@code poll} throws non-retriable errors as a {@link FlotillaClientException}. These are
- * INSTANCE_FENCED (another consumer has taken the instance id), INVALID_ARGUMENT and GROUP_LIMIT. A
- * batch that does not match its checksum causes kind DATA_LOSS, until the partition is moved by
- * {@code seek}, paused or no longer assigned.
+ * <p>Permanent errors include INSTANCE_FENCED (another consumer has taken the instance id) and
+ * INVALID_ARGUMENT. A batch that does not match its checksum causes kind DATA_LOSS, until the
+ * partition is moved by {@code seek}, paused or no longer assigned.
  */
-public interface GroupConsumer extends AutoCloseable {
+public interface GroupConsumer extends EventReader {
 
   /**
-   * Returns the next events, 1,000 at most. Returns at least one, unless the timeout passes or the
-   * consumer is closed.
-   *
-   * <p>With {@code commitOnNextPoll}, the events of the previous poll count as processed, and are
-   * committed asynchronously. A later poll reports a commit that failed.
-   *
-   * <p>In an interrupted thread it stops waiting, and may return no events. A poll loop should
-   * check {@code Thread.currentThread().isInterrupted()}, as {@link #run} does.
+   * Passes every event to the handler until the consumer is closed or the thread is interrupted. An
+   * exception from the handler is rethrown. The event that caused it is not committed, and is the
+   * next one of its partition. Before it returns, this waits up to 5 s for the last commit.
    */
-  default List<ReceivedEvent> poll(Duration timeout) {
-    return poll(timeout, Integer.MAX_VALUE);
-  }
+  <X extends Exception> void run(Handler<ReceivedEvent, X> handler) throws X;
 
   /**
-   * Like {@link #poll(Duration)}, but returns at most {@code eventsMax} events. Later polls return
-   * the rest.
-   */
-  List<ReceivedEvent> poll(Duration timeout, int eventsMax);
-
-  /**
-   * Passes every event to the handler until the consumer is closed or the thread is interrupted.
-   * Commits the processed events before each fetch and at the end. An exception from the handler is
-   * rethrown. The event that caused it is not committed, and is delivered next.
-   */
-  void run(Consumer<ReceivedEvent> handler);
-
-  /**
-   * Commits all delivered events, and waits for the response, at most for the client's request
+   * Commits the {@link #positions}, and waits for the response, at most for the client's request
    * timeout. Fails with MEMBER_FENCED (kind REFUSED) if some belong to partitions that were lost.
-   * The rest is still committed.
+   * The rest is still committed. An interrupt ends the wait within a second.
    */
   void commit();
 
   /**
-   * Commits these offsets. Each is the offset of the next event to process. An offset below the
-   * committed one changes nothing. Fails with MEMBER_FENCED for partitions that this member does
-   * not own. The rest is still committed.
+   * Commits these offsets. Each is the offset of the next event to process. It may be below the
+   * committed one. Fails with MEMBER_FENCED for partitions that this member does not own. The rest
+   * is still committed.
    */
   void commit(Map<TopicPartition, Long> offsets);
 
@@ -92,7 +69,7 @@ public interface GroupConsumer extends AutoCloseable {
 
   /**
    * Continues reading the partition at the event with this offset, or else at the next one after
-   * it.
+   * it. Earlier events count as processed, and later ones do not.
    */
   void seek(TopicPartition partition, long offset);
 
@@ -110,7 +87,7 @@ public interface GroupConsumer extends AutoCloseable {
   /** The partitions assigned to this member, as far as the listener has been notified. */
   Set<TopicPartition> assignment();
 
-  /** The next offset to deliver, for each assigned partition. */
+  /** The next offset of each assigned partition. Events in a running handler come after it. */
   Map<TopicPartition, Long> positions();
 
   /** This member's id in the group; empty until it has joined. */
@@ -121,9 +98,10 @@ public interface GroupConsumer extends AutoCloseable {
    * for the coordinator to confirm, even if the coordinator changes. With an instance id, the
    * membership is kept for the session timeout, for a successor with the same id.
    *
-   * <p>Waits a few seconds at most for a {@link #run} in another thread to finish its current
-   * event. Events that {@code run} processed are committed. Events that the last {@code poll}
-   * returned are not, because they may be unprocessed: call {@code commit} before closing.
+   * <p>Before that it waits for a handler in another thread, at most for {@link
+   * GroupOptions#closeTimeout}. It then calls {@link GroupListener#revoked}, and commits the
+   * processed events. Polled events that do not count as processed are not committed, not even by a
+   * {@code commit()} in the listener: call {@code commit} before closing.
    *
    * <p>Several threads may call this, for example a shutdown hook. Each waits until the consumer is
    * closed.

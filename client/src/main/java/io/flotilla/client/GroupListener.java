@@ -4,10 +4,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Is notified when a group consumer's partitions are assigned, revoked or lost. It is always called
- * by the thread that polls, inside {@link GroupConsumer#poll} or between two events of {@link
- * GroupConsumer#run}. {@code poll} rethrows its exceptions. It may commit, seek, pause and close,
- * but not poll.
+ * Is notified when a group consumer's partitions are assigned, revoked or lost. It is called by the
+ * thread that polls, inside {@code poll} or between two calls of a handler. It may commit, seek,
+ * pause and close, but not poll.
+ *
+ * <p>{@code poll} rethrows its exceptions. If {@code assigned}, {@code begins} or {@code reset}
+ * throws, the next poll calls it again before it delivers any event. If {@code revoked} or {@code
+ * lost} throws, the partitions are given up nevertheless.
  */
 public interface GroupListener {
 
@@ -19,6 +22,9 @@ public interface GroupListener {
   /**
    * Called when partitions are revoked. They go to other members when this returns. No more of
    * their events are delivered. Events that were already delivered can still be committed here.
+   *
+   * <p>Also called when the consumer is closed. The closing thread makes that call if no thread is
+   * polling, or if a handler exceeds the close timeout.
    */
   default void revoked(Set<TopicPartition> partitions) {}
 

@@ -18,6 +18,10 @@ import org.jspecify.annotations.Nullable;
  * @param revokeTimeout how long the member may keep a revoked partition to finish processing
  *     delivered events, counted from its last commit. After that, another member processes them
  *     again. Zero: no limit
+ * @param maxPollInterval the longest time between two polls, or in one call of a handler; default 5
+ *     minutes. The member then logs a warning and leaves the group, until it polls again
+ * @param closeTimeout how long {@code close} waits for a running handler and the last commit;
+ *     default 30 s. That commit gets at least 5 s
  * @param assignor how partitions are assigned
  * @param rack this member's rack, for {@link Assignor#RACK_AWARE}; empty: not set
  * @param clientId a name that is shown in group descriptions
@@ -33,6 +37,8 @@ public record GroupOptions(
     String instanceId,
     Duration sessionTimeout,
     Duration revokeTimeout,
+    Duration maxPollInterval,
+    Duration closeTimeout,
     Assignor assignor,
     String rack,
     String clientId,
@@ -54,6 +60,8 @@ public record GroupOptions(
     Arguments.notNull("listener", listener);
     timeout("sessionTimeout", sessionTimeout);
     timeout("revokeTimeout", revokeTimeout);
+    Arguments.duration("maxPollInterval", maxPollInterval, Duration.ofMillis(100));
+    Arguments.duration("closeTimeout", closeTimeout, Duration.ZERO);
     topics = List.copyOf(topics);
     if (group.isEmpty()) {
       throw new IllegalArgumentException("a group is needed");
@@ -87,6 +95,8 @@ public record GroupOptions(
     private String instanceId = "";
     private Duration sessionTimeout = Duration.ZERO;
     private Duration revokeTimeout = Duration.ZERO;
+    private Duration maxPollInterval = Duration.ofMinutes(5);
+    private Duration closeTimeout = Duration.ofSeconds(30);
     private Assignor assignor = Assignor.STICKY;
     private String rack = "";
     private String clientId = "";
@@ -127,6 +137,16 @@ public record GroupOptions(
 
     public Builder revokeTimeout(Duration timeout) {
       this.revokeTimeout = timeout;
+      return this;
+    }
+
+    public Builder maxPollInterval(Duration interval) {
+      this.maxPollInterval = interval;
+      return this;
+    }
+
+    public Builder closeTimeout(Duration timeout) {
+      this.closeTimeout = timeout;
       return this;
     }
 
@@ -172,6 +192,8 @@ public record GroupOptions(
           instanceId,
           sessionTimeout,
           revokeTimeout,
+          maxPollInterval,
+          closeTimeout,
           assignor,
           rack,
           clientId,

@@ -57,6 +57,11 @@ public record ReceivedEvent(
     headers = List.copyOf(headers);
   }
 
+  /** Its topic and partition. */
+  public TopicPartition topicPartition() {
+    return new TopicPartition(topic, partition);
+  }
+
   /** The key as UTF-8 text; null when there is none. */
   public @Nullable String keyText() {
     return key == null ? null : new String(key, StandardCharsets.UTF_8);

@@ -1,36 +1,20 @@
 package io.flotilla.client;
 
-import java.time.Duration;
-import java.util.List;
-import java.util.function.Consumer;
-
 /**
- * Reads the events of a topic, in order within each partition. No event is skipped or delivered
- * twice, even when connections are lost or leaders change. Use it from one thread; any thread may
- * call {@code close}.
+ * Reads the events of a topic, in order within each partition. Lost connections and new leaders
+ * neither skip nor repeat an event. {@link EventReader} describes handlers and errors.
  *
- * <p>{@code poll} throws non-retriable errors as a {@link FlotillaClientException}, after it has
- * returned the events before the error. These are OFFSET_OUT_OF_RANGE, TOPIC_NOT_FOUND,
- * WRONG_TOPIC_INCARNATION, and kind DATA_LOSS for a batch that does not match its checksum.
+ * <p>Permanent errors include OFFSET_OUT_OF_RANGE, TOPIC_NOT_FOUND, WRONG_TOPIC_INCARNATION, and
+ * kind DATA_LOSS for a batch that does not match its checksum.
  */
-public interface Subscriber extends AutoCloseable {
+public interface Subscriber extends EventReader {
 
   /**
-   * Returns the next events, 1,000 at most. Returns at least one, unless the timeout passes, the
-   * end is reached or the subscriber is closed.
+   * Passes every event to the handler until the end is reached, the subscriber is closed or the
+   * thread is interrupted. An exception from the handler is rethrown. The next call continues that
+   * partition at the event that failed.
    */
-  default List<ReceivedEvent> poll(Duration timeout) {
-    return poll(timeout, Integer.MAX_VALUE);
-  }
-
-  /**
-   * Like {@link #poll(Duration)}, but returns at most {@code eventsMax} events. Later polls return
-   * the rest.
-   */
-  List<ReceivedEvent> poll(Duration timeout, int eventsMax);
-
-  /** Passes every event to the consumer until the end is reached or the subscriber is closed. */
-  void forEach(Consumer<ReceivedEvent> consumer);
+  <X extends Exception> void forEach(Handler<ReceivedEvent, X> handler) throws X;
 
   /**
    * With {@code untilEnd} or {@code maxEvents}: whether all requested events have been delivered.
@@ -38,7 +22,8 @@ public interface Subscriber extends AutoCloseable {
   boolean atEnd();
 
   /**
-   * The next offset to read in each partition, after the last delivered event. Pass it to {@link
+   * The next offset to read in each partition, after the events that were polled or handled. Events
+   * that a handler is still processing come after it. Pass it to {@link
    * SubscribeOptions.Builder#resume(Positions)} to resume later.
    */
   Positions positions();
@@ -48,7 +33,4 @@ public interface Subscriber extends AutoCloseable {
    * {@link SubscribeOptions#passOverRemoved}.
    */
   long missed();
-
-  @Override
-  void close();
 }

@@ -174,7 +174,9 @@ class GroupConsumerTest {
         new GroupListener() {
           @Override
           public void revoked(Set<TopicPartition> partitions) {
-            self[0].commit(Map.of(T1, 4L));
+            if (partitions.contains(T1)) {
+              self[0].commit(Map.of(T1, 4L));
+            }
           }
         };
     try (GroupConsumer first = client.join(options().listener(committing).build())) {
@@ -241,7 +243,7 @@ class GroupConsumerTest {
       assertThat(cluster.committed("g", "t", 0)).isEqualTo(500);
       assertThat(cluster.members("g")).containsExactly(consumer.memberId());
     }
-    assertThat(told).containsExactly("a assigned [t-0, t-1]");
+    assertThat(told).containsExactly("a assigned [t-0, t-1]", "a revoked [t-0, t-1]");
   }
 
   @Test
@@ -258,7 +260,7 @@ class GroupConsumerTest {
       consumer.commit();
       cluster.node(1).start();
     }
-    assertThat(told).containsExactly("a assigned [t-0, t-1]");
+    assertThat(told).containsExactly("a assigned [t-0, t-1]", "a revoked [t-0, t-1]");
   }
 
   @Test

@@ -48,6 +48,7 @@ class NullsTest {
           GroupOptions.builder().group("g").topics("t").from(StartPosition.earliest()).build(),
           (PartitionVerification.Progress) (from, reached, end) -> {},
           (Consumer<Object>) each -> {},
+          (Handler<Object, RuntimeException>) each -> {},
           List.of(),
           Map.of(),
           Set.of());
@@ -84,7 +85,10 @@ class NullsTest {
       look(client, methods(FlotillaClient.class), silent);
       look(client.admin(), methods(Admin.class), silent);
       look(client.producer(), methods(Producer.class), silent);
-      look(client.subscribe(valid(SubscribeOptions.class)), methods(Subscriber.class), silent);
+      look(
+          client.subscribe(valid(SubscribeOptions.class)),
+          methods(Subscriber.class, EventReader.class),
+          silent);
       look(client.join(valid(GroupOptions.class)), methods(GroupConsumer.class), silent);
     }
     assertThat(silent).isEmpty();

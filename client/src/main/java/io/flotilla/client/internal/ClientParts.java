@@ -19,9 +19,11 @@ import io.flotilla.client.internal.publish.ExitHook;
 import io.flotilla.client.internal.read.FetchSubscriber;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The producers, subscribers and group consumers of one client, and the connection that they share.
@@ -73,13 +75,32 @@ public final class ClientParts implements AutoCloseable {
       return;
     }
     exitHook.close();
-    RuntimeException first = null;
+    // Consumers come first, because their last handlers may still publish.
+    List<AutoCloseable> consumers = new ArrayList<>();
+    for (AutoCloseable part : parts) {
+      if (part instanceof FetchGroupConsumer consumer) {
+        consumer.closing(); // Their close timeouts run concurrently.
+        consumers.add(consumer);
+      }
+    }
+    RuntimeException first = closeAll(consumers, null);
     for (AutoCloseable part : parts) {
       if (part instanceof BatchingProducer producer) {
         producer.closing(); // Their close timeouts run concurrently.
       }
     }
-    for (AutoCloseable part : new ArrayList<>(parts)) {
+    first = closeAll(new ArrayList<>(parts), first);
+    cluster.close();
+    if (first != null) {
+      throw first;
+    }
+  }
+
+  /** Returns the first failure, with later ones as suppressed exceptions. */
+  private static @Nullable RuntimeException closeAll(
+      List<AutoCloseable> some, @Nullable RuntimeException earlier) {
+    RuntimeException first = earlier;
+    for (AutoCloseable part : some) {
       try {
         part.close();
       } catch (Exception e) {
@@ -92,9 +113,6 @@ public final class ClientParts implements AutoCloseable {
         }
       }
     }
-    cluster.close();
-    if (first != null) {
-      throw first;
-    }
+    return first;
   }
 }

@@ -1,6 +1,7 @@
 package io.flotilla.client.tracing;
 
 import io.flotilla.client.Event;
+import io.flotilla.client.Handler;
 import io.flotilla.client.Header;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ReceivedEvent;
@@ -16,7 +17,6 @@ import io.opentelemetry.context.propagation.TextMapPropagator;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,11 +54,13 @@ public final class EventTracing {
    * Wraps the handler so that it runs in a span of the event's trace. That span is current during
    * the call. For {@code Subscriber.forEach} and {@code GroupConsumer.run}.
    */
-  public Consumer<ReceivedEvent> processing(Consumer<ReceivedEvent> handler) {
+  public <X extends Exception> Handler<ReceivedEvent, X> processing(
+      Handler<ReceivedEvent, X> handler) {
     return event -> process(event, handler);
   }
 
-  private void process(ReceivedEvent event, Consumer<ReceivedEvent> handler) {
+  private <X extends Exception> void process(ReceivedEvent event, Handler<ReceivedEvent, X> handler)
+      throws X {
     Span span =
         tracer
             .spanBuilder(SpanNames.PROCESS + " " + event.topic())
@@ -72,8 +74,8 @@ public final class EventTracing {
             .setAttribute(SpanNames.OFFSET, event.offset())
             .startSpan();
     try (Scope current = span.makeCurrent()) {
-      handler.accept(event);
-    } catch (RuntimeException | Error e) {
+      handler.handle(event);
+    } catch (Exception | Error e) {
       span.setStatus(StatusCode.ERROR).setAttribute(SpanNames.ERROR, e.getClass().getName());
       throw e;
     } finally {

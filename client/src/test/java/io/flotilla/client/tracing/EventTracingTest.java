@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.Handler;
 import io.flotilla.client.Header;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ReceivedEvent;
@@ -24,7 +25,6 @@ import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -58,7 +58,7 @@ class EventTracingTest {
     cluster.close();
   }
 
-  private void read(Consumer<ReceivedEvent> handler) {
+  private void read(Handler<ReceivedEvent, RuntimeException> handler) {
     SubscribeOptions options =
         SubscribeOptions.builder().topic("t").from(StartPosition.earliest()).untilEnd(true).build();
     try (Subscriber subscriber = client.subscribe(options)) {

@@ -5,7 +5,6 @@ import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
-import io.flotilla.client.FlotillaClientException.Kind;
 import io.flotilla.client.GroupConsumer;
 import io.flotilla.client.GroupListener;
 import io.flotilla.client.GroupOptions;
@@ -14,6 +13,7 @@ import io.flotilla.client.TopicPartition;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +46,7 @@ final class GroupReading implements GroupListener {
   private long nextCheck = System.nanoTime();
   private long idleSince = System.nanoTime();
   private boolean idleReported;
+  private boolean polling;
 
   /**
    * @param max stops after this many events
@@ -71,9 +72,10 @@ final class GroupReading implements GroupListener {
   void run() {
     try (Interruption interruption = Interruption.install();
         consumer) {
+      HealthNotes health = new HealthNotes(terminal);
       writer.begin();
       while (left > 0 && !interruption.isSignalled()) {
-        for (ReceivedEvent event : consumer.poll(POLL_INTERVAL)) {
+        for (ReceivedEvent event : poll()) {
           if (left > 0 && !interruption.isSignalled()) {
             left--;
             writer.write(event);
@@ -81,11 +83,21 @@ final class GroupReading implements GroupListener {
             commitConsumed();
           }
         }
+        health.check(consumer.health());
         commitConsumed();
       }
       writer.end();
       terminal.flush();
       commit(uncommitted.within(left == 0 ? terminal.written() : terminal.taken()));
+    }
+  }
+
+  private List<ReceivedEvent> poll() {
+    polling = true;
+    try {
+      return consumer.poll(POLL_INTERVAL);
+    } finally {
+      polling = false;
     }
   }
 
@@ -127,9 +139,7 @@ final class GroupReading implements GroupListener {
       if (e.reason() == ErrorReason.ERROR_REASON_MEMBER_FENCED) {
         due.clear();
         terminal.note("note: other members may show these events again: " + e.getMessage());
-      } else if (e.kind() == Kind.REFUSED) {
-        throw e;
-      } else {
+      } else { // A poll reports a topic that was deleted or denied. The other topics continue.
         terminal.note("note: not committed yet: " + e.getMessage());
       }
     }
@@ -162,6 +172,9 @@ final class GroupReading implements GroupListener {
 
   @Override
   public void revoked(Set<TopicPartition> partitions) {
+    if (!polling) {
+      return; // The command is ending, and has committed what its reader took.
+    }
     commit(uncommitted.within(terminal.taken()));
     due.keySet().removeAll(partitions);
     int again = uncommitted.forget(partitions);

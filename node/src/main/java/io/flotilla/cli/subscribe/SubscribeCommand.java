@@ -137,11 +137,13 @@ public final class SubscribeCommand extends ClusterAction {
         printer.terminal().note("following \"" + topic + "\"; Ctrl-C ends");
       }
       writer.begin();
+      HealthNotes health = new HealthNotes(printer.terminal());
       long missed = 0;
       while (!subscriber.atEnd() && !interruption.isSignalled()) {
         for (ReceivedEvent event : subscriber.poll(POLL)) {
           writer.write(event);
         }
+        health.check(subscriber.health());
         if (subscriber.missed() > missed) {
           missed = subscriber.missed();
           printer.terminal().note("note: " + missed + " events were removed before they were read");

@@ -26,8 +26,7 @@ final class Uncommitted {
   private final Deque<Written> events = new ArrayDeque<>();
 
   void add(ReceivedEvent event, long end) {
-    TopicPartition partition = new TopicPartition(event.topic(), event.partition());
-    events.add(new Written(partition, event.offset() + 1, end));
+    events.add(new Written(event.topicPartition(), event.offset() + 1, end));
   }
 
   /** Removes the events within the first {@code bytes} of output. Returns the offsets to commit. */

@@ -116,7 +116,7 @@ final class GroupAdminCalls {
             .map(each -> new OffsetCommitClient.Item(each.getKey(), 0, 0, each.getValue()))
             .toList();
     OffsetCommitClient commits = new OffsetCommitClient(group, cluster);
-    OffsetCommitClient.await(commits.commit(items, timeout, (item, offset) -> {}), timeout);
+    OffsetCommitClient.await(commits.commit(items, timeout, (item, server, error) -> {}), timeout);
   }
 
   List<CommittedOffset> committed(String group, String topic) {

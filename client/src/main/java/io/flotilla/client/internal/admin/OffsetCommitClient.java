@@ -26,7 +26,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,6 +60,12 @@ public final class OffsetCommitClient {
    */
   public record Item(TopicPartition partition, long topicId, long generation, long offset) {}
 
+  /** Receives the result of each attempt for each item. */
+  public interface Results {
+    /** The error is null if the item is committed. */
+    void attempted(Item item, ServerRoute server, @Nullable CallError error);
+  }
+
   private final String group;
   private final ClusterConnection cluster;
 
@@ -72,12 +77,9 @@ public final class OffsetCommitClient {
   /**
    * Retries until every item has a result or the timeout has passed. A rejected item does not
    * prevent others from being committed. The future fails with the first error.
-   *
-   * @param committed called for each item with the offset that is committed now
    */
-  public CompletableFuture<Void> commit(
-      List<Item> items, Duration within, BiConsumer<Item, Long> committed) {
-    Call call = new Call(items, Deadlines.deadline(within), committed);
+  public CompletableFuture<Void> commit(List<Item> items, Duration within, Results results) {
+    Call call = new Call(items, Deadlines.deadline(within), results);
     call.next();
     return call.done;
   }
@@ -91,17 +93,17 @@ public final class OffsetCommitClient {
     private final ArrayDeque<Item> due;
     private final long deadline;
     private final long sequence = LAST_SEQUENCE.incrementAndGet();
-    private final BiConsumer<Item, Long> committed;
+    private final Results results;
     private final List<TopicPartition> refused = new ArrayList<>();
     private @Nullable CallError error; // the first non-retryable error
     private List<Item> asked = List.of();
     private ServerRoute route = cluster.topology().anyServer();
     private int failures;
 
-    Call(List<Item> items, long deadline, BiConsumer<Item, Long> committed) {
+    Call(List<Item> items, long deadline, Results results) {
       this.due = new ArrayDeque<>(items);
       this.deadline = deadline;
-      this.committed = committed;
+      this.results = results;
     }
 
     void next() {
@@ -135,10 +137,11 @@ public final class OffsetCommitClient {
         Item item = asked.get(i);
         CommitResult result = response.getResults(i);
         if (!result.hasFailure()) {
-          committed.accept(item, result.getCommittedOffset());
+          results.attempted(item, route, null);
           continue;
         }
         CallError why = CallErrors.read(result.getFailure());
+        results.attempted(item, route, why);
         if (why.retryable()) {
           later = why;
           due.addLast(item);
@@ -159,6 +162,7 @@ public final class OffsetCommitClient {
     @Override
     public void onError(Throwable thrown) {
       CallError why = CallErrors.read(thrown);
+      asked.forEach(item -> results.attempted(item, route, why));
       asked.forEach(due::addFirst);
       asked = List.of();
       if (!why.retryable()) {
@@ -207,7 +211,10 @@ public final class OffsetCommitClient {
     }
   }
 
-  /** Waits uninterruptibly for the result, slightly longer than the commit's timeout. */
+  /**
+   * Waits for the result, slightly longer than the commit's timeout. After an interrupt it waits
+   * only for {@link #GRACE}, so that a thread that is stopping can still commit.
+   */
   public static void await(CompletableFuture<Void> commit, Duration within) {
     long deadline = Deadlines.deadline(within) + GRACE.toNanos();
     boolean interrupted = false;
@@ -218,6 +225,8 @@ public final class OffsetCommitClient {
           return;
         } catch (InterruptedException e) {
           interrupted = true;
+          long now = System.nanoTime();
+          deadline = now + Math.min(deadline - now, GRACE.toNanos());
         }
       }
     } catch (ExecutionException e) {

@@ -1,213 +1,186 @@
 package io.flotilla.client.internal.group;
 
 import io.flotilla.client.TopicPartition;
+import io.flotilla.client.internal.group.OwnedPartition.Stage;
 import io.flotilla.client.internal.read.Fetcher;
+import io.flotilla.client.internal.read.Progress;
+import io.flotilla.proto.v1.Assigned;
 import io.flotilla.proto.v1.AssignedPartition;
-import java.util.ArrayDeque;
+import io.flotilla.proto.v1.OffsetReset;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The partitions assigned to a member, and the changes of which its listener has to be notified. If
- * a partition is lost before the listener was notified of its assignment, both notifications are
- * dropped. This also limits the number of pending changes. Guarded by the {@link Fetcher}'s
- * monitor.
+ * A member's partitions, in two views. The group changes the owned ones at any time. The visible
+ * ones are those that the application knows, and only {@link ListenerCalls} changes them. Guarded
+ * by the {@link Fetcher}'s monitor.
  */
 final class Assignment {
 
   private final Fetcher fetcher;
+  private final Progress progress;
   private final boolean noListener;
   private final Map<TopicPartition, OwnedPartition> owned = new TreeMap<>();
-  private final Map<TopicPartition, Long> released = new HashMap<>(); // to the generation
-  private final ArrayDeque<AssignmentChange> changes = new ArrayDeque<>();
-  private boolean muted;
+  private final Map<TopicPartition, OwnedPartition> visible = new TreeMap<>();
+  private Consumer<OwnedPartition> onRemoved = one -> {};
+
+  /** Whether the listener may have to be called. */
+  boolean changed;
 
   /**
    * @param noListener true: a revoked partition without uncommitted events is released immediately
    */
-  Assignment(Fetcher fetcher, boolean noListener) {
+  Assignment(Fetcher fetcher, Progress progress, boolean noListener) {
     this.fetcher = fetcher;
+    this.progress = progress;
     this.noListener = noListener;
   }
 
-  Collection<OwnedPartition> all() {
+  void onRemoved(Consumer<OwnedPartition> listener) {
+    onRemoved = listener;
+  }
+
+  Collection<OwnedPartition> owned() {
     return owned.values();
   }
 
-  @Nullable OwnedPartition get(TopicPartition partition) {
-    return owned.get(partition);
-  }
-
-  boolean has(OwnedPartition one) {
+  boolean owns(OwnedPartition one) {
     return owned.get(one.partition) == one;
   }
 
+  Collection<OwnedPartition> visible() {
+    return visible.values();
+  }
+
+  @Nullable OwnedPartition visible(TopicPartition partition) {
+    return visible.get(partition);
+  }
+
   /**
-   * Adds partitions that the cluster has assigned.
+   * Adds partitions that the group has assigned.
    *
-   * @param all true: this is the member's full assignment, so other partitions are lost
-   * @return partitions that were already released, but that the cluster still lists
+   * @param all true: the message names all of the member's partitions, so others are lost
    */
-  List<io.flotilla.proto.v1.TopicPartition> assigned(List<AssignedPartition> some, boolean all) {
-    List<OwnedPartition> added = new ArrayList<>();
-    List<io.flotilla.proto.v1.TopicPartition> releasedBefore = new ArrayList<>();
+  void assigned(Assigned message, boolean all) {
     Set<TopicPartition> named = new HashSet<>();
-    for (AssignedPartition assigned : some) {
+    message.getPendingList().forEach(each -> named.add(name(each)));
+    List<OwnedPartition> kept = new ArrayList<>();
+    for (AssignedPartition assigned : message.getPartitionsList()) {
       OwnedPartition next = new OwnedPartition(assigned);
       named.add(next.partition);
       OwnedPartition old = owned.get(next.partition);
-      Long releasedGeneration = released.get(next.partition);
       if (old != null && old.matches(assigned)) {
-        continue;
+        old.revoked = false; // If it is still revoked, the next message says so.
+        kept.add(old);
+      } else {
+        remove(old);
+        owned.put(next.partition, next);
       }
-      if (all && releasedGeneration != null && releasedGeneration == next.generation) {
-        releasedBefore.add(next.wire());
-        continue;
-      }
-      if (old != null) {
-        lose(List.of(old));
-      }
-      added.add(next);
     }
     if (all) {
-      lose(owned.values().stream().filter(each -> !named.contains(each.partition)).toList());
+      owned().stream().filter(one -> !named.contains(one.partition)).toList().forEach(this::remove);
     }
-    add(added);
-    some.stream().filter(AssignedPartition::hasReset).forEach(this::reset);
-    return releasedBefore;
+    read(kept);
+    changed = true;
   }
 
-  private void add(List<OwnedPartition> added) {
-    for (OwnedPartition each : added) {
-      owned.put(each.partition, each);
-      released.remove(each.partition);
-    }
-    addChange(AssignmentChange.of(AssignmentChange.Kind.ASSIGNED, added));
-    addChange(
-        AssignmentChange.of(
-            AssignmentChange.Kind.BEGINS, added.stream().filter(each -> each.begins).toList()));
-    fetcher.add(added.stream().map(each -> each.reader).toList());
+  /** Starts reading those of the partitions that may be read. */
+  void read(List<OwnedPartition> some) {
+    fetcher.add(
+        some.stream()
+            .filter(one -> owns(one) && one.stage == Stage.ACTIVE && !one.revoked)
+            .map(one -> one.reader)
+            .toList());
   }
 
-  private void reset(AssignedPartition assigned) {
-    OwnedPartition one =
-        owned.get(new TopicPartition(assigned.getTopic(), assigned.getPartition()));
-    if (one != null && !one.announced && one.matches(assigned)) {
-      reset(one, assigned.getReset().getFromOffset(), assigned.getReset().getToOffset());
-    }
+  /** Records for the listener that deleted events were skipped. */
+  void reset(TopicPartition partition, long from, long to) {
+    OwnedPartition one = Objects.requireNonNull(owned.get(partition));
+    long first = one.reset == null ? from : one.reset.getFromOffset();
+    one.reset = OffsetReset.newBuilder().setFromOffset(first).setToOffset(to).build();
+    changed = true;
   }
 
-  void reset(OwnedPartition one, long from, long to) {
-    addChange(AssignmentChange.reset(one, from, to));
-  }
-
-  /** Stops reading revoked partitions. Returns those that can be released without the listener. */
+  /** Stops reading revoked partitions. Returns those that can be released without a poll. */
   List<io.flotilla.proto.v1.TopicPartition> revoked(
       List<io.flotilla.proto.v1.TopicPartition> some) {
-    List<io.flotilla.proto.v1.TopicPartition> gone = new ArrayList<>();
-    List<OwnedPartition> kept = new ArrayList<>();
+    List<io.flotilla.proto.v1.TopicPartition> released = new ArrayList<>();
     for (io.flotilla.proto.v1.TopicPartition each : some) {
-      OwnedPartition one = owned.get(new TopicPartition(each.getTopic(), each.getPartition()));
-      if (one == null) {
-        gone.add(each);
-      } else if (!one.revoked) {
+      OwnedPartition one = owned.get(name(each));
+      if (one == null || isUnused(one)) {
+        remove(one);
+        released.add(each);
+      } else {
         one.revoked = true;
         fetcher.remove(one.reader);
-        if (!one.announced || (noListener && !one.hasUncommitted())) {
-          remove(one);
-          released.put(one.partition, one.generation);
-          gone.add(each);
-        } else {
-          kept.add(one);
-        }
+        changed = true;
       }
     }
-    addChange(AssignmentChange.of(AssignmentChange.Kind.REVOKED, kept));
-    return gone;
+    return released;
   }
 
-  /** Releases partitions after the listener was notified. Returns those that were not lost. */
-  List<io.flotilla.proto.v1.TopicPartition> release(Collection<OwnedPartition> some) {
-    List<OwnedPartition> gone = some.stream().filter(this::has).toList();
-    for (OwnedPartition one : gone) {
-      remove(one);
-      released.put(one.partition, one.generation);
+  private boolean isUnused(OwnedPartition one) {
+    return (one.stage == Stage.NEW && visible(one.partition) != one)
+        || (noListener && one.reader.nextOffset() == one.committed);
+  }
+
+  /** Gives up partitions after their last commit. Returns those that the group waits for. */
+  List<io.flotilla.proto.v1.TopicPartition> release(List<OwnedPartition> some) {
+    List<io.flotilla.proto.v1.TopicPartition> released = new ArrayList<>();
+    for (OwnedPartition one : some) {
+      if (owns(one) && one.revoked) {
+        remove(one);
+        released.add(one.wire());
+      } else if (owns(one)) { // The group has assigned it to this member again.
+        one.stage = Stage.NEW;
+        fetcher.resume(List.of(one.reader));
+        changed = true;
+      }
     }
-    return gone.stream().map(OwnedPartition::wire).toList();
+    return released;
   }
 
   void lost(List<io.flotilla.proto.v1.TopicPartition> some) {
-    List<OwnedPartition> gone = new ArrayList<>();
     for (io.flotilla.proto.v1.TopicPartition each : some) {
-      TopicPartition partition = new TopicPartition(each.getTopic(), each.getPartition());
-      OwnedPartition one = owned.get(partition);
-      if (one != null) {
-        gone.add(one);
+      OwnedPartition one = owned.get(name(each));
+      if (one != null && one.topicId == each.getTopicId()) {
+        remove(one);
       }
-      released.remove(partition);
     }
-    lose(gone);
   }
 
   void loseAll() {
-    lose(List.copyOf(owned.values()));
-    released.clear();
+    List.copyOf(owned()).forEach(this::remove);
   }
 
-  private void lose(List<OwnedPartition> gone) {
-    for (OwnedPartition one : gone) {
-      remove(one);
-    }
-    addChange(
-        AssignmentChange.of(
-            AssignmentChange.Kind.LOST, gone.stream().filter(each -> each.announced).toList()));
-  }
-
-  private void remove(OwnedPartition one) {
-    owned.remove(one.partition, one);
-    fetcher.remove(one.reader);
-    changes.forEach(change -> change.owned().remove(one));
-    changes.removeIf(change -> change.owned().isEmpty());
-  }
-
-  private void addChange(AssignmentChange change) {
-    if (!change.owned().isEmpty()) {
-      changes.addLast(change);
+  private void remove(@Nullable OwnedPartition one) {
+    if (one != null) {
+      owned.remove(one.partition);
+      fetcher.remove(one.reader);
+      onRemoved.accept(one);
+      changed = true;
     }
   }
 
-  /** Stops all listener calls, because the consumer is closed. */
-  void muteListener() {
-    muted = true;
+  void show(OwnedPartition one) {
+    visible.put(one.partition, one);
   }
 
-  boolean hasChanges() {
-    return !changes.isEmpty();
+  /** Takes a partition from the application. Its unprocessed events stay unprocessed. */
+  void hide(OwnedPartition one) {
+    visible.remove(one.partition, one);
+    progress.rewind(one.reader);
   }
 
-  /** Returns the next change for the listener, and marks it as announced. */
-  @Nullable AssignmentChange nextChange() {
-    AssignmentChange change = muted ? null : changes.pollFirst();
-    if (change != null && change.kind() == AssignmentChange.Kind.ASSIGNED) {
-      change.owned().forEach(each -> each.announced = true);
-    }
-    return change;
-  }
-
-  /** Lost partitions with uncommitted events of which the listener was not notified yet. */
-  List<TopicPartition> unannouncedLosses() {
-    return changes.stream()
-        .filter(change -> change.kind() == AssignmentChange.Kind.LOST)
-        .flatMap(change -> change.owned().stream())
-        .filter(OwnedPartition::hasUncommitted)
-        .map(each -> each.partition)
-        .toList();
+  private static TopicPartition name(io.flotilla.proto.v1.TopicPartition wire) {
+    return new TopicPartition(wire.getTopic(), wire.getPartition());
   }
 }

@@ -1,161 +1,162 @@
 package io.flotilla.client.internal.group;
 
 import io.flotilla.client.FlotillaClientException;
-import io.flotilla.client.FlotillaClientException.Details;
-import io.flotilla.client.FlotillaClientException.Kind;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.client.internal.admin.OffsetCommitClient;
+import io.flotilla.client.internal.admin.OffsetCommitClient.Item;
 import io.flotilla.client.internal.connection.CallError;
+import io.flotilla.client.internal.connection.ClusterConnection;
+import io.flotilla.client.internal.connection.ServerRoute;
+import io.flotilla.client.internal.connection.Timer;
+import io.flotilla.client.internal.read.Problems;
+import io.flotilla.client.internal.read.Progress;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Commits the offsets of a member, on request or automatically for processed events. Only one
- * automatic commit is in flight at a time. Guarded by the fetcher's monitor.
+ * Commits the offsets of a member, on request or automatically. An automatic commit has only
+ * offsets that {@link Progress} calls processed, and is repeated until it succeeds. Each partition
+ * has at most one in flight, so one that is offline does not hold up the others. Never blocks.
+ * Guarded by the fetcher's monitor; commits take effect in the order in which they start.
  */
 final class CommitTracker {
 
+  private static final Logger LOG = LoggerFactory.getLogger(CommitTracker.class);
+
+  /** The interval of automatic commits. Each costs a Raft entry. */
+  private static final long INTERVAL_MS = 100;
+
+  /** The pause before an automatic commit that has failed is repeated. */
+  private static final long RETRY_MS = 1_000;
+
+  final Problems problems;
+  private final String group;
   private final Object monitor;
   private final Assignment assignment;
-  private final OffsetCommitClient commits;
+  private final Progress progress;
+  private final OffsetCommitClient client;
+  private final Timer timer;
   private final Duration timeout;
 
-  private boolean sending;
-  private @Nullable FlotillaClientException failure;
+  private boolean automatic;
+  private boolean scheduled;
 
   CommitTracker(
-      Object monitor, Assignment assignment, OffsetCommitClient commits, Duration timeout) {
+      String group,
+      ClusterConnection cluster,
+      Object monitor,
+      Assignment assignment,
+      Progress progress,
+      Duration timeout) {
+    this.problems = new Problems("commit", "consumerGroup=" + group);
+    this.group = group;
     this.monitor = monitor;
     this.assignment = assignment;
-    this.commits = commits;
+    this.progress = progress;
+    this.client = new OffsetCommitClient(group, cluster);
+    this.timer = cluster.timer();
     this.timeout = timeout;
+    assignment.onRemoved(problems::forget);
   }
 
-  Duration timeout() {
-    return timeout;
-  }
-
-  /**
-   * Marks all delivered events as processed and commits them. Does not wait. Throws the failure of
-   * an earlier commit.
-   */
-  void commitProcessed() {
-    synchronized (monitor) { // here and below: guards what is not final, and the assignment
-      FlotillaClientException earlier = failure;
-      if (earlier != null) {
-        failure = null;
-        throw earlier;
-      }
-      assignment.all().forEach(each -> each.processed = each.position());
-      send();
+  /** Commits the processed events soon, and turns automatic commits on. */
+  void commitSoon() {
+    automatic = true;
+    if (!scheduled) {
+      scheduled = true;
+      timer.later(this::commitDue, INTERVAL_MS);
     }
   }
 
-  private void send() {
-    if (sending) {
-      return;
-    }
-    List<OwnedPartition> due =
-        assignment.all().stream().filter(each -> each.processed > each.commitSent).toList();
-    if (due.isEmpty()) {
-      return;
-    }
-    sending = true;
-    due.forEach(each -> each.commitSent = each.processed);
-    var unused =
-        commit(due.stream().map(each -> each.commit(each.processed)).toList(), timeout)
-            .whenComplete((ok, thrown) -> sent(due, thrown));
-  }
-
-  private void sent(List<OwnedPartition> due, @Nullable Throwable thrown) {
+  private void commitDue() {
     synchronized (monitor) {
-      sending = false;
-      if (thrown == null) {
-        send();
-        return;
-      }
-      due.forEach(each -> each.commitSent = each.committed);
-      if (!isFenced(thrown)) {
-        failure =
-            thrown instanceof FlotillaClientException refused
-                ? refused
-                : new FlotillaClientException(
-                    Kind.UNKNOWN, "a commit failed", Details.of("INTERNAL"), thrown);
+      scheduled = false;
+      commitInBackground(assignment.owned().stream().filter(one -> !one.backsOff).toList());
+    }
+  }
+
+  private void commitInBackground(List<OwnedPartition> some) {
+    synchronized (monitor) {
+      some.forEach(one -> one.backsOff = false);
+      var unused = send(due(some.stream().filter(one -> one.committing == null).toList()));
+    }
+  }
+
+  /** The offsets that these partitions should have, where they are not known to be committed. */
+  private Map<OwnedPartition, Long> due(Collection<OwnedPartition> some) {
+    Map<OwnedPartition, Long> due = new LinkedHashMap<>();
+    for (OwnedPartition one : some) {
+      long requested = one.committing == null ? one.committed : one.committing.offset();
+      long offset =
+          automatic && one.stage != OwnedPartition.Stage.NEW
+              ? progress.processed(one.reader)
+              : requested;
+      if (assignment.owns(one) && offset != one.committed && offset != one.rejected) {
+        due.put(one, offset);
       }
     }
+    return due;
   }
 
-  /**
-   * Whether another member owns the partition now. That notifies the listener, and is not a commit
-   * failure.
-   */
-  private static boolean isFenced(Throwable thrown) {
-    return thrown instanceof FlotillaClientException refused
-        && refused.reason() == ErrorReason.ERROR_REASON_MEMBER_FENCED;
+  /** Completes when these partitions have nothing left to commit. A failure is only logged. */
+  CompletableFuture<Void> flush(Collection<OwnedPartition> some) {
+    return send(due(some))
+        .exceptionally(
+            failure -> {
+              warnUncommitted(failure);
+              return null;
+            });
   }
 
-  /** Commits the processed offsets of these partitions and waits. Lost partitions are no error. */
-  void commitAndWait(Collection<OwnedPartition> some, Duration within) {
-    List<OffsetCommitClient.Item> items;
-    synchronized (monitor) {
-      items = uncommitted(some);
-    }
-    try {
-      OffsetCommitClient.await(commit(items, within), within);
-    } catch (FlotillaClientException e) {
-      if (!isFenced(e)) {
-        throw e;
+  void warnUncommitted(Throwable why) {
+    LOG.warn(
+        "processed events may be delivered again: {} consumerGroup={}", why.getMessage(), group);
+  }
+
+  /** Commits the positions that have changed. */
+  CompletableFuture<Void> commitPositions() {
+    Map<TopicPartition, Long> offsets = new TreeMap<>();
+    for (OwnedPartition one : assignment.visible()) {
+      long position = progress.position(one.reader);
+      progress.confirm(one.reader, position);
+      if (position != one.committed) {
+        offsets.put(one.partition, position);
       }
     }
+    return commit(offsets);
   }
 
-  /** Commits all delivered events. */
-  CompletableFuture<Void> commitAll() {
-    List<OffsetCommitClient.Item> items;
-    List<TopicPartition> lost;
-    synchronized (monitor) {
-      lost = assignment.unannouncedLosses();
-      items = uncommitted(assignment.all());
-    }
-    return failingFor(commit(items, timeout), lost);
-  }
-
-  private List<OffsetCommitClient.Item> uncommitted(Collection<OwnedPartition> some) {
-    return some.stream()
-        .filter(each -> assignment.has(each) && each.position() > each.committed)
-        .map(each -> each.commit(each.position()))
-        .toList();
-  }
-
-  CompletableFuture<Void> commitOffsets(Map<TopicPartition, Long> offsets) {
-    List<OffsetCommitClient.Item> items = new ArrayList<>();
-    List<TopicPartition> notOwned = new ArrayList<>();
-    synchronized (monitor) {
-      offsets.forEach(
-          (partition, offset) -> {
-            OwnedPartition one = assignment.get(partition);
-            if (one == null) {
-              notOwned.add(partition);
-            } else {
-              items.add(one.commit(offset));
-            }
-          });
-    }
-    return failingFor(commit(items, timeout), notOwned);
-  }
-
-  private static CompletableFuture<Void> failingFor(
-      CompletableFuture<Void> commit, List<TopicPartition> partitions) {
-    return partitions.isEmpty()
-        ? commit
-        : commit.thenCompose(ok -> CompletableFuture.failedFuture(fenced(partitions)));
+  /** Commits offsets at the application's request. */
+  CompletableFuture<Void> commit(Map<TopicPartition, Long> offsets) {
+    Map<OwnedPartition, Long> owned = new LinkedHashMap<>();
+    List<TopicPartition> lost = new ArrayList<>();
+    offsets.forEach(
+        (partition, offset) -> {
+          OwnedPartition one = assignment.visible(partition);
+          if (one != null && assignment.owns(one)) {
+            progress.confirm(one.reader, offset);
+            owned.put(one, offset);
+          } else if (one == null || one.committed != offset) {
+            lost.add(partition);
+          }
+        });
+    CompletableFuture<Void> sent = send(owned);
+    return lost.isEmpty()
+        ? sent
+        : sent.thenCompose(ok -> CompletableFuture.failedFuture(fenced(lost)));
   }
 
   private static FlotillaClientException fenced(List<TopicPartition> partitions) {
@@ -165,15 +166,71 @@ final class CommitTracker {
         "not committed " + partitions + ": no longer assigned to this member");
   }
 
-  private CompletableFuture<Void> commit(List<OffsetCommitClient.Item> items, Duration within) {
-    return commits.commit(items, within, this::committed);
+  private CompletableFuture<Void> send(Map<OwnedPartition, Long> offsets) {
+    if (offsets.isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    Commit commit = new Commit();
+    List<Item> items = new ArrayList<>();
+    offsets.forEach((one, offset) -> items.add(commit.add(one, offset)));
+    CompletableFuture<Void> done = client.commit(items, timeout, commit);
+    var unused = done.whenComplete((ok, failure) -> commit.ended());
+    return done;
   }
 
-  private void committed(OffsetCommitClient.Item item, long offset) {
-    synchronized (monitor) {
-      OwnedPartition one = assignment.get(item.partition());
-      if (one != null && one.generation == item.generation()) {
-        one.committed = Math.max(one.committed, offset);
+  /** The results of one commit. Those that a later commit has superseded are ignored. */
+  private final class Commit implements OffsetCommitClient.Results {
+    private final IdentityHashMap<Item, OwnedPartition> partitions = new IdentityHashMap<>();
+
+    Item add(OwnedPartition one, long offset) {
+      Item item = one.commit(offset);
+      partitions.put(item, one);
+      one.committing = item;
+      one.committed = OwnedPartition.UNKNOWN;
+      one.rejected = OwnedPartition.UNKNOWN;
+      return item;
+    }
+
+    private boolean isLatest(OwnedPartition one) {
+      return partitions.containsKey(one.committing) && assignment.owns(one);
+    }
+
+    @Override
+    public void attempted(Item item, ServerRoute server, @Nullable CallError error) {
+      synchronized (monitor) {
+        OwnedPartition one = Objects.requireNonNull(partitions.get(item));
+        if (!isLatest(one)) {
+          return;
+        }
+        if (error != null && !error.permanent()) {
+          problems.failed(one, server, error, error.errorClass());
+          return;
+        }
+        one.committing = null;
+        if (error == null) {
+          one.committed = item.offset();
+          problems.succeeded(one);
+        } else {
+          one.rejected = item.offset();
+          problems.forget(one);
+          LOG.warn("cannot commit {}: {} consumerGroup={}", one, error.message(), group);
+        }
+        if (automatic) {
+          commitSoon();
+        }
+      }
+    }
+
+    void ended() {
+      synchronized (monitor) {
+        List<OwnedPartition> failed = partitions.values().stream().filter(this::isLatest).toList();
+        for (OwnedPartition one : failed) {
+          one.committing = null;
+          one.backsOff = true;
+        }
+        if (!failed.isEmpty()) {
+          timer.later(() -> commitInBackground(failed), RETRY_MS);
+        }
       }
     }
   }

@@ -1,8 +1,10 @@
 package io.flotilla.client.internal.group;
 
+import io.flotilla.client.ConsumerHealth;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.GroupConsumer;
 import io.flotilla.client.GroupOptions;
+import io.flotilla.client.Handler;
 import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.SkippedEvents;
 import io.flotilla.client.TopicPartition;
@@ -11,44 +13,51 @@ import io.flotilla.client.internal.common.Arguments;
 import io.flotilla.client.internal.common.Deadlines;
 import io.flotilla.client.internal.connection.CallError;
 import io.flotilla.client.internal.connection.ClusterConnection;
+import io.flotilla.client.internal.read.FetchReader;
 import io.flotilla.client.internal.read.Fetcher;
 import io.flotilla.client.internal.read.PartitionReader;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A member of a consumer group. {@link GroupMembership} joins the group and gets partitions, {@link
- * Fetcher} reads them, and {@link CommitTracker} commits offsets. The user's thread polls events
- * and calls the listener, without holding a lock. The fetcher's monitor guards all state.
+ * FetchReader} delivers their events, and {@link CommitTracker} commits offsets. The fetcher's
+ * monitor guards all state.
  */
-public final class FetchGroupConsumer implements GroupConsumer, Fetcher.Owner {
+public final class FetchGroupConsumer extends FetchReader implements GroupConsumer {
 
-  private static final Duration POLL = Duration.ofSeconds(1);
+  private static final Logger LOG = LoggerFactory.getLogger(FetchGroupConsumer.class);
 
-  /** close() waits for run() in another thread to finish its event, at most this long. */
-  private static final Duration CLOSE_WAIT = Duration.ofSeconds(5);
+  /** How long run() waits for its last commit, and close() at least. */
+  private static final Duration LAST_COMMIT = Duration.ofSeconds(5);
 
-  private final boolean commitOnNextPoll;
+  /** How long close() waits for another thread that commits and leaves the group. */
+  private static final Duration FINISH_MAX = LAST_COMMIT.multipliedBy(2);
+
+  private final GroupOptions options;
+  private final Duration timeout;
   private final Set<AutoCloseable> parts;
-  private final Fetcher fetcher;
   private final Assignment assignment;
   private final GroupMembership membership;
   private final CommitTracker commits;
   private final ListenerCalls listener;
+  private final Runnable stopWatching;
 
-  private @Nullable FlotillaClientException failure;
-  private @Nullable Thread runner;
-  private boolean closed;
+  private long closeBy;
+  private @Nullable Thread finisher; // the thread that completes the closing
+  private boolean finished;
 
   public FetchGroupConsumer(
       GroupOptions options,
@@ -56,15 +65,21 @@ public final class FetchGroupConsumer implements GroupConsumer, Fetcher.Owner {
       Consumer<SkippedEvents> onSkipped,
       Duration timeout,
       Set<AutoCloseable> parts) {
-    this.commitOnNextPoll = options.commitOnNextPoll();
+    super(
+        new Fetcher(cluster, onSkipped, options.bufferBytes(), "consumerGroup=" + options.group()),
+        options.commitOnNextPoll());
+    this.options = options;
+    this.timeout = timeout;
     this.parts = parts;
-    this.fetcher = new Fetcher(cluster, onSkipped, options.bufferBytes(), this);
-    this.assignment = new Assignment(fetcher, options.listener().equals(GroupOptions.NO_LISTENER));
+    this.assignment =
+        new Assignment(fetcher, progress, options.listener().equals(GroupOptions.NO_LISTENER));
     this.membership = new GroupMembership(options, cluster, fetcher, assignment);
     this.commits =
-        new CommitTracker(
-            fetcher, assignment, new OffsetCommitClient(options.group(), cluster), timeout);
+        new CommitTracker(options.group(), cluster, fetcher, assignment, progress, timeout);
     this.listener = new ListenerCalls(options.listener(), fetcher, assignment, membership, commits);
+    fetcher.owner(this::recovers);
+    long intervalMs = Deadlines.nanos(options.maxPollInterval()) / 1_000_000;
+    this.stopWatching = cluster.timer().every(this::checkPolling, Math.min(1_000, intervalMs / 4));
   }
 
   public void start() {
@@ -72,215 +87,141 @@ public final class FetchGroupConsumer implements GroupConsumer, Fetcher.Owner {
     membership.connect();
   }
 
-  @Override
-  public boolean refused(PartitionReader reader, CallError error) {
-    OwnedPartition one = assignment.get(reader.topicPartition());
+  private boolean recovers(PartitionReader reader, CallError error) {
     long removed = reader.removedOffsets(error);
-    if (removed > 0 && one != null && one.reader == reader) {
+    if (removed > 0) {
       long next = reader.skip(removed);
-      assignment.reset(one, next - removed, next);
+      assignment.reset(reader.topicPartition(), next - removed, next);
       return true;
     }
-    // Retry until the coordinator reports whether the partition was deleted permanently.
+    // If the topic was deleted or denied, the group takes the partition from this member.
     return error.is(ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND)
         || error.is(ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND)
-        || error.is(ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION);
+        || error.is(ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION)
+        || error.is(ErrorReason.ERROR_REASON_PERMISSION_DENIED);
   }
 
-  @Override
-  public void failed(CallError error) {
-    failure = error.toException();
-  }
-
-  @Override
-  public List<ReceivedEvent> poll(Duration timeout, int eventsMax) {
-    long deadline = Deadlines.deadline(timeout);
-    int most = Fetcher.pollLimit(eventsMax);
-    if (commitOnNextPoll) {
-      commits.commitProcessed();
-    }
-    return fetch(deadline, most, commitOnNextPoll);
-  }
-
-  private List<ReceivedEvent> fetch(long deadline, int most, boolean committing) {
-    List<ReceivedEvent> events = new ArrayList<>();
-    boolean waited;
-    do {
-      listener.callDue(committing);
-      synchronized (fetcher) { // here and below: guards all fields that are not final
-        if (closed) {
-          return events;
-        }
-        waited = true;
-        if (!assignment.hasChanges()) {
-          fetcher.fill(
-              events,
-              () -> events.size() < most,
-              event -> events.size() < most && events.add(event));
-          if (events.isEmpty()) {
-            throwFailure();
-            waited = Deadlines.until(fetcher, deadline);
-          }
-        }
-      }
-    } while (events.isEmpty() && waited);
-    return events;
-  }
-
-  private void throwFailure() {
-    FlotillaClientException why = membership.failure() == null ? failure : membership.failure();
-    for (OwnedPartition each : assignment.all()) {
-      why = why == null ? each.reader.failure() : why;
-    }
-    if (why != null) {
-      throw why;
-    }
-  }
-
-  @Override
-  public void run(Consumer<ReceivedEvent> handler) {
-    Arguments.notNull("handler", handler);
+  private void checkPolling() {
     synchronized (fetcher) {
-      runner = Thread.currentThread();
+      if (!closed && idleNanos() > Deadlines.nanos(options.maxPollInterval())) {
+        membership.suspend(
+            "the application has not polled for "
+                + Deadlines.text(options.maxPollInterval())
+                + " (maxPollInterval)");
+      }
+    }
+  }
+
+  @Override
+  protected boolean needsPreparation() {
+    return assignment.changed || membership.isSuspended();
+  }
+
+  @Override
+  protected void prepare(long deadline, boolean endless) {
+    membership.rejoin();
+    listener.callNext();
+  }
+
+  @Override
+  protected boolean hasWorked() {
+    return membership.problems.everSucceeded();
+  }
+
+  @Override
+  protected void throwError(boolean temporaryToo) {
+    membership.problems.throwError(temporaryToo);
+    super.throwError(temporaryToo);
+  }
+
+  @Override
+  protected Stream<ConsumerHealth> problems() {
+    return Stream.concat(
+        super.problems(),
+        Stream.of(membership.health(), commits.problems.health()).flatMap(Optional::stream));
+  }
+
+  @Override
+  protected void onProcessed() {
+    commits.commitSoon();
+  }
+
+  @Override
+  public <X extends Exception> void run(Handler<ReceivedEvent, X> handler) throws X {
+    try {
+      handleEach(handler);
+    } finally {
+      flush(LAST_COMMIT);
+    }
+  }
+
+  private void flush(Duration within) {
+    CompletableFuture<Void> flushed;
+    synchronized (fetcher) {
+      flushed = commits.flush(assignment.owned());
     }
     try {
-      while (isRunning()) {
-        process(fetch(Deadlines.deadline(POLL), Fetcher.POLL_EVENTS, true), handler);
-        commits.commitProcessed();
-      }
-    } finally {
-      endRun(commits.timeout());
-    }
-  }
-
-  private boolean isRunning() {
-    synchronized (fetcher) {
-      return !closed && !Thread.currentThread().isInterrupted();
-    }
-  }
-
-  private void process(List<ReceivedEvent> events, Consumer<ReceivedEvent> handler) {
-    synchronized (fetcher) {
-      for (ReceivedEvent event : events) {
-        OwnedPartition one = assignment.get(new TopicPartition(event.topic(), event.partition()));
-        if (one != null && one.unprocessed == OwnedPartition.NONE) {
-          one.unprocessed = event.offset();
-        }
-      }
-    }
-    for (ReceivedEvent event : events) {
-      listener.callDue(true);
-      if (!isRunning()) {
-        return;
-      }
-      OwnedPartition one = owned(event);
-      if (one != null) {
-        handler.accept(event);
-        processed(one, event);
-      }
-    }
-    synchronized (fetcher) {
-      assignment.all().forEach(each -> each.unprocessed = OwnedPartition.NONE);
-    }
-  }
-
-  /** The event's partition; null if it was lost, released or moved by seek since the poll. */
-  private @Nullable OwnedPartition owned(ReceivedEvent event) {
-    synchronized (fetcher) {
-      OwnedPartition one = assignment.get(new TopicPartition(event.topic(), event.partition()));
-      return one == null
-              || one.unprocessed == OwnedPartition.NONE
-              || one.unprocessed > event.offset()
-          ? null
-          : one;
-    }
-  }
-
-  private void processed(OwnedPartition one, ReceivedEvent event) {
-    synchronized (fetcher) {
-      if (one.unprocessed != OwnedPartition.NONE) {
-        one.unprocessed = event.offset() + 1;
-      }
-    }
-  }
-
-  /** Commits what run() has processed, also if the handler has thrown. */
-  private void endRun(Duration within) {
-    List<OwnedPartition> some;
-    synchronized (fetcher) {
-      some = List.copyOf(assignment.all());
-    }
-    try {
-      commits.commitAndWait(some, within);
-    } finally {
-      synchronized (fetcher) {
-        some.forEach(this::rewind);
-        runner = null;
-        fetcher.notifyAll();
-      }
-    }
-  }
-
-  /** Rewinds, so that events that were delivered but not processed are delivered again. */
-  private void rewind(OwnedPartition one) {
-    if (one.unprocessed != OwnedPartition.NONE && assignment.has(one)) {
-      fetcher.seek(one.reader, one.unprocessed);
-      one.unprocessed = OwnedPartition.NONE;
+      OffsetCommitClient.await(flushed, within);
+    } catch (FlotillaClientException e) {
+      commits.warnUncommitted(e);
     }
   }
 
   @Override
   public void commit() {
-    OffsetCommitClient.await(commitAsync(), commits.timeout());
+    OffsetCommitClient.await(commitAsync(), timeout);
   }
 
   @Override
   public void commit(Map<TopicPartition, Long> offsets) {
     Arguments.notNull("offsets", offsets);
-    requireOpen();
-    OffsetCommitClient.await(commits.commitOffsets(offsets), commits.timeout());
+    offsets.values().forEach(offset -> Arguments.range("an offset", offset, 0, Long.MAX_VALUE));
+    CompletableFuture<Void> committed;
+    synchronized (fetcher) {
+      requireOpen();
+      committed = commits.commit(offsets);
+    }
+    OffsetCommitClient.await(committed, timeout);
   }
 
   @Override
   public CompletableFuture<Void> commitAsync() {
-    requireOpen();
-    return commits.commitAll();
+    synchronized (fetcher) {
+      requireOpen();
+      return commits.commitPositions();
+    }
   }
 
+  /** While the consumer is closing, its last handler and then its listener may still commit. */
   private void requireOpen() {
-    synchronized (fetcher) {
-      if (closed && runner != Thread.currentThread()) {
-        throw new IllegalStateException("the consumer is closed");
-      }
+    if (finished || (finisher != null && finisher != Thread.currentThread())) {
+      throw new IllegalStateException("the consumer is closed");
     }
   }
 
   @Override
   public void seek(TopicPartition partition, long offset) {
     Arguments.notNull("partition", partition);
+    Arguments.range("offset", offset, 0, Long.MAX_VALUE);
     synchronized (fetcher) {
-      OwnedPartition one = requireOwned(partition);
-      one.unprocessed = offset;
-      one.processed = offset;
-      rewind(one);
+      progress.seek(reader(partition), offset);
     }
   }
 
-  private OwnedPartition requireOwned(TopicPartition partition) {
-    OwnedPartition one = assignment.get(partition);
-    if (one == null || one.revoked) {
-      throw new IllegalStateException(partition + " is not assigned to this member");
+  private PartitionReader reader(TopicPartition partition) {
+    OwnedPartition one = assignment.visible(partition);
+    if (one == null) {
+      throw new IllegalStateException(
+          closed ? "the consumer is closed" : partition + " is not assigned to this member");
     }
-    return one;
+    return one.reader;
   }
 
   @Override
   public void pause(Collection<TopicPartition> partitions) {
     Arguments.notNull("partitions", partitions);
     synchronized (fetcher) {
-      for (TopicPartition partition : partitions) {
-        fetcher.pause(requireOwned(partition).reader);
-      }
+      partitions.stream().map(this::reader).toList().forEach(fetcher::pause);
     }
   }
 
@@ -288,7 +229,7 @@ public final class FetchGroupConsumer implements GroupConsumer, Fetcher.Owner {
   public void resume(Collection<TopicPartition> partitions) {
     Arguments.notNull("partitions", partitions);
     synchronized (fetcher) {
-      fetcher.resume(partitions.stream().map(partition -> requireOwned(partition).reader).toList());
+      fetcher.resume(partitions.stream().map(this::reader).toList());
     }
   }
 
@@ -301,11 +242,9 @@ public final class FetchGroupConsumer implements GroupConsumer, Fetcher.Owner {
   public Map<TopicPartition, Long> positions() {
     Map<TopicPartition, Long> positions = new TreeMap<>();
     synchronized (fetcher) {
-      for (OwnedPartition each : assignment.all()) {
-        if (each.announced) {
-          positions.put(each.partition, each.position());
-        }
-      }
+      assignment
+          .visible()
+          .forEach(one -> positions.put(one.partition, progress.position(one.reader)));
     }
     return positions;
   }
@@ -317,34 +256,77 @@ public final class FetchGroupConsumer implements GroupConsumer, Fetcher.Owner {
     }
   }
 
+  /** Stops delivering events, and starts the close timeout. Does not wait. */
+  public void closing() {
+    synchronized (fetcher) {
+      if (!closed) {
+        closed = true;
+        closeBy = Deadlines.deadline(options.closeTimeout());
+        fetcher.stop();
+        fetcher.notifyAll();
+      }
+    }
+  }
+
   @Override
   public void close() {
-    boolean inHandler;
     synchronized (fetcher) {
-      boolean first = !closed;
-      closed = true;
-      assignment.muteListener();
-      fetcher.notifyAll();
-      // A second call waits until the first one has left the group.
-      long deadline = Deadlines.deadline(first ? CLOSE_WAIT : CLOSE_WAIT.multipliedBy(2));
-      inHandler = runner == Thread.currentThread();
-      while (!inHandler
-          && (first ? runner != null : parts.contains(this))
-          && Deadlines.until(fetcher, deadline)) {
-        // until run() has committed what it processed, or the first call has left the group
+      closing();
+      Thread other = caller;
+      if (other != null && other != Thread.currentThread()) {
+        while (finisher == null && Deadlines.until(fetcher, closeBy)) {
+          // until the polling thread has left its handler
+        }
+        if (finisher == null) {
+          LOG.warn(
+              "closing although thread {} is still in a handler or listener; its events will be"
+                  + " delivered again. closeTimeout is {} consumerGroup={}",
+              other.getName(),
+              Deadlines.text(options.closeTimeout()),
+              options.group());
+        }
       }
-      if (!first) {
+    }
+    finishClosing();
+  }
+
+  /** The first thread calls the listener, commits, and leaves the group. Others wait for it. */
+  @Override
+  protected void finishClosing() {
+    synchronized (fetcher) {
+      if (finisher != null) {
+        long deadline = closeBy + FINISH_MAX.toNanos();
+        while (!finished
+            && finisher != Thread.currentThread()
+            && Deadlines.until(fetcher, deadline)) {
+          // until the first thread has left the group
+        }
         return;
       }
-      fetcher.stop();
+      finisher = Thread.currentThread();
+      progress.rewind(); // The application may be closing because processing has failed.
+      fetcher.notifyAll();
     }
+    boolean interrupted = Thread.interrupted(); // An interrupt is a usual way to end run().
     try {
-      if (inHandler) {
-        endRun(CLOSE_WAIT); // Commits the events before the one being handled.
-      }
+      listener.revokeAll();
     } finally {
+      leave(interrupted ? 0 : closeBy - System.nanoTime());
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  private void leave(long leftNanos) {
+    try {
+      flush(Duration.ofNanos(Math.max(LAST_COMMIT.toNanos(), leftNanos)));
       membership.close();
+    } finally {
       synchronized (fetcher) {
+        finished = true;
+        assignment.loseAll();
+        stopWatching.run();
         parts.remove(this);
         fetcher.notifyAll();
       }

@@ -1,30 +1,34 @@
 package io.flotilla.client.internal.group;
 
-import io.flotilla.client.FlotillaClientException;
+import io.flotilla.client.ConsumerHealth;
 import io.flotilla.client.GroupOptions;
 import io.flotilla.client.internal.common.Deadlines;
 import io.flotilla.client.internal.connection.Backoff;
 import io.flotilla.client.internal.connection.CallError;
+import io.flotilla.client.internal.connection.CallErrors;
 import io.flotilla.client.internal.connection.ClusterConnection;
 import io.flotilla.client.internal.read.Fetcher;
+import io.flotilla.client.internal.read.Problems;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.AssignedPartition;
 import io.flotilla.proto.v1.ConsumeResponse;
 import io.flotilla.proto.v1.Joined;
+import io.flotilla.proto.v1.Lost;
 import io.flotilla.proto.v1.MissingTopic;
 import io.flotilla.proto.v1.TopicPartition;
+import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * A member's session with its consumer group, over one Consume stream. When the stream is lost, the
- * session is resumed on another server; when the session has ended, the member joins again. Runs on
- * gRPC's threads and the client's timer, so slow event processing does not end the session. Guarded
- * by the {@link Fetcher}'s monitor.
+ * session is resumed on another server; when the session has ended, the member joins again at its
+ * next poll. Runs on gRPC's threads and the client's timer, so slow event processing does not end
+ * the session. Guarded by the {@link Fetcher}'s monitor.
  */
 final class GroupMembership {
 
@@ -39,6 +43,7 @@ final class GroupMembership {
   /** After this many consecutive failures another server is tried, even if this one responds. */
   private static final int SAME_SERVER_FAILURES = 3;
 
+  final Problems problems;
   private final GroupOptions options;
   private final ClusterConnection cluster;
   private final Object monitor;
@@ -46,7 +51,9 @@ final class GroupMembership {
 
   private @Nullable GroupStream stream;
   private @Nullable GroupStream previous; // kept until the next stream has joined
-  private @Nullable FlotillaClientException failure;
+  private @Nullable String suspended; // why the member is out of the group until it polls
+  private long suspendedNanos;
+  private boolean failed; // permanently
   private final ArrayDeque<MissingTopic> missing = new ArrayDeque<>(); // for the listener
   private String token = "";
   private String memberId = "";
@@ -56,6 +63,7 @@ final class GroupMembership {
 
   GroupMembership(
       GroupOptions options, ClusterConnection cluster, Fetcher monitor, Assignment assignment) {
+    this.problems = new Problems("join", "consumerGroup=" + options.group());
     this.options = options;
     this.cluster = cluster;
     this.monitor = monitor;
@@ -65,7 +73,7 @@ final class GroupMembership {
   /** Joins the group, or resumes the session. */
   void connect() {
     synchronized (monitor) { // here and below: guards all fields that are not final
-      if (closed || failure != null || stream != null) {
+      if (closed || failed || suspended != null || stream != null) {
         return;
       }
       GroupStream next = open();
@@ -83,11 +91,8 @@ final class GroupMembership {
   private void checkJoined(GroupStream late) {
     synchronized (monitor) {
       if (stream == late && !late.joined && !closed) {
-        LOG.debug("no answer to a join consumerGroup={} server={}", options.group(), late.route());
-        cluster.topology().avoid(late.route());
-        stream = null;
+        onEnd(late, CallErrors.unavailable("no response within " + JOIN_MS_MAX + " ms"));
         late.cancel();
-        connect();
       }
     }
   }
@@ -109,11 +114,11 @@ final class GroupMembership {
         case JOINED -> joined(from, response.getJoined());
         case ASSIGNED -> {
           log(response.getAssigned().getPartitionsList());
-          release(assignment.assigned(response.getAssigned().getPartitionsList(), from.assignsAll));
+          assignment.assigned(response.getAssigned(), from.assignsAll);
           from.assignsAll = false;
         }
-        case REVOKED -> release(assignment.revoked(response.getRevoked().getPartitionsList()));
-        case LOST -> assignment.lost(response.getLost().getPartitionsList());
+        case REVOKED -> sendRelease(assignment.revoked(response.getRevoked().getPartitionsList()));
+        case LOST -> lost(response.getLost());
         case GO_AWAY -> onGoAway(from);
         case MISSING -> missing(response.getMissing().getTopicsList());
         case DELIVERY, ACKED, RESPONSE_NOT_SET -> {
@@ -139,9 +144,19 @@ final class GroupMembership {
     }
   }
 
+  private void lost(Lost lost) {
+    LOG.warn(
+        "lost partitions: {} consumerGroup={} topics={}",
+        lost.getFailure().getMessage(),
+        options.group(),
+        lost.getPartitionsList().stream().map(TopicPartition::getTopic).distinct().toList());
+    assignment.lost(lost.getPartitionsList());
+  }
+
   private void missing(List<MissingTopic> topics) {
     missing.clear();
     missing.addAll(topics);
+    assignment.changed = true;
     for (MissingTopic one : topics) {
       LOG.warn(
           "waiting for topic {}, which does not exist yet{} consumerGroup={}",
@@ -162,6 +177,7 @@ final class GroupMembership {
     by.joined = true;
     by.assignsAll = joined.getResumed();
     failures = 0;
+    problems.succeeded(options.group());
     token = joined.getSessionToken();
     memberId = joined.getMemberId();
     if (!joined.getResumed()) {
@@ -212,19 +228,56 @@ final class GroupMembership {
   }
 
   private void reconnect(GroupStream ended, CallError error) {
-    LOG.debug("consume stream lost consumerGroup={} why={}", options.group(), error.message());
     failures++;
     if (error.is(ErrorReason.ERROR_REASON_MEMBER_FENCED)) {
-      token = "";
-      assignment.loseAll();
-    } else if (!error.retryable()) {
-      failure = error.toException();
-      assignment.loseAll();
+      suspend(error.message());
       return;
-    } else if (isDown(error) || failures % SAME_SERVER_FAILURES == 0) {
+    }
+    problems.failed(options.group(), ended.route(), error, error.errorClass());
+    failed = error.permanent();
+    if (!error.retryable()) {
+      assignment.loseAll(); // The session expires before anybody has fixed the cause.
+    }
+    if (error.serverFault() && (isDown(error) || failures % SAME_SERVER_FAILURES == 0)) {
       cluster.topology().avoid(ended.route());
     }
     cluster.timer().later(this::connect, Backoff.pauseMs(failures, error));
+  }
+
+  /** Leaves the group until {@link #rejoin}. If the request is lost, the session expires. */
+  void suspend(String why) {
+    if (suspended != null || failed) {
+      return;
+    }
+    LOG.warn(
+        "{}; this member gives up its partitions, and joins again at its next poll consumerGroup={} member={}",
+        why,
+        options.group(),
+        memberId);
+    suspended = why;
+    suspendedNanos = System.nanoTime();
+    token = "";
+    assignment.loseAll();
+    leavePrevious();
+    if (stream != null) {
+      stream.leave();
+      previous = stream;
+      stream = null;
+    }
+  }
+
+  boolean isSuspended() {
+    return suspended != null;
+  }
+
+  /** Joins the group again if the member is suspended. */
+  void rejoin() {
+    synchronized (monitor) {
+      if (suspended != null) {
+        suspended = null;
+        cluster.timer().later(this::connect, Backoff.pauseMs(Math.max(1, failures), 0));
+      }
+    }
   }
 
   /** Whether the server itself is down, as opposed to the group's coordinator. */
@@ -235,22 +288,27 @@ final class GroupMembership {
   }
 
   /** Releases revoked partitions, so that other members can get them. */
-  void release(Collection<OwnedPartition> some) {
+  void release(List<OwnedPartition> some) {
     synchronized (monitor) {
-      release(assignment.release(some));
+      sendRelease(assignment.release(some));
+      monitor.notifyAll();
     }
   }
 
-  /** Sends the release if a stream has joined. Otherwise the next stream sends it. */
-  private void release(List<TopicPartition> partitions) {
-    if (stream != null && stream.joined && !partitions.isEmpty()) {
+  /** Sends the release if a stream has joined. Otherwise the next stream revokes them again. */
+  private void sendRelease(List<TopicPartition> partitions) {
+    if (!closed && stream != null && stream.joined && !partitions.isEmpty()) {
       stream.release(partitions);
     }
   }
 
-  /** Why the member cannot join any more; null while it can. */
-  @Nullable FlotillaClientException failure() {
-    return failure;
+  /** Why the member is not in its group; empty if nothing is wrong. */
+  Optional<ConsumerHealth> health() {
+    if (suspended == null) {
+      return problems.health();
+    }
+    Duration duration = Duration.ofNanos(System.nanoTime() - suspendedNanos);
+    return Optional.of(new ConsumerHealth(ConsumerHealth.State.STALLED, duration, suspended));
   }
 
   String memberId() {
@@ -264,7 +322,7 @@ final class GroupMembership {
     synchronized (monitor) {
       closed = true;
       leavePrevious();
-      boolean member = failure == null && (stream != null || !token.isEmpty());
+      boolean member = !failed && (stream != null || !token.isEmpty());
       if (member && options.instanceId().isEmpty()) {
         leave();
       }

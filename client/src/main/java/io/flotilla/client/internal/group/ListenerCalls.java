@@ -1,14 +1,22 @@
 package io.flotilla.client.internal.group;
 
 import io.flotilla.client.GroupListener;
+import io.flotilla.client.TopicPartition;
+import io.flotilla.client.internal.group.OwnedPartition.Stage;
 import io.flotilla.proto.v1.MissingTopic;
+import io.flotilla.proto.v1.OffsetReset;
+import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls a member's {@link GroupListener}, and releases revoked partitions after the listener
- * returns. Runs in the thread that polls, without holding the fetcher's monitor, because a listener
- * may be slow.
+ * Brings the application's view of the {@link Assignment} up to date, with one call of the {@link
+ * GroupListener} at a time. Runs in the thread that polls, without holding the fetcher's monitor,
+ * because a listener may be slow.
  */
 final class ListenerCalls {
 
@@ -17,6 +25,7 @@ final class ListenerCalls {
   private final Assignment assignment;
   private final GroupMembership membership;
   private final CommitTracker commits;
+  private boolean closing; // guarded by the monitor
 
   ListenerCalls(
       GroupListener listener,
@@ -31,47 +40,146 @@ final class ListenerCalls {
     this.commits = commits;
   }
 
-  /**
-   * Makes the pending listener calls.
-   *
-   * @param committing true: commits a revoked partition's processed offset before releasing it
-   */
-  void callDue(boolean committing) {
-    MissingTopic missing = membership.nextMissing();
-    while (missing != null) {
-      String similar = missing.getSimilar();
-      listener.missing(missing.getTopic(), similar.isEmpty() ? null : similar);
-      missing = membership.nextMissing();
-    }
-    AssignmentChange change = nextChange();
-    while (change != null) {
-      switch (change.kind()) {
-        case ASSIGNED -> listener.assigned(change.partitions());
-        case BEGINS -> listener.begins(change.partitions());
-        case REVOKED -> revoked(change, committing);
-        case LOST -> listener.lost(change.partitions());
-        case RESET ->
-            listener.reset(change.partitions().iterator().next(), change.from(), change.to());
-      }
-      change = nextChange();
-    }
-  }
-
-  private @Nullable AssignmentChange nextChange() {
+  /** Makes the next call that is due, if there is one. */
+  void callNext() {
+    Runnable call;
     synchronized (monitor) {
-      return assignment.nextChange();
+      call = next();
+      assignment.changed = call != null;
+    }
+    if (call != null) {
+      call.run();
     }
   }
 
-  private void revoked(AssignmentChange change, boolean committing) {
-    Set<OwnedPartition> some = Set.copyOf(change.owned());
-    try {
-      if (committing) {
-        commits.commitAndWait(some, commits.timeout());
-      }
-      listener.revoked(change.partitions());
-    } finally {
-      membership.release(some);
+  /** Takes all partitions from the application, because the consumer is closing. */
+  void revokeAll() {
+    Runnable lost;
+    Runnable revoked;
+    synchronized (monitor) {
+      closing = true;
+      lost = lost();
+      revoked = revoked(one -> true);
     }
+    try {
+      if (lost != null) {
+        lost.run();
+      }
+    } finally {
+      if (revoked != null) {
+        revoked.run();
+      }
+    }
+  }
+
+  private @Nullable Runnable next() {
+    if (closing) {
+      return null;
+    }
+    Runnable call = missing();
+    call = call != null ? call : lost();
+    call = call != null ? call : revoked(one -> one.revoked);
+    call = call != null ? call : assigned();
+    call = call != null ? call : begins();
+    return call != null ? call : reset();
+  }
+
+  private @Nullable Runnable missing() {
+    MissingTopic missing = membership.nextMissing();
+    if (missing == null) {
+      return null;
+    }
+    String similar = missing.getSimilar();
+    return () -> listener.missing(missing.getTopic(), similar.isEmpty() ? null : similar);
+  }
+
+  private @Nullable Runnable lost() {
+    List<OwnedPartition> some = visible(one -> !assignment.owns(one));
+    some.forEach(assignment::hide);
+    return call(some, listener::lost, () -> {});
+  }
+
+  private @Nullable Runnable revoked(Predicate<OwnedPartition> which) {
+    List<OwnedPartition> some = visible(which);
+    if (some.isEmpty()) {
+      return null;
+    }
+    some.forEach(one -> one.stage = Stage.LEAVING);
+    return () -> {
+      try {
+        listener.revoked(names(some));
+      } finally {
+        release(some);
+      }
+    };
+  }
+
+  /** Does not wait for the last commits, so the other partitions are read meanwhile. */
+  private void release(List<OwnedPartition> some) {
+    synchronized (monitor) {
+      some.forEach(assignment::hide);
+      if (!closing) {
+        var unused = commits.flush(some).thenRun(() -> membership.release(some));
+      }
+    }
+  }
+
+  private @Nullable Runnable assigned() {
+    List<OwnedPartition> some =
+        assignment.owned().stream().filter(one -> one.stage == Stage.NEW).toList();
+    some.forEach(assignment::show);
+    return call(
+        some,
+        listener::assigned,
+        () -> {
+          some.forEach(one -> one.stage = Stage.ACTIVE);
+          assignment.read(some);
+        });
+  }
+
+  private @Nullable Runnable begins() {
+    List<OwnedPartition> some = visible(one -> one.begins);
+    return call(some, listener::begins, () -> some.forEach(one -> one.begins = false));
+  }
+
+  private @Nullable Runnable reset() {
+    for (OwnedPartition one : assignment.visible()) {
+      OffsetReset reset = one.reset;
+      if (reset != null) {
+        return call(
+            List.of(one),
+            names -> listener.reset(one.partition, reset.getFromOffset(), reset.getToOffset()),
+            () -> one.reset = reset.equals(one.reset) ? null : one.reset);
+      }
+    }
+    return null;
+  }
+
+  /**
+   * A call of the listener; null if there are no partitions.
+   *
+   * @param accepted runs with the monitor, if the listener has returned normally
+   */
+  private @Nullable Runnable call(
+      List<OwnedPartition> some, Consumer<Set<TopicPartition>> method, Runnable accepted) {
+    if (some.isEmpty()) {
+      return null;
+    }
+    return () -> {
+      method.accept(names(some));
+      synchronized (monitor) {
+        accepted.run();
+      }
+    };
+  }
+
+  private List<OwnedPartition> visible(Predicate<OwnedPartition> which) {
+    return assignment.visible().stream()
+        .filter(one -> one.stage != Stage.LEAVING && which.test(one))
+        .toList();
+  }
+
+  private static Set<TopicPartition> names(List<OwnedPartition> some) {
+    return some.stream().map(one -> one.partition).collect(Collectors.toCollection(TreeSet::new));
   }
 }

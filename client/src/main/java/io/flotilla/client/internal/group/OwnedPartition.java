@@ -5,49 +5,63 @@ import io.flotilla.client.TopicPartition;
 import io.flotilla.client.internal.admin.OffsetCommitClient;
 import io.flotilla.client.internal.read.PartitionReader;
 import io.flotilla.proto.v1.AssignedPartition;
+import io.flotilla.proto.v1.OffsetReset;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A partition assigned to a member, with the offsets that it has processed and committed, until it
- * is released or lost. {@code commitSent ≤ processed} and {@code committed ≤ position}, unless the
- * user seeks back. Guarded by the fetcher's monitor.
+ * A partition from its assignment to a member until it is released or lost. Guarded by the
+ * fetcher's monitor.
  */
 final class OwnedPartition {
 
-  /** Means that {@code run} has processed every delivered event. */
-  static final long NONE = -1;
+  /** What the application knows about the partition. Only its own thread advances this. */
+  enum Stage {
+    /** The listener has not accepted it yet. */
+    NEW,
+    /** It is being read. */
+    ACTIVE,
+    /** The listener was told that it is revoked. It is released after its last commit. */
+    LEAVING
+  }
+
+  /** Means that the committed offset is not known, because a commit has not succeeded. */
+  static final long UNKNOWN = -1;
 
   final TopicPartition partition;
   final long topicId;
   final long generation;
   final PartitionReader reader;
 
-  /** The group has no committed offset: none was committed, or it has expired. */
-  final boolean begins;
+  Stage stage = Stage.NEW;
 
-  /** The listener was notified of the assignment. */
-  boolean announced;
-
-  /** The partition was revoked and must be released. */
+  /** The group wants the partition back. */
   boolean revoked;
 
-  /** The first event that was delivered but not yet processed by {@code run}; or NONE. */
-  long unprocessed = NONE;
+  /** For the listener: the group has no committed offset here. */
+  boolean begins;
 
-  /** Events before this offset count as processed, and are committed automatically. */
-  long processed;
+  /** For the listener: deleted events were skipped. */
+  @Nullable OffsetReset reset;
 
-  /** The offset in the last automatic commit. */
-  long commitSent;
+  /** The latest commit, while it is in flight. */
+  OffsetCommitClient.@Nullable Item committing;
 
-  /** The last offset known to be committed. */
+  /** A commit has failed, and the next automatic one waits. */
+  boolean backsOff;
+
+  /** The committed offset, or UNKNOWN. */
   long committed;
+
+  /** The offset of the latest commit if that was rejected permanently; otherwise UNKNOWN. */
+  long rejected = UNKNOWN;
 
   OwnedPartition(AssignedPartition assigned) {
     partition = new TopicPartition(assigned.getTopic(), assigned.getPartition());
     topicId = assigned.getTopicId();
     generation = assigned.getGeneration();
     begins = assigned.getBegins();
-    processed = commitSent = committed = assigned.getStartOffset();
+    reset = assigned.hasReset() ? assigned.getReset() : null;
+    committed = assigned.getStartOffset();
     reader =
         new PartitionReader(
             assigned.getTopic(),
@@ -57,14 +71,9 @@ final class OwnedPartition {
             PartitionReader.NO_END);
   }
 
-  /** The next event to process. */
-  long position() {
-    return unprocessed == NONE ? reader.nextOffset() : unprocessed;
-  }
-
-  /** Whether some delivered events are not committed. */
-  boolean hasUncommitted() {
-    return position() > committed || unprocessed != NONE;
+  @Override
+  public String toString() {
+    return partition.toString();
   }
 
   boolean matches(AssignedPartition other) {

@@ -8,7 +8,6 @@ import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.time.Instant;
 import java.util.List;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Decodes the events of a stored batch, from the reader's position on. Pure. */
@@ -17,7 +16,8 @@ final class EventDecoder {
   private EventDecoder() {}
 
   /**
-   * Passes events to the taker until it returns false. Returns true if it never did.
+   * Adds events to the list until it has {@code most}, and advances the reader. Returns true if the
+   * batch has no more events for the reader.
    *
    * @param events the batch's decoded events
    */
@@ -25,7 +25,8 @@ final class EventDecoder {
       PartitionReader reader,
       StoredBatch stored,
       List<Event> events,
-      Predicate<ReceivedEvent> taker) {
+      List<ReceivedEvent> into,
+      int most) {
     Instant appended = Instant.ofEpochMilli(stored.getAppendTimeUnixMs());
     ReceivedEvent.Origin origin =
         stored.getProducerId() == 0
@@ -33,6 +34,9 @@ final class EventDecoder {
             : new ReceivedEvent.Origin(stored.getProducerId(), stored.getProducerEpoch());
     for (int i = BatchOffsets.indexOf(stored, reader.handedOut); i < events.size(); i++) {
       long offset = BatchOffsets.of(stored, i);
+      if (offset >= reader.end || into.size() >= most) {
+        return offset >= reader.end;
+      }
       Event event = events.get(i);
       ReceivedEvent received =
           new ReceivedEvent(
@@ -47,9 +51,8 @@ final class EventDecoder {
               bytes(event.hasValue(), event.getValue()),
               headers(event),
               origin);
-      if (!taker.test(received)) {
-        return false;
-      }
+      into.add(received);
+      reader.handedOut = offset + 1;
     }
     return true;
   }

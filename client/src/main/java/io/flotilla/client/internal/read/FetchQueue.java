@@ -14,9 +14,7 @@ import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.ArrayDeque;
 import java.util.Iterator;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -91,8 +89,9 @@ final class FetchQueue {
     closeOpen();
   }
 
+  @SuppressWarnings("ReferenceEquality") // Runs for each event of a handler.
   private List<Event> open(Entry entry) {
-    if (!entry.equals(open)) {
+    if (entry != open) {
       openEvents = BatchCodec.decode(entry.batch().getBatch(), BatchLimits.defaults());
       open = entry;
     }
@@ -114,29 +113,35 @@ final class FetchQueue {
    * poll throws the failure. Throwing now would lose those events, and the next commit would skip
    * them.
    */
-  void fill(List<ReceivedEvent> events, BooleanSupplier room, Predicate<ReceivedEvent> taker) {
-    while (!entries.isEmpty() && room.getAsBoolean()) {
+  void fill(List<ReceivedEvent> events, int most, Progress progress) {
+    while (!entries.isEmpty() && events.size() < most) {
+      Entry entry = entries.removeFirst();
+      int before = events.size();
       try {
-        decode(entries.removeFirst(), taker);
+        decode(entry, events, most);
       } catch (RuntimeException | Error e) {
         if (events.isEmpty()) {
           throw e;
         }
         return;
+      } finally {
+        if (events.size() > before) {
+          progress.delivered(entry.reader(), events.get(before).offset());
+        }
       }
     }
   }
 
   /**
-   * Passes a batch's events to the taker until it returns false. A batch that was corrupted in
-   * transit or on disk fails the reader, and no later event is delivered. A batch that its producer
-   * encoded wrongly is skipped.
+   * Adds a batch's events to the list until it is full. A batch that was corrupted in transit or on
+   * disk fails the reader, and no later event is delivered. A batch that its producer encoded
+   * wrongly is skipped.
    */
-  private void decode(Entry entry, Predicate<ReceivedEvent> taker) {
+  private void decode(Entry entry, List<ReceivedEvent> events, int most) {
     PartitionReader reader = entry.reader();
     StoredBatch stored = entry.batch();
     try {
-      if (!EventDecoder.give(reader, stored, open(entry), event -> give(reader, event, taker))) {
+      if (!EventDecoder.give(reader, stored, open(entry), events, most)) {
         entries.addFirst(entry); // The rest of the batch comes next.
         return;
       }
@@ -145,12 +150,12 @@ final class FetchQueue {
       if (!BatchCodec.crcMatches(stored.getBatch())) {
         fetcher.returnCredit(entry);
         fetcher.suspend(reader);
-        reader.fail(damaged(reader, stored, e));
+        fetcher.problems().failed(reader, damaged(reader, stored, e));
         return;
       }
       skip(reader.skip(stored, e));
     } catch (RuntimeException | Error e) {
-      entries.addFirst(entry); // The taker has failed: the next poll gets the batch again.
+      entries.addFirst(entry); // The next poll gets the batch again.
       throw e;
     }
     reader.queued = Math.max(0, reader.queued - 1); // onSkipped may have dropped the others.
@@ -167,18 +172,6 @@ final class FetchQueue {
     } catch (RuntimeException e) {
       LOG.error("the onSkipped callback failed", e);
     }
-  }
-
-  private static boolean give(
-      PartitionReader reader, ReceivedEvent event, Predicate<ReceivedEvent> taker) {
-    if (event.offset() >= reader.end) {
-      return true;
-    }
-    if (!taker.test(event)) {
-      return false;
-    }
-    reader.handedOut = event.offset() + 1;
-    return true;
   }
 
   private static FlotillaClientException damaged(

@@ -1,7 +1,7 @@
 package io.flotilla.client.internal.read;
 
 import io.flotilla.client.FlotillaClientException;
-import io.flotilla.client.FlotillaClientException.Kind;
+import io.flotilla.client.Handler;
 import io.flotilla.client.Positions;
 import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.SkippedEvents;
@@ -9,12 +9,14 @@ import io.flotilla.client.StartPosition;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
 import io.flotilla.client.internal.admin.AdminCalls;
-import io.flotilla.client.internal.common.Arguments;
 import io.flotilla.client.internal.common.Deadlines;
 import io.flotilla.client.internal.connection.CallError;
+import io.flotilla.client.internal.connection.CallErrors;
 import io.flotilla.client.internal.connection.ClusterConnection;
 import io.flotilla.client.internal.connection.Topology;
+import io.flotilla.retry.ErrorClass;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,24 +26,27 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads partitions of one topic without a consumer group. A {@link Fetcher} gets the batches; the
- * user's thread polls. The fetcher's monitor guards all state.
+ * Reads partitions of one topic without a consumer group. {@link FetchReader} delivers the events.
+ * The fetcher's monitor guards all state.
  */
-public final class FetchSubscriber implements Subscriber, Fetcher.Owner {
+public final class FetchSubscriber extends FetchReader implements Subscriber {
+
+  /** The least time for an attempt to find the start offsets, and the pause after a failed one. */
+  private static final Duration BEGIN = Duration.ofSeconds(1);
 
   private final SubscribeOptions options;
-  private final Fetcher fetcher;
   private final AdminCalls admin;
   private final Set<AutoCloseable> parts;
   private final Topology topology;
   private final Runnable unsubscribe; // removes the topology listener
 
   private final Map<Integer, PartitionReader> readers = new TreeMap<>();
-  private @Nullable FlotillaClientException failure;
-  private long handedOut;
+
+  /** Saves a scan of all partitions for each event. */
+  private final ArrayDeque<PartitionReader> unfinished = new ArrayDeque<>();
+
   private long missed;
-  private boolean begun;
-  private boolean closed;
+  private boolean begun; // the subscription is resolved, or has failed permanently
 
   public FetchSubscriber(
       SubscribeOptions options,
@@ -49,8 +54,9 @@ public final class FetchSubscriber implements Subscriber, Fetcher.Owner {
       Consumer<SkippedEvents> onSkipped,
       AdminCalls admin,
       Set<AutoCloseable> parts) {
+    super(new Fetcher(cluster, onSkipped, options.bufferBytes(), "topic=" + options.topic()), true);
+    fetcher.owner(this::skipsRemoved);
     this.options = options;
-    this.fetcher = new Fetcher(cluster, onSkipped, options.bufferBytes(), this);
     this.admin = admin;
     this.parts = parts;
     this.topology = cluster.topology();
@@ -59,29 +65,46 @@ public final class FetchSubscriber implements Subscriber, Fetcher.Owner {
       topology.follow();
     }
     parts.add(this);
-    begin(admin.timeout());
+    var unused = begin(admin.timeout()); // The first poll tries again, and reports the error.
   }
 
-  /** Resolves the subscription, unless that was done already. Records the error if it fails. */
-  private void begin(Duration within) {
-    synchronized (fetcher) { // here and below: guards all fields that are not final, and readers
-      if (begun || closed) {
-        return;
-      }
-    }
+  /** Resolves the subscription. Returns the error if that fails. */
+  private @Nullable FlotillaClientException begin(Duration within) {
     try {
       List<PartitionReader> resolved = Subscription.readers(options, admin, within);
-      synchronized (fetcher) {
+      synchronized (fetcher) { // here and below: guards all fields that are not final, and readers
         begun = true;
-        failure = null;
+        fetcher.problems().forget(options.topic());
         read(resolved);
         readAdded();
       }
+      return null;
     } catch (FlotillaClientException e) {
       synchronized (fetcher) {
-        begun = e.kind() != Kind.UNREACHABLE && e.kind() != Kind.RETRY;
-        failure = e;
+        begun = CallErrors.classOf(e) == ErrorClass.PERMANENT;
+        fetcher.problems().failed(options.topic(), e);
       }
+      return e;
+    }
+  }
+
+  @Override
+  protected boolean needsPreparation() {
+    return !begun && !Thread.currentThread().isInterrupted();
+  }
+
+  @Override
+  protected void prepare(long deadline, boolean endless) {
+    Duration left = Duration.ofNanos(Math.max(BEGIN.toNanos(), deadline - System.nanoTime()));
+    FlotillaClientException error = begin(endless ? admin.timeout() : left);
+    if (error == null) {
+      return;
+    }
+    if (!endless || CallErrors.classOf(error) != ErrorClass.TRANSIENT) {
+      throw error;
+    }
+    synchronized (fetcher) {
+      var unused = Deadlines.until(fetcher, Deadlines.deadline(BEGIN));
     }
   }
 
@@ -113,95 +136,44 @@ public final class FetchSubscriber implements Subscriber, Fetcher.Owner {
     }
   }
 
-  @Override
-  public boolean refused(PartitionReader reader, CallError error) {
+  private boolean skipsRemoved(PartitionReader reader, CallError error) {
     long removed =
         options.passOverRemoved() && reader.hasMoved() ? reader.removedOffsets(error) : 0;
     if (removed > 0) {
       missed += removed;
       reader.skip(removed);
-      return true;
     }
-    failed(error);
-    return false;
+    return removed > 0;
   }
 
   @Override
-  public void failed(CallError error) {
-    if (failure == null) {
-      failure = error.toException();
-    }
+  protected boolean hasWorked() {
+    return fetcher.problems().everSucceeded() || remaining() == 0;
   }
 
   @Override
-  public List<ReceivedEvent> poll(Duration timeout, int eventsMax) {
-    long deadline = Deadlines.deadline(timeout);
-    int most = Fetcher.pollLimit(eventsMax);
-    begin(timeout);
-    List<ReceivedEvent> events = new ArrayList<>();
-    synchronized (fetcher) {
-      while (!closed && !atEnd()) {
-        fetcher.fill(
-            events,
-            () -> events.size() < most && !enough(),
-            event -> events.size() < most && give(event, events));
-        if (!events.isEmpty() || atEnd()) {
-          break;
-        }
-        throwFailure();
-        if (!Deadlines.until(fetcher, deadline)) {
-          break;
-        }
-      }
+  protected long remaining() {
+    while (!unfinished.isEmpty() && unfinished.peek().finished()) {
+      unfinished.remove();
     }
-    return events;
-  }
-
-  private void throwFailure() {
-    for (PartitionReader reader : readers.values()) {
-      if (failure == null) {
-        failure = reader.failure();
-      }
+    if (unfinished.isEmpty()) { // A failed handler may have moved some back.
+      readers.values().stream().filter(reader -> !reader.finished()).forEach(unfinished::add);
     }
-    if (failure != null) {
-      throw failure;
+    if (unfinished.isEmpty() && !readers.isEmpty()) {
+      return 0;
     }
-  }
-
-  private boolean give(ReceivedEvent event, List<ReceivedEvent> into) {
-    if (enough()) {
-      return false;
-    }
-    into.add(event);
-    handedOut++;
-    return true;
-  }
-
-  private boolean enough() {
-    return options.maxEvents() > 0 && handedOut >= options.maxEvents();
+    return options.maxEvents() == 0 ? Long.MAX_VALUE : options.maxEvents() - delivered();
   }
 
   @Override
-  public void forEach(Consumer<ReceivedEvent> consumer) {
-    Arguments.notNull("consumer", consumer);
-    while (!finished() && !Thread.currentThread().isInterrupted()) {
-      poll(Duration.ofSeconds(1)).forEach(consumer);
-    }
-  }
-
-  private boolean finished() {
-    synchronized (fetcher) {
-      return closed || atEnd();
-    }
+  public <X extends Exception> void forEach(Handler<ReceivedEvent, X> handler) throws X {
+    handleEach(handler);
   }
 
   @Override
   public boolean atEnd() {
     synchronized (fetcher) {
-      return enough()
-          || (options.untilEnd()
-              && !readers.isEmpty()
-              && readers.values().stream().allMatch(PartitionReader::finished));
+      return remaining() == 0;
     }
   }
 
@@ -210,10 +182,13 @@ public final class FetchSubscriber implements Subscriber, Fetcher.Owner {
     Map<Integer, Long> offsets = new TreeMap<>();
     long topicId = options.topicId();
     synchronized (fetcher) {
+      if (readers.isEmpty()) { // Not started yet: the saved positions still hold.
+        offsets.putAll(options.resume());
+      }
       for (PartitionReader reader : readers.values()) {
         topicId = reader.topicId;
         if (reader.handedOut >= 0) {
-          offsets.put(reader.partition, reader.handedOut);
+          offsets.put(reader.partition, progress.position(reader));
         }
       }
     }

@@ -10,6 +10,7 @@ import io.flotilla.client.internal.connection.ServerRoute;
 import io.flotilla.proto.types.v1.StoredBatch;
 import io.flotilla.proto.v1.FetchPartition;
 import io.flotilla.proto.v1.FetchStreamResponse;
+import io.flotilla.retry.ErrorClass;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -17,9 +18,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 
 /**
  * Reads partitions, for a subscriber or a group member, over one FetchStream to each node that
@@ -33,27 +32,22 @@ import java.util.function.Predicate;
  */
 public final class Fetcher {
 
-  /** A poll returns at most this many events, even if more are available. */
-  public static final int POLL_EVENTS = 1_000;
-
   /** The minimum credit of a stream, so that a batch of the default size fits. */
   private static final long CREDIT_LEAST = 1 << 20;
 
-  /** Handles errors that no retry can resolve. Called under the monitor. */
+  /** Knows better than the error's class what some errors mean. Called under the monitor. */
   public interface Owner {
     /**
-     * Called when a partition cannot be read. Returns true to retry, for example because the reader
-     * was moved.
+     * Called for a partition's error that is not transient. Returns true to treat it as transient,
+     * for example because the reader was moved.
      */
-    boolean refused(PartitionReader reader, CallError error);
-
-    /** Called when no partition can be read any more. */
-    void failed(CallError error);
+    boolean recovers(PartitionReader reader, CallError error);
   }
 
   private final ClusterConnection cluster;
   private final long bufferBytes;
-  private final Owner owner;
+  private final Problems problems;
+  private Owner owner = (reader, error) -> false;
 
   private final Set<PartitionReader> readers = new LinkedHashSet<>();
   private final Map<Integer, PartitionReader> byFetchId = new HashMap<>();
@@ -61,48 +55,47 @@ public final class Fetcher {
   private final FetchQueue queue;
   private long bytesOfLostStreams; // still in the queue
   private int lastFetchId;
-  private int failures;
-  private boolean assigning;
   private boolean stopped;
   private final Runnable unsubscribe; // removes the topology listener
 
+  /**
+   * @param name identifies the consumer in the log
+   */
   public Fetcher(
-      ClusterConnection cluster, Consumer<SkippedEvents> onSkipped, long bufferBytes, Owner owner) {
+      ClusterConnection cluster, Consumer<SkippedEvents> onSkipped, long bufferBytes, String name) {
     this.cluster = cluster;
     this.queue = new FetchQueue(this, onSkipped);
     this.bufferBytes = bufferBytes;
-    this.owner = owner;
+    this.problems = new Problems("read", name);
     this.unsubscribe = cluster.topology().onChange(this::followLeaders);
   }
 
-  /** How many events a poll may return if its caller asks for at most {@code eventsMax}. */
-  public static int pollLimit(int eventsMax) {
-    if (eventsMax < 1) {
-      throw new IllegalArgumentException("eventsMax must be at least 1, found " + eventsMax);
-    }
-    return Math.min(POLL_EVENTS, eventsMax);
+  public synchronized void owner(Owner owner) {
+    this.owner = owner;
+  }
+
+  Problems problems() {
+    return problems;
   }
 
   /** Moves readers to new leaders, because their current node may hang or be cut off. */
   private synchronized void followLeaders() {
-    boolean moved = false;
+    List<PartitionReader> moved = new ArrayList<>();
     for (PartitionReader reader : readers) {
       FetchStream on = reader.on;
       if (on != null
           && cluster.topology().ledElsewhere(reader.topic, reader.partition, on.route())) {
         leaveStream(reader);
-        moved = true;
+        moved.add(reader);
       }
     }
-    if (moved) {
-      assign();
-    }
+    assign(moved);
   }
 
   // synchronized, here and below: guards all fields that are not final, and the collections
   public synchronized void add(List<PartitionReader> some) {
     readers.addAll(some);
-    assign();
+    assign(some);
   }
 
   /** Stops reading the partition, and drops its queued batches. */
@@ -115,13 +108,14 @@ public final class Fetcher {
   synchronized void suspend(PartitionReader reader) {
     leaveStream(reader);
     queue.drop(reader);
+    problems.forget(reader);
   }
 
   /** Continues reading from another offset. */
-  public synchronized void seek(PartitionReader reader, long offset) {
+  synchronized void seek(PartitionReader reader, long offset) {
     suspend(reader);
     reader.moveTo(offset);
-    assign();
+    assign(List.of(reader));
   }
 
   public synchronized void pause(PartitionReader reader) {
@@ -131,7 +125,7 @@ public final class Fetcher {
 
   public synchronized void resume(List<PartitionReader> some) {
     some.forEach(reader -> reader.pause(false));
-    assign();
+    assign(some);
   }
 
   public synchronized void stop() {
@@ -144,15 +138,14 @@ public final class Fetcher {
     queue.clear();
   }
 
-  /** Assigns a stream to every partition that has none. */
-  synchronized void assign() {
-    assigning = false;
+  /** Assigns a stream to each of these partitions that needs one. */
+  private synchronized void assign(List<PartitionReader> some) {
     if (stopped) {
       return;
     }
     Map<ServerRoute, List<PartitionReader>> wanted = new LinkedHashMap<>();
-    for (PartitionReader reader : readers) {
-      if (reader.on == null && reader.wanted()) {
+    for (PartitionReader reader : some) {
+      if (reader.on == null && reader.wanted() && readers.contains(reader)) {
         ServerRoute route = cluster.topology().route(reader.topic, reader.partition);
         wanted.computeIfAbsent(route, r -> new ArrayList<>()).add(reader);
       }
@@ -209,10 +202,10 @@ public final class Fetcher {
       return;
     }
     if (response.hasGoAway()) {
-      lost(stream);
+      List<PartitionReader> moved = lost(stream);
       stream.cancel();
       cluster.topology().avoid(stream.route());
-      assign();
+      assign(moved);
       return;
     }
     PartitionReader reader = byFetchId.get(response.getFetchId());
@@ -230,7 +223,7 @@ public final class Fetcher {
     }
     if (reader != null && response.hasFailure()) {
       release(reader);
-      refused(stream, reader, CallErrors.read(response.getFailure()));
+      rejected(stream, reader, CallErrors.read(response.getFailure()));
     } else if (reader != null) {
       progress(reader, response);
     }
@@ -238,7 +231,8 @@ public final class Fetcher {
   }
 
   private void progress(PartitionReader reader, FetchStreamResponse response) {
-    failures = 0;
+    reader.failures = 0;
+    problems.succeeded(reader);
     if (response.getCaughtUp()) {
       reader.reached(response.getHighWatermark());
     }
@@ -254,50 +248,45 @@ public final class Fetcher {
     if (error.serverFault()) {
       cluster.topology().avoid(stream.route());
     }
-    lost(stream);
-    if (error.retryable()) {
-      assignLater(error);
-    } else {
-      stopped = true;
-      unsubscribe.run();
-      owner.failed(error);
-    }
+    failed(lost(stream), stream, error, error.errorClass());
     notifyAll();
   }
 
-  private void lost(FetchStream stream) {
+  /** Forgets a stream, and returns the partitions that it was reading. */
+  private List<PartitionReader> lost(FetchStream stream) {
     streams.remove(stream.route());
-    for (PartitionReader reader : readers) {
-      if (reader.on == stream) {
-        release(reader);
-      }
-    }
+    List<PartitionReader> some = readers.stream().filter(reader -> reader.on == stream).toList();
+    some.forEach(this::release);
     bytesOfLostStreams += queue.bytesOf(stream);
+    return some;
   }
 
-  private void refused(FetchStream stream, PartitionReader reader, CallError error) {
-    if (error.retryable()) {
+  private void rejected(FetchStream stream, PartitionReader reader, CallError error) {
+    if (error.serverFault()) {
       cluster.topology().correct(reader.topic, reader.partition, stream.route(), error.leader());
-      assignLater(error);
-    } else if (owner.refused(reader, error)) {
-      assignLater(error);
-    } else {
-      reader.fail(error.toException());
+    }
+    boolean passes = error.retryable() || owner.recovers(reader, error);
+    failed(List.of(reader), stream, error, passes ? ErrorClass.TRANSIENT : error.errorClass());
+  }
+
+  /** Each partition has its own backoff, so one that keeps failing does not delay the others. */
+  private void failed(
+      List<PartitionReader> some, FetchStream stream, CallError error, ErrorClass errorClass) {
+    int fewest = Integer.MAX_VALUE;
+    for (PartitionReader reader : some) {
+      if (reader.wanted()) { // Skipping deleted events may have completed it.
+        problems.failed(reader, stream.route(), error, errorClass);
+      }
+      fewest = Math.min(fewest, ++reader.failures);
+    }
+    if (errorClass != ErrorClass.PERMANENT && !some.isEmpty()) {
+      cluster.timer().later(() -> assign(some), Backoff.pauseMs(fewest, error));
     }
   }
 
-  private void assignLater(CallError error) {
-    if (!assigning && !stopped) {
-      assigning = true;
-      failures++;
-      cluster.timer().later(this::assign, Backoff.pauseMs(failures, error));
-    }
-  }
-
-  /** Delivers events of received batches while there is space, until the taker returns false. */
-  public synchronized void fill(
-      List<ReceivedEvent> events, BooleanSupplier room, Predicate<ReceivedEvent> taker) {
-    queue.fill(events, room, taker);
+  /** Adds events of received batches to the list, until it has {@code most}. */
+  void fill(List<ReceivedEvent> events, int most, Progress progress) {
+    queue.fill(events, most, progress);
   }
 
   /**

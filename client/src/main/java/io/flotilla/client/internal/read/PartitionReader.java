@@ -2,7 +2,6 @@ package io.flotilla.client.internal.read;
 
 import io.flotilla.batch.BadBatchException;
 import io.flotilla.batch.BatchOffsets;
-import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.SkippedEvents;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.TopicPartition;
@@ -38,7 +37,8 @@ public final class PartitionReader {
   /** How many of its batches wait in the {@link FetchQueue}. */
   int queued;
 
-  private @Nullable FlotillaClientException failure;
+  /** Consecutive failed attempts to fetch. */
+  int failures;
 
   /** Whether reading is paused. */
   private boolean paused;
@@ -69,18 +69,14 @@ public final class PartitionReader {
     return new TopicPartition(topic, partition);
   }
 
+  @Override
+  public String toString() {
+    return topicPartition().toString();
+  }
+
   /** The next offset to deliver. */
   public long nextOffset() {
     return handedOut;
-  }
-
-  /** The error that stopped reading; null if there is none, or while reading is paused. */
-  public @Nullable FlotillaClientException failure() {
-    return paused ? null : failure;
-  }
-
-  void fail(FlotillaClientException why) {
-    failure = why;
   }
 
   void pause(boolean pause) {
@@ -108,7 +104,7 @@ public final class PartitionReader {
 
   /** Whether more should be fetched now. */
   boolean wanted() {
-    return !complete() && !paused && failure == null;
+    return !complete() && !paused;
   }
 
   /** Rewinds after queued batches were dropped, so that they are fetched again. */
@@ -121,7 +117,6 @@ public final class PartitionReader {
   void moveTo(long offset) {
     handedOut = offset;
     received = offset;
-    failure = null;
   }
 
   /** Whether all requested events have been received. */

@@ -1,0 +1,251 @@
+package io.flotilla.client.internal.read;
+
+import io.flotilla.client.ConsumerHealth;
+import io.flotilla.client.ConsumerHealth.State;
+import io.flotilla.client.EventReader;
+import io.flotilla.client.Handler;
+import io.flotilla.client.ReceivedEvent;
+import io.flotilla.client.internal.common.Arguments;
+import io.flotilla.client.internal.common.Deadlines;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Delivers events to the application, for subscribers and group members alike. A {@link Fetcher}
+ * gets the batches, and {@link Progress} records which events are processed. Runs in the
+ * application's thread. The fetcher's monitor guards all state, and is not held while a handler
+ * runs. Methods of subclasses are called with the monitor, unless they say otherwise.
+ */
+public abstract class FetchReader implements EventReader {
+
+  /** A poll returns at most this many events, even if more are available. */
+  private static final int POLL_EVENTS = 1_000;
+
+  private static final Duration POLL = Duration.ofSeconds(1);
+
+  protected final Fetcher fetcher;
+  protected final Progress progress;
+  private final boolean confirmOnNextPoll;
+
+  /** The thread that is polling or running a handler; null if there is none. */
+  protected @Nullable Thread caller;
+
+  protected boolean closed;
+  private long delivered;
+  private boolean waiting;
+  private long activeNanos = System.nanoTime();
+
+  /**
+   * @param confirmOnNextPoll whether asking for more events says that polled ones are processed
+   */
+  protected FetchReader(Fetcher fetcher, boolean confirmOnNextPoll) {
+    this.fetcher = fetcher;
+    this.progress = new Progress(fetcher);
+    this.confirmOnNextPoll = confirmOnNextPoll;
+  }
+
+  /** Whether {@link #prepare} must run before more events are delivered. */
+  protected abstract boolean needsPreparation();
+
+  /**
+   * Does what must precede delivery. Called without the monitor.
+   *
+   * @param endless whether the caller is a loop that outlasts passing errors
+   */
+  protected abstract void prepare(long deadline, boolean endless);
+
+  /** How many more events may be delivered; 0 at the end. */
+  protected long remaining() {
+    return Long.MAX_VALUE;
+  }
+
+  /** Whether the cluster has accepted this consumer at least once. */
+  protected abstract boolean hasWorked();
+
+  /** See {@link Problems#throwError}. */
+  protected void throwError(boolean temporaryToo) {
+    fetcher.problems().throwError(temporaryToo);
+  }
+
+  /** What fails now. */
+  protected Stream<ConsumerHealth> problems() {
+    return fetcher.problems().health().stream();
+  }
+
+  /** Called when more events may count as processed. */
+  protected void onProcessed() {}
+
+  /** Called without the monitor, at the end of a call during which the consumer was closed. */
+  protected void finishClosing() {}
+
+  /** How many events were delivered, without those of handlers that failed. */
+  final long delivered() {
+    return delivered;
+  }
+
+  /** How long the application has not asked for events. */
+  protected final long idleNanos() {
+    return waiting ? 0 : System.nanoTime() - activeNanos;
+  }
+
+  @Override
+  public final List<ReceivedEvent> poll(Duration timeout, int eventsMax) {
+    long deadline = Deadlines.deadline(timeout);
+    int most = limit(eventsMax);
+    try (Call call = new Call(false)) {
+      return call.take(deadline, most, false);
+    }
+  }
+
+  @Override
+  public final <X extends Exception> int process(
+      Duration timeout, int eventsMax, Handler<List<ReceivedEvent>, X> handler) throws X {
+    Arguments.notNull("handler", handler);
+    long deadline = Deadlines.deadline(timeout);
+    int most = limit(eventsMax);
+    try (Call call = new Call(true)) {
+      return handle(call.take(deadline, most, false), handler);
+    }
+  }
+
+  /** Takes one event at a time, so that a seek, a pause or a revocation applies to the next one. */
+  protected final <X extends Exception> void handleEach(Handler<ReceivedEvent, X> handler)
+      throws X {
+    Arguments.notNull("handler", handler);
+    Handler<List<ReceivedEvent>, X> ofOne = events -> handler.handle(events.get(0));
+    try (Call call = new Call(true)) {
+      while (!call.ended && !Thread.currentThread().isInterrupted()) {
+        handle(call.take(Deadlines.deadline(POLL), 1, true), ofOne);
+      }
+    }
+  }
+
+  private static int limit(int eventsMax) {
+    if (eventsMax < 1) {
+      throw new IllegalArgumentException("eventsMax must be at least 1, found " + eventsMax);
+    }
+    return Math.min(POLL_EVENTS, eventsMax);
+  }
+
+  private <X extends Exception> int handle(
+      List<ReceivedEvent> events, Handler<List<ReceivedEvent>, X> handler) throws X {
+    int count = events.size(); // The handler may change the list.
+    boolean processed = false;
+    try {
+      if (count > 0) {
+        handler.handle(events);
+      }
+      processed = true;
+      return count;
+    } finally {
+      synchronized (fetcher) {
+        progress.handling = false;
+        if (processed) {
+          progress.confirm();
+        } else {
+          delivered -= count;
+          progress.rewind();
+        }
+        onProcessed();
+      }
+    }
+  }
+
+  @Override
+  public final ConsumerHealth health() {
+    synchronized (fetcher) {
+      if (closed) {
+        return new ConsumerHealth(State.CLOSED, Duration.ZERO, "");
+      }
+      return problems()
+          .max(Comparator.comparing(ConsumerHealth::state).thenComparing(ConsumerHealth::duration))
+          .orElse(
+              new ConsumerHealth(hasWorked() ? State.WORKING : State.STARTING, Duration.ZERO, ""));
+    }
+  }
+
+  /** One call of the application that asks for events. */
+  private final class Call implements AutoCloseable {
+    private final boolean forHandler;
+
+    /** No more events will come. */
+    boolean ended;
+
+    Call(boolean forHandler) {
+      this.forHandler = forHandler;
+      synchronized (fetcher) {
+        if (caller != null) {
+          throw new IllegalStateException(
+              "thread "
+                  + caller.getName()
+                  + " is polling already: use one thread,"
+                  + " and do not poll in a handler or a listener");
+        }
+        activeNanos = System.nanoTime();
+        if (confirmOnNextPoll) {
+          progress.confirm();
+          onProcessed();
+        } else if (forHandler) {
+          progress.rewind(); // The handler's success must not cover events of an earlier poll.
+        }
+        caller = Thread.currentThread();
+      }
+    }
+
+    List<ReceivedEvent> take(long deadline, int most, boolean endless) {
+      List<ReceivedEvent> events = new ArrayList<>();
+      while (!fill(events, deadline, most, endless)) {
+        prepare(deadline, endless);
+      }
+      return events;
+    }
+
+    /** Waits for events. Returns false if preparation is needed first. */
+    private boolean fill(List<ReceivedEvent> events, long deadline, int most, boolean endless) {
+      synchronized (fetcher) {
+        waiting = true;
+        try {
+          while (!hasEnded()) {
+            if (needsPreparation()) {
+              return false;
+            }
+            fetcher.fill(events, (int) Math.min(most, remaining()), progress);
+            if (!events.isEmpty() || hasEnded()) {
+              break;
+            }
+            throwError(!endless || !hasWorked());
+            if (!Deadlines.until(fetcher, deadline)) {
+              break;
+            }
+          }
+          delivered += events.size();
+          progress.handling = forHandler;
+          return true;
+        } finally {
+          waiting = false;
+          activeNanos = System.nanoTime();
+        }
+      }
+    }
+
+    private boolean hasEnded() {
+      ended = closed || remaining() == 0;
+      return ended;
+    }
+
+    @Override
+    public void close() {
+      synchronized (fetcher) {
+        caller = null;
+        if (!closed) {
+          return;
+        }
+      }
+      finishClosing();
+    }
+  }
+}

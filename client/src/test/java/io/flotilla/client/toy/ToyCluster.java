@@ -40,6 +40,9 @@ public final class ToyCluster implements AutoCloseable {
 
     record WriteAndSayUnknown() implements Fault {}
 
+    /** Not written, but acknowledged as a duplicate. */
+    record SayDuplicate() implements Fault {}
+
     /** Not written, no answer, connection cut. */
     record Cut() implements Fault {}
 

@@ -134,6 +134,11 @@ final class ToyProducerService extends ProducerServiceGrpc.ProducerServiceImplBa
         reject(batch, ErrorReason.ERROR_REASON_NOT_LEADER);
       } else if (fault instanceof ToyCluster.Fault.Refuse refuse) {
         reject(batch, refuse.reason());
+      } else if (fault instanceof ToyCluster.Fault.SayDuplicate) {
+        answer(
+            PublishStreamResponse.newBuilder()
+                .setAck(Ack.newBuilder().setBatchId(batch.getBatchId()).setDuplicate(true))
+                .build());
       } else if (fault instanceof ToyCluster.Fault.Cut) {
         cut();
       } else {

@@ -156,6 +156,10 @@ class BadPublishTest {
             r -> r.setProducer(SOMEBODY).setPartition(0).setFirstSequence(-1),
             ERROR_REASON_INVALID_ARGUMENT),
         publish(
+            "invented producer id",
+            r -> r.setProducer(SOMEBODY).setPartition(0).setFirstSequence(0),
+            ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER),
+        publish(
             "producer id -1",
             r ->
                 r.setProducer(ProducerSession.newBuilder().setProducerId(-1))

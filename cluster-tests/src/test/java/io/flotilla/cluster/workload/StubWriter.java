@@ -45,6 +45,9 @@ final class StubWriter extends Client {
   private @Nullable ProducerSession before;
   private int written;
 
+  /** An OpenProducer that failed may still take effect, and then fences this writer. */
+  private int opensInDoubt;
+
   /** A batch and its acknowledged first offset. */
   private record Answered(PublishRequest request, long offset) {}
 
@@ -75,8 +78,8 @@ final class StubWriter extends Client {
     if (idempotent && random.nextInt(GAP_ONE_IN) == 0) {
       tryGap(partition);
     }
-    if (before != null && sequences.containsKey(partition)) {
-      tryOldEpoch(partition, before);
+    if (before != null) {
+      tryOldEpoch(random.nextInt(partitions), before);
       before = null;
     }
   }
@@ -94,6 +97,8 @@ final class StubWriter extends Client {
       last.clear();
     } catch (StatusRuntimeException e) {
       demandPassing(e);
+      opensInDoubt++;
+      session = null;
     }
   }
 
@@ -136,7 +141,9 @@ final class StubWriter extends Client {
       boolean elsewhere = offset != answered.offset();
       history.saw(new Fact.Tried(Invariant.REPEAT_IS_THE_SAME, what, elsewhere, System.nanoTime()));
     } catch (StatusRuntimeException e) {
-      demandPassing(e);
+      if (!isFencedByItself(e)) {
+        demandPassing(e);
+      }
     }
   }
 
@@ -150,6 +157,10 @@ final class StubWriter extends Client {
       try {
         return anyWire().producer().publish(request);
       } catch (StatusRuntimeException e) {
+        if (isFencedByItself(e)) {
+          opensInDoubt--;
+          break;
+        }
         demandPassing(e);
       }
     } while (!pause(RETRY_MS));
@@ -167,6 +178,10 @@ final class StubWriter extends Client {
       }
       return null;
     }
+  }
+
+  private boolean isFencedByItself(StatusRuntimeException e) {
+    return opensInDoubt > 0 && Refusal.from(e).reason() == ErrorReason.ERROR_REASON_PRODUCER_FENCED;
   }
 
   private static boolean isDefinite(ErrorReason reason) {

@@ -11,6 +11,7 @@ import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.types.v1.ErrorReason;
+import java.security.SecureRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,8 @@ public final class MetadataProposer {
 
   private final RaftHost raft;
   private final Time time;
+  private final SecureRandom random = new SecureRandom();
+  private final long history = random.nextLong();
   private volatile UnaryOperator<MetadataCommand> completion = command -> command;
 
   public MetadataProposer(RaftHost raft, Time time) {
@@ -51,6 +54,8 @@ public final class MetadataProposer {
     ByteString stamped =
         complete.toBuilder()
             .setTimeUnixMs(time.unixMs())
+            .setHistory(history)
+            .setTopicSkip(random.nextInt())
             .setRecoveries(raft.recoveries(RaftGroupIds.METADATA))
             .build()
             .toByteString();

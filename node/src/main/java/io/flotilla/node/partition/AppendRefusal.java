@@ -4,6 +4,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.Map;
 
 /** The error for a producer whose batch the log rejected. Stateless. */
@@ -12,6 +13,11 @@ final class AppendRefusal {
   private AppendRefusal() {}
 
   static FlotillaException of(PartitionId id, AppendBatch batch, AppendOutcome outcome) {
+    if (outcome.getError() == ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER) {
+      return new FlotillaException(
+          outcome.getError(),
+          "another user publishes as producer " + batch.getProducerId() + ": open a new producer");
+    }
     return new FlotillaException(
         outcome.getError(),
         "producer "

@@ -1,57 +1,82 @@
 package io.flotilla.node.router;
 
+import io.flotilla.node.core.metadata.ProducerImage;
+import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.state.v1.AllocateProducerIds;
 import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.state.v1.MetadataOutcome;
+import io.flotilla.proto.state.v1.NamedProducerState;
 import io.flotilla.proto.state.v1.OpenNamedProducer;
+import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Assigns identities to producers. Ids of anonymous producers come from blocks that this node
- * reserves in the metadata, so a thousand new producers cost one entry. The rest of a block is lost
- * when the node stops. Named producers need a metadata command each time, since their epoch must
- * increase. Thread-safe.
+ * Gives identities to producers, and checks those that they bring back. Serial numbers of anonymous
+ * producers come from blocks that this node reserves in the metadata, so a thousand new producers
+ * cost one entry. Named producers need a metadata command each time. Thread-safe; callbacks must
+ * not block.
  */
-final class ProducerIds {
+public final class ProducerIds {
 
   private static final int BLOCK = 1_000;
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
-  private final MetadataClient metadata;
+  private final Router router;
+  private final MetadataLease lease;
   private long next; // guarded by this
   private long end; // guarded by this
-  private CompletableFuture<Void> refill = // guarded by this
-      CompletableFuture.completedFuture(null);
+  private long key; // guarded by this
+  private CompletableFuture<Void> refill = DONE; // guarded by this
 
-  ProducerIds(MetadataClient metadata) {
-    this.metadata = metadata;
+  ProducerIds(Router router, MetadataLease lease) {
+    this.router = router;
+    this.lease = lease;
   }
 
-  CompletableFuture<ProducerIdentity> open(String name) {
-    if (name.isEmpty()) {
-      return anonymous();
+  /** Opens a named producer. Completes when all nodes reject the name's earlier instances. */
+  public CompletableFuture<ProducerIdentity> named(OpenNamedProducer open, Duration within) {
+    MetadataCommand.Builder command = MetadataCommand.newBuilder().setOpenNamedProducer(open);
+    if (open.getInstance() == 0) { // This node's own retries must not fence each other.
+      command.getOpenNamedProducerBuilder().setInstance(ThreadLocalRandom.current().nextLong());
     }
-    MetadataCommand command =
-        MetadataCommand.newBuilder()
-            .setOpenNamedProducer(OpenNamedProducer.newBuilder().setName(name))
-            .build();
-    return metadata
-        .propose(command, TIMEOUT)
-        .thenApply(o -> new ProducerIdentity(o.getProducerId(), o.getProducerEpoch()));
+    return router
+        .propose(command.build(), within.compareTo(TIMEOUT) < 0 ? within : TIMEOUT)
+        .thenCompose(
+            outcome -> {
+              long id =
+                  ProducerIdentity.id(
+                      outcome.getProducerKey(), outcome.getProducerSerial(), true, open.getOwner());
+              boolean fences = outcome.getProducerEpoch() > 0 && !open.getReopen();
+              return (fences ? lease.awaitEverywhere(outcome.getRevision()) : DONE)
+                  .thenApply(
+                      fenced ->
+                          new ProducerIdentity(id, outcome.getProducerEpoch(), open.getOwner()));
+            });
   }
 
-  private CompletableFuture<ProducerIdentity> anonymous() {
+  /** Like {@link #anonymous}, with a serial number from after the last growth of any topic. */
+  public CompletableFuture<ProducerIdentity> anonymousForAllPartitions(long owner) {
+    return lease.renew().thenCompose(current -> anonymous(owner));
+  }
+
+  /** Opens a producer without a name. */
+  public CompletableFuture<ProducerIdentity> anonymous(long owner) {
     CompletableFuture<Void> refilled;
-    synchronized (this) { // guards next, end, refill
-      if (next < end) {
-        return CompletableFuture.completedFuture(new ProducerIdentity(next++, 0));
+    synchronized (this) { // guards next, end, key, refill
+      if (next < end && next >= router.image().producers().freshSerial()) {
+        long id = ProducerIdentity.id(key, next++, false, owner);
+        return CompletableFuture.completedFuture(new ProducerIdentity(id, 0, owner));
       }
       if (refill.isDone()) {
         refill = refill();
       }
       refilled = refill;
     }
-    return refilled.thenCompose(done -> anonymous());
+    return refilled.thenCompose(done -> anonymous(owner));
   }
 
   private CompletableFuture<Void> refill() {
@@ -59,11 +84,64 @@ final class ProducerIds {
         MetadataCommand.newBuilder()
             .setAllocateProducerIds(AllocateProducerIds.newBuilder().setCount(BLOCK))
             .build();
-    return metadata.propose(command, TIMEOUT).thenAccept(o -> install(o.getProducerId()));
+    return router.propose(command, TIMEOUT).thenAccept(this::install);
   }
 
-  private synchronized void install(long first) { // guards next, end
-    next = first;
-    end = first + BLOCK;
+  private synchronized void install(MetadataOutcome block) { // guards next, end, key
+    next = block.getProducerSerial();
+    end = next + BLOCK;
+    key = block.getProducerKey();
+  }
+
+  /** Whether the producer may publish now. If not, {@link #check} decides. */
+  public boolean isValid(ProducerIdentity producer) {
+    return (!producer.named() || lease.isHeld()) && rejection(producer) == null;
+  }
+
+  /**
+   * Completes if the producer may publish. Catches up with the metadata leader before it fails with
+   * UNKNOWN_PRODUCER or PRODUCER_FENCED. Fails with LEADER_UNKNOWN if it cannot.
+   */
+  public CompletableFuture<Void> check(ProducerIdentity producer) {
+    if (isValid(producer)) {
+      return DONE;
+    }
+    return lease
+        .renew()
+        .thenRun(
+            () -> {
+              FlotillaException rejection = rejection(producer);
+              if (rejection != null) {
+                throw rejection;
+              }
+            });
+  }
+
+  private @Nullable FlotillaException rejection(ProducerIdentity producer) {
+    ProducerImage image = router.image().producers();
+    if (!producer.isGenuine(image)) {
+      return unknown(producer);
+    }
+    if (!producer.named()) {
+      return null; // Its owner may raise the epoch, as Kafka's clients do.
+    }
+    NamedProducerState now = image.named(producer.serial(image));
+    if (now == null || producer.epoch() < now.getFirstEpoch()) {
+      return new FlotillaException(
+          ErrorReason.ERROR_REASON_PRODUCER_FENCED,
+          describe(producer) + " is fenced: a newer instance has opened its name");
+    }
+    return producer.epoch() > now.getEpoch() ? unknown(producer) : null;
+  }
+
+  private static FlotillaException unknown(ProducerIdentity producer) {
+    return new FlotillaException(
+        ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER,
+        describe(producer)
+            + " was not opened by this user in this cluster, or was lost in a recovery or a restore: open a new producer");
+  }
+
+  private static String describe(ProducerIdentity producer) {
+    return "producer " + producer.id() + " epoch " + producer.epoch();
   }
 }

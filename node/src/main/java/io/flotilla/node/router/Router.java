@@ -62,7 +62,8 @@ public final class Router {
   private final PeerChannels channels;
   private final MetadataProposer proposer;
   private final MetadataClient metadata;
-  private final ProducerIds producerIds;
+  private final MetadataLease lease = new MetadataLease(this);
+  private final ProducerIds producerIds = new ProducerIds(this, lease);
   private final AddressBook addresses;
   private final Readiness readiness;
   private final ShutdownDelay departure = new ShutdownDelay(this);
@@ -87,7 +88,6 @@ public final class Router {
     this.proposer = proposer;
     this.addresses = addresses;
     this.metadata = new MetadataClient(this, channels);
-    this.producerIds = new ProducerIds(metadata);
     this.readiness = new Readiness(new PlacedReplicas(this, raft), Time.SYSTEM);
   }
 
@@ -384,8 +384,13 @@ public final class Router {
     return metadata.propose(command, timeout);
   }
 
-  /** An identity for a producer. An empty name means an anonymous producer. */
-  public CompletableFuture<ProducerIdentity> openProducer(String name) {
-    return producerIds.open(name);
+  /** Opens producers, and checks their ids. */
+  public ProducerIds producerIds() {
+    return producerIds;
+  }
+
+  /** Bounds how old this node's metadata is while it serves named producers. */
+  public MetadataLease lease() {
+    return lease;
   }
 }

@@ -7,6 +7,7 @@ import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
+import io.flotilla.node.core.metadata.ProducerImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.disk.DiskLevel;
@@ -90,7 +91,8 @@ class MovePlanTest {
             List.of(),
             AccessImage.EMPTY,
             hidden,
-            0);
+            0,
+            ProducerImage.EMPTY);
     return new MovePlan(image, states, PartitionConfig.defaults(), uses);
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
+import io.flotilla.node.core.metadata.ProducerImage;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -70,7 +71,8 @@ class VoterPlanTest {
         List.of(),
         AccessImage.EMPTY,
         null,
-        0);
+        0,
+        ProducerImage.EMPTY);
   }
 
   @Test

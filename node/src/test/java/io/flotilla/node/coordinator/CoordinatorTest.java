@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.ProducerImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
@@ -183,7 +184,8 @@ class CoordinatorTest {
         List.of(),
         AccessImage.EMPTY,
         null,
-        recoveries);
+        recoveries,
+        ProducerImage.EMPTY);
   }
 
   private Stream joins(String member) {

@@ -53,6 +53,7 @@ final class MetadataLedger {
   private long lastTopic;
   private long lastGroup = MetadataLimits.FIRST_GROUP - 1;
   private long lastProducer;
+  private long lastProducerBeforeGrowth;
   private long revision;
 
   MetadataLedger(Tally tally) {
@@ -80,7 +81,7 @@ final class MetadataLedger {
       case ALTER_TOPIC -> alter(command.getAlterTopic(), error);
       case PREFER_LEADER -> prefer(command.getPreferLeader(), error);
       case ALLOCATE_PRODUCER_IDS ->
-          take(outcome.getProducerId(), command.getAllocateProducerIds().getCount());
+          take(outcome.getProducerSerial(), command.getAllocateProducerIds().getCount());
       case OPEN_NAMED_PRODUCER -> open(command.getOpenNamedProducer().getName(), outcome);
       case REGISTER_NODE,
           REPORT_LEADERS,
@@ -120,6 +121,7 @@ final class MetadataLedger {
         return;
       }
       carrying.addAll(Collections.nCopies(command.getPartitions() - carrying.size(), group));
+      lastProducerBeforeGrowth = lastProducer;
     }
     agree(error, null);
     StoredTopicSettings settings = topic.settings.toBuilder().mergeFrom(command.getSet()).build();
@@ -236,12 +238,12 @@ final class MetadataLedger {
 
   private void open(String name, MetadataOutcome outcome) {
     Long known = producers.get(name);
-    if (known == null) {
-      take(outcome.getProducerId(), 1);
-      producers.put(name, outcome.getProducerId());
+    if (known == null || known <= lastProducerBeforeGrowth) {
+      take(outcome.getProducerSerial(), 1);
+      producers.put(name, outcome.getProducerSerial());
     } else {
       Invariant.P3.holds(
-          outcome.getProducerId() == known
+          outcome.getProducerSerial() == known
               && outcome.getProducerEpoch() == epochs.getOrDefault(name, 0) + 1,
           "%s is opened with %s",
           name,

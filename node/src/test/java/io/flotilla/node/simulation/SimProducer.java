@@ -152,7 +152,7 @@ final class SimProducer {
     opening = false;
     if (message instanceof MetadataOutcome outcome) {
       past = now;
-      now = new Identity(outcome.getProducerId(), outcome.getProducerEpoch());
+      now = new Identity(outcome.getProducerSerial(), outcome.getProducerEpoch());
     }
   }
 

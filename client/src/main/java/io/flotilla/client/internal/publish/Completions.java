@@ -79,4 +79,16 @@ final class Completions {
             ? new FlotillaClientException(kind, text, Details.of("DEADLINE_EXCEEDED"), null)
             : last.toException(kind, text + "; the last answer: " + last.message(), List.of()));
   }
+
+  /** The exception for a batch that the cluster calls a duplicate of one that was never sent. */
+  FlotillaClientException falseDuplicate() {
+    return new FlotillaClientException(
+        Kind.UNKNOWN,
+        topic
+            + "-"
+            + partition
+            + ": the cluster reported a new batch as a duplicate, so it may not be stored. Another client uses this producer's id, or a proxy repeats requests",
+        Details.of("ABORTED"),
+        null);
+  }
 }

@@ -15,6 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Writes one partition's batches in order, each exactly once, or fails their futures. Called by
@@ -32,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The comment of {@link Unacked} has the rules for sequences and retries.
  */
 final class PartitionQueue {
+
+  private static final Logger LOG = LoggerFactory.getLogger(PartitionQueue.class);
 
   final String topic;
   final int partition;
@@ -105,8 +109,12 @@ final class PartitionQueue {
     locked(
         () -> {
           if (batch.on == from) { // otherwise it has already failed as UNKNOWN
-            unacked.answered(batch);
-            written(batch, firstOffset, duplicate);
+            if (duplicate && !batch.uncertain) {
+              abandon(completions.falseDuplicate());
+            } else {
+              unacked.answered(batch);
+              written(batch, firstOffset, duplicate);
+            }
             recover();
           }
         });
@@ -269,6 +277,9 @@ final class PartitionQueue {
       draining = true;
     } else if (error.is(ErrorReason.ERROR_REASON_PRODUCER_FENCED)) {
       fenced(from, error, batch);
+    } else if (error.is(ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER)) {
+      pause(from.route(), error);
+      leaveSession(batch, error);
     } else if (error.retryable()) {
       batch.uncertain |= error.outcomeUnknown();
       draining = true;
@@ -290,6 +301,8 @@ final class PartitionQueue {
       if (head != null && head.rejection != null && unacked.canRewind()) {
         pending.putBack(BatchParts.divide(unacked.rewind(), completions));
       } else if (head != null && (head.rejection != null || (head.gap && !renumbered))) {
+        String why = lastError == null ? "" : lastError.message();
+        LOG.warn("{}-{}: continuing with a new producer session: {}", topic, partition, why);
         requeue(unacked.clear());
       }
     }
@@ -343,8 +356,15 @@ final class PartitionQueue {
     if (newest == null || newest.generation() == from.session().generation()) {
       completions.add(() -> context.failAll(error)); // Before any future completes.
       failEverything(error);
-    } else if (batch != null && !batch.uncertain) {
+    } else {
       // Fenced by this producer's own next epoch, which another partition needed.
+      leaveSession(batch, error);
+    }
+  }
+
+  /** The cluster rejects the session. A batch moves to the next one unless it may be written. */
+  private void leaveSession(@Nullable Batch batch, CallError error) {
+    if (batch != null && !batch.uncertain) {
       batch.gap = true;
       draining = true;
     } else {

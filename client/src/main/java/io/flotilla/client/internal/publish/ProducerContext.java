@@ -25,6 +25,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -78,6 +79,7 @@ final class ProducerContext implements AutoCloseable {
   private final Set<Address> visited = new HashSet<>();
   private final Set<PartitionQueue> waiting = new LinkedHashSet<>();
   private final Runnable stopTicks;
+  private final long instance = UUID.randomUUID().getLeastSignificantBits();
   private boolean requesting;
   private int failures;
   private volatile @Nullable PublishSession session;
@@ -273,7 +275,12 @@ final class ProducerContext implements AutoCloseable {
     String name = options.name();
     ServerRoute route = topology.anyServer();
     OpenProducerRequest request =
-        OpenProducerRequest.newBuilder().setName(name == null ? "" : name).build();
+        OpenProducerRequest.newBuilder()
+            .setName(name == null ? "" : name)
+            .setInstance(instance)
+            .setReopen(session != null)
+            .setExplicitPartitions(true)
+            .build();
     ProducerServiceGrpc.newStub(channels.to(route))
         .withDeadlineAfter(OPEN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .openProducer(request, new Opening(route));
@@ -315,6 +322,9 @@ final class ProducerContext implements AutoCloseable {
       List<PartitionQueue> failed;
       synchronized (ProducerContext.this) {
         failed = endRequest();
+      }
+      if (error.is(ErrorReason.ERROR_REASON_PRODUCER_FENCED)) {
+        failAll(error);
       }
       failed.forEach(queue -> queue.fail(error));
     }

@@ -35,6 +35,10 @@ import org.jspecify.annotations.Nullable;
  *       SEQUENCE_GAP proves that they are not written, and they move to a new session.
  *   <li><b>Timeout</b> with an unknown result: in-flight and uncertain batches fail as UNKNOWN.
  *       Later batches move to a new session, because the next sequence is unknown.
+ *   <li><b>Unknown producer</b>, as after a restore: uncertain batches fail as UNKNOWN, and the
+ *       others move to a new session.
+ *   <li><b>A duplicate that was never in doubt</b> means that somebody else uses the session. It is
+ *       handled like a timeout.
  *   <li><b>The session</b> changes only while no batch has a sequence.
  * </ul>
  */

@@ -8,9 +8,13 @@ import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.state.v1.ProducerBatch;
 import io.flotilla.proto.state.v1.ProducerState;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +33,10 @@ final class Producers {
   /** The most that the log's time advances between two appends. */
   static final long STEP_MS_MAX = 6L * 60 * 60 * 1000;
 
-  /** Maximum producers per partition. Beyond it, the one that was idle longest is evicted. */
+  /**
+   * Maximum producers per partition. Beyond it, the user with the most producers loses the one that
+   * was idle longest.
+   */
   static final int COUNT_MAX = 10_000;
 
   /** Eviction is spread over appends, so that no single append is slow. */
@@ -40,6 +47,8 @@ final class Producers {
   private final Map<Long, ProducerState> states = new HashMap<>();
   // Offset of the last append → producer id; the longest idle first.
   private final TreeMap<Long, Long> byLastAppend = new TreeMap<>();
+  // Owner → the offsets of the last appends of its producers.
+  private final TreeMap<Long, TreeSet<Long>> byOwner = new TreeMap<>();
 
   private Producers(LogPlace place) {
     this.place = place;
@@ -79,7 +88,7 @@ final class Producers {
   void put(long producerId, ProducerState state, WriteBatch batch) {
     ProducerState before = states.get(producerId);
     if (before != null) {
-      byLastAppend.remove(lastOffset(before));
+      unlist(before);
     }
     remember(producerId, state);
     batch.put(Table.PRODUCERS, Keys.of(place.number(), producerId), state.toByteArray());
@@ -94,15 +103,34 @@ final class Producers {
       if (!expired && states.size() <= COUNT_MAX) {
         return;
       }
-      byLastAppend.pollFirstEntry();
-      states.remove(longestIdle);
-      batch.delete(Table.PRODUCERS, Keys.of(place.number(), longestIdle));
+      long evicted = expired ? longestIdle : longestIdleOfLargestOwner();
+      unlist(Objects.requireNonNull(states.remove(evicted)));
+      batch.delete(Table.PRODUCERS, Keys.of(place.number(), evicted));
+    }
+  }
+
+  private long longestIdleOfLargestOwner() {
+    TreeSet<Long> largest =
+        Collections.max(
+            byOwner.values(),
+            Comparator.<TreeSet<Long>>comparingInt(TreeSet::size)
+                .thenComparingLong(offsets -> -offsets.first()));
+    return Objects.requireNonNull(byLastAppend.get(largest.first()));
+  }
+
+  private void unlist(ProducerState state) {
+    byLastAppend.remove(lastOffset(state));
+    TreeSet<Long> own = Objects.requireNonNull(byOwner.get(state.getOwner()));
+    own.remove(lastOffset(state));
+    if (own.isEmpty()) {
+      byOwner.remove(state.getOwner());
     }
   }
 
   private void remember(long producerId, ProducerState state) {
     states.put(producerId, state);
     byLastAppend.put(lastOffset(state), producerId);
+    byOwner.computeIfAbsent(state.getOwner(), owner -> new TreeSet<>()).add(lastOffset(state));
   }
 
   private static long lastOffset(ProducerState state) {

@@ -35,6 +35,10 @@ final class Sequences {
     if (known == null) {
       return null;
     }
+    // Any user may present an id from before the cluster was secured. The first one keeps it.
+    if (known.getOwner() != 0 && append.getOwner() != 0 && known.getOwner() != append.getOwner()) {
+      return refused(ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER, 0);
+    }
     if (append.getProducerEpoch() < known.getEpoch()) {
       return AppendOutcome.newBuilder()
           .setError(ErrorReason.ERROR_REASON_PRODUCER_FENCED)
@@ -96,6 +100,7 @@ final class Sequences {
     ProducerState.Builder next =
         ProducerState.newBuilder()
             .setEpoch(append.getProducerEpoch())
+            .setOwner(append.getOwner())
             .setLastAppendTimeUnixMs(timeMs)
             .setLastAppendLogTimeMs(logTimeMs);
     if (known != null && known.getEpoch() == append.getProducerEpoch()) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * modified; unchanged ones are shared with the previous image.
  *
  * @param nextTopicId the id for the next topic. A lower id that is not in {@code topics} belongs to
- *     a deleted topic, or to the hidden one
+ *     a deleted topic or to the hidden one, or was skipped
  * @param nextGroup the number for the next Raft group. A lower number that is not in {@code groups}
  *     belongs to a removed group
  * @param removed nodes that were removed, as nodeId.incarnation
@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param hiddenTopic the topic of the {@link io.flotilla.node.model.Coordinators}; null until it is
  *     needed. It is not in {@code topics} or {@code topicsById}, so no listing or lookup finds it
  * @param recoveries how often the metadata was recovered from a single replica
+ * @param producers the keys of producer ids, and the epochs of named producers
  */
 public record MetadataImage(
     long revision,
@@ -42,7 +43,8 @@ public record MetadataImage(
     List<JoinTokenState> joinTokens,
     AccessImage access,
     @Nullable TopicInfo hiddenTopic,
-    int recoveries) {
+    int recoveries,
+    ProducerImage producers) {
 
   /** Exceeds the generations that a consumer group uses between two forced recoveries. */
   private static final long GENERATIONS_MAX = 1_000_000_000;
@@ -72,7 +74,8 @@ public record MetadataImage(
         List.of(),
         AccessImage.EMPTY,
         null,
-        0);
+        0,
+        ProducerImage.EMPTY);
   }
 
   public static final MetadataImage EMPTY =
@@ -126,7 +129,8 @@ public record MetadataImage(
         joinTokens,
         access.equals(earlier.access) ? earlier.access : access,
         hiddenTopic,
-        recoveries);
+        recoveries,
+        producers);
   }
 
   private static <K, V> SortedMap<K, V> shared(SortedMap<K, V> now, SortedMap<K, V> earlier) {
@@ -182,7 +186,7 @@ public record MetadataImage(
     return group == other.group(group.group());
   }
 
-  /** Whether any topic was deleted since an earlier image, even one that was created after it. */
+  /** Whether a topic may have been deleted since an earlier image, even one created after it. */
   public boolean deletedSince(MetadataImage earlier) {
     return nextTopicId - earlier.nextTopicId != topicCount() - earlier.topicCount();
   }

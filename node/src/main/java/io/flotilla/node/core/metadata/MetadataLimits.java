@@ -23,6 +23,9 @@ public final class MetadataLimits {
   /** Maximum producer ids that one command may allocate. */
   public static final int PRODUCER_IDS_PER_COMMAND_MAX = 10_000;
 
+  /** Producer ids stay valid while this many metadata leaders in turn give out newer ones. */
+  public static final int PRODUCER_KEYS_MAX = 1_000;
+
   /** Maximum producer names. Each has a row that is never deleted. */
   public static final int PRODUCER_NAMES_MAX = 100_000;
 

@@ -66,6 +66,11 @@ public final class MetadataMachine implements StateMachine {
   private void apply(
       Applied at, MetadataCommand command, WriteBatch batch, MetadataOutcome.Builder outcome) {
     recoveries.skip(command.getRecoveries(), batch);
+    if (command.hasCreateTopics()
+        || command.hasAllocateProducerIds()
+        || command.hasOpenNamedProducer()) {
+      recoveries.enterHistory(command, batch);
+    }
     switch (command.getCommandCase()) {
       case REGISTER_NODE -> nodes.register(command.getRegisterNode(), batch, outcome);
       case CREATE_TOPICS ->

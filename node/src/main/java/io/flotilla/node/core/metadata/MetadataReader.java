@@ -11,6 +11,7 @@ import io.flotilla.node.store.View;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.MetadataCopy;
 import io.flotilla.proto.state.v1.MetadataCounters;
+import io.flotilla.proto.state.v1.NamedProducerState;
 import io.flotilla.proto.state.v1.PartitionPlacement;
 import io.flotilla.proto.state.v1.RaftGroupState;
 import io.flotilla.proto.state.v1.RegisterNode;
@@ -32,7 +33,7 @@ public final class MetadataReader {
       MetadataCounters.newBuilder()
           .setNextTopicId(1)
           .setNextRaftGroup(MetadataLimits.FIRST_GROUP)
-          .setNextProducerId(1)
+          .setNextProducerSerial(1)
           .build();
 
   private MetadataReader() {}
@@ -54,6 +55,11 @@ public final class MetadataReader {
     rows(view, MetadataKeys.TOPICS, TopicState.parser(), copy::addTopics);
     rows(view, MetadataKeys.GROUPS, RaftGroupState.parser(), copy::addRaftGroups);
     rows(view, MetadataKeys.ACCESS, AccessState.parser(), copy::addAccess);
+    rows(
+        view,
+        MetadataKeys.PRODUCER_NAMES,
+        NamedProducerState.parser(),
+        row -> copy.addNamedProducers(row.toBuilder().clearName()));
     return copy.build();
   }
 
@@ -97,22 +103,15 @@ public final class MetadataReader {
         counters.getJoinTokensList(),
         AccessImage.of(access),
         hiddenTopic,
-        counters.getRecoveries());
+        counters.getRecoveries(),
+        ProducerImage.of(
+            counters,
+            copy.getNamedProducersList().stream().sorted(ProducerImage.BY_SERIAL).toList()));
   }
 
   static MetadataCounters counters(View view) {
     byte[] row = view.get(Table.METADATA, MetadataKeys.counters());
     return row == null ? FIRST_COUNTERS : parse(MetadataCounters.parser(), row);
-  }
-
-  static int producerNames(View view) {
-    int names = 0;
-    try (View.Cursor rows = rows(view, MetadataKeys.PRODUCER_NAMES)) {
-      while (rows.next()) {
-        names++;
-      }
-    }
-    return names;
   }
 
   static NodeInfo node(RegisterNode row) {
@@ -138,7 +137,8 @@ public final class MetadataReader {
         row.getPartitionsList().stream().map(PartitionPlacement::getRaftGroup).toList(),
         row.getSettings(),
         row.getGrowthsList().stream()
-            .map(one -> new TopicInfo.Growth(one.getPartitionsBefore(), one.getNextProducerId()))
+            .map(
+                one -> new TopicInfo.Growth(one.getPartitionsBefore(), one.getNextProducerSerial()))
             .toList());
   }
 

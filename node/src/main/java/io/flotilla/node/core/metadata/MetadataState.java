@@ -7,6 +7,7 @@ import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.MetadataCounters;
+import io.flotilla.proto.state.v1.NamedProducerState;
 import io.flotilla.proto.state.v1.RaftGroupLeader;
 import io.flotilla.proto.state.v1.RaftGroupState;
 import io.flotilla.proto.state.v1.RegisterNode;
@@ -31,7 +32,7 @@ final class MetadataState {
 
   private MetadataImage image;
   private MetadataCounters counters;
-  private int producerNames;
+  private List<NamedProducerState> namedProducers;
   private boolean nodesOwned;
   private boolean topicsOwned;
   private boolean groupsOwned;
@@ -45,7 +46,7 @@ final class MetadataState {
   MetadataState(View view) {
     image = MetadataReader.open(view);
     counters = MetadataReader.counters(view);
-    producerNames = MetadataReader.producerNames(view);
+    namedProducers = image.producers().named();
     nodes = image.nodes();
     topics = image.topics();
     topicsById = image.topicsById();
@@ -71,7 +72,8 @@ final class MetadataState {
               counters.getJoinTokensList(),
               access,
               hiddenTopic,
-              counters.getRecoveries());
+              counters.getRecoveries(),
+              producers());
       nodesOwned = false;
       topicsOwned = false;
       groupsOwned = false;
@@ -92,12 +94,29 @@ final class MetadataState {
     setCounters(counters.toBuilder().setRevision(counters.getRevision() + 1).build(), batch);
   }
 
-  int producerNames() {
-    return producerNames;
+  ProducerImage producers() {
+    return ProducerImage.of(counters, namedProducers);
   }
 
-  void addProducerName() {
-    producerNames++;
+  /**
+   * @param before the name's previous row; null if it is new
+   */
+  void putProducer(@Nullable NamedProducerState before, NamedProducerState row, WriteBatch batch) {
+    List<NamedProducerState> next = new ArrayList<>(namedProducers);
+    if (before != null) {
+      next.remove(Collections.binarySearch(next, before, ProducerImage.BY_SERIAL));
+    }
+    int index = -Collections.binarySearch(next, row, ProducerImage.BY_SERIAL) - 1;
+    next.add(index, row.toBuilder().clearName().build());
+    namedProducers = Collections.unmodifiableList(next);
+    batch.put(Table.METADATA, MetadataKeys.producerName(row.getName()), row.toByteArray());
+  }
+
+  /** From now on, new producers get only serial numbers that are allocated after this call. */
+  void retireProducerSerials(WriteBatch batch) {
+    setCounters(
+        counters.toBuilder().setFreshProducerSerial(counters.getNextProducerSerial()).build(),
+        batch);
   }
 
   SortedMap<Integer, NodeInfo> nodes() {

@@ -9,10 +9,10 @@ import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.NamedProducerState;
 import io.flotilla.proto.state.v1.OpenNamedProducer;
 import io.flotilla.proto.types.v1.ErrorReason;
+import java.util.List;
 
 /**
- * Applies commands for producer ids. Confined to the apply thread. Producer ids are not part of the
- * {@link MetadataImage}, so allocating them does not increase the metadata revision.
+ * Applies commands that give out the serial numbers of producer ids. Confined to the apply thread.
  */
 record ProducerCommands(MetadataState state) {
 
@@ -24,10 +24,10 @@ record ProducerCommands(MetadataState state) {
               + " producer ids were requested; allowed are 1 to "
               + MetadataLimits.PRODUCER_IDS_PER_COMMAND_MAX);
     }
-    outcome.setProducerId(take(count, batch));
+    respond(take(count, batch), batch, outcome);
   }
 
-  /** Returns the name's producer id with the next epoch, which fences the previous producer. */
+  /** Returns the name's serial number with the next epoch, and fences other instances. */
   void open(OpenNamedProducer command, WriteBatch batch, MetadataOutcome.Builder outcome) {
     String name = command.getName();
     int chars = name.codePointCount(0, name.length());
@@ -39,37 +39,73 @@ record ProducerCommands(MetadataState state) {
               + MetadataLimits.PRODUCER_NAME_CHARS_MAX);
     }
     byte[] row = batch.get(Table.METADATA, MetadataKeys.producerName(name));
+    NamedProducerState known =
+        row == null ? null : MetadataReader.parse(NamedProducerState.parser(), row);
+    if (known == null) {
+      requireRoom(command.getOwner());
+    }
     NamedProducerState next =
-        row == null
-            ? first(name, batch)
-            : next(MetadataReader.parse(NamedProducerState.parser(), row), batch);
-    batch.put(Table.METADATA, MetadataKeys.producerName(name), next.toByteArray());
-    outcome.setProducerId(next.getProducerId()).setProducerEpoch(next.getEpoch());
+        (known == null
+                ? NamedProducerState.newBuilder().setSerial(take(1, batch))
+                : next(known, command, batch))
+            .setName(name)
+            .setOwner(command.getOwner())
+            .setInstance(command.getInstance())
+            .build();
+    state.putProducer(known, next, batch);
+    respond(next.getSerial(), batch, outcome.setProducerEpoch(next.getEpoch()));
   }
 
-  private NamedProducerState first(String name, WriteBatch batch) {
-    if (state.producerNames() >= MetadataLimits.PRODUCER_NAMES_MAX) {
+  private void respond(long serial, WriteBatch batch, MetadataOutcome.Builder outcome) {
+    outcome.setProducerSerial(serial).setProducerKey(state.producers().key(serial));
+    state.raiseRevision(batch);
+  }
+
+  private void requireRoom(long owner) {
+    List<NamedProducerState> all = state.producers().named();
+    long own = all.stream().filter(one -> one.getOwner() == owner).count();
+    if ((owner == 0 ? 0 : own) >= MetadataLimits.PRODUCER_NAMES_MAX - all.size()) {
       // Not THROTTLED, which clients retry: waiting frees no name.
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_STREAM_LIMIT,
-          "the cluster has reached its limit of "
+          "the cluster has "
+              + all.size()
+              + " of at most "
               + MetadataLimits.PRODUCER_NAMES_MAX
-              + " producer names: use an existing name, or no name");
+              + " producer names, and the caller has its share of "
+              + own
+              + ": use an existing name, or no name");
     }
-    state.addProducerName();
-    return NamedProducerState.newBuilder().setName(name).setProducerId(take(1, batch)).build();
   }
 
-  private NamedProducerState next(NamedProducerState known, WriteBatch batch) {
-    return known.getEpoch() == Integer.MAX_VALUE
-        ? known.toBuilder().setProducerId(take(1, batch)).setEpoch(0).build()
-        : known.toBuilder().setEpoch(known.getEpoch() + 1).build();
+  /** A name keeps its serial number where it can, so that partitions keep one row for it. */
+  private NamedProducerState.Builder next(
+      NamedProducerState known, OpenNamedProducer command, WriteBatch batch) {
+    boolean sameInstance =
+        command.getInstance() != 0 && command.getInstance() == known.getInstance();
+    if (command.getReopen() && !sameInstance) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_PRODUCER_FENCED,
+          "another instance has opened the producer \"" + known.getName() + "\"");
+    }
+    if (known.getEpoch() == Integer.MAX_VALUE) {
+      return NamedProducerState.newBuilder().setSerial(take(1, batch));
+    }
+    NamedProducerState.Builder next = known.toBuilder().setEpoch(known.getEpoch() + 1);
+    ProducerImage producers = state.producers();
+    if (sameInstance && producers.key(known.getSerial()) != 0) {
+      return next;
+    }
+    if (known.getSerial() < producers.freshSerial() || known.getOwner() != command.getOwner()) {
+      next.setSerial(take(1, batch));
+    }
+    return next.setFirstEpoch(next.getEpoch());
   }
 
   private long take(int count, WriteBatch batch) {
     MetadataCounters counters = state.counters();
-    long first = counters.getNextProducerId();
-    state.setCounters(counters.toBuilder().setNextProducerId(first + count).build(), batch);
+    long first = counters.getNextProducerSerial();
+    state.setCounters(counters.toBuilder().setNextProducerSerial(first + count).build(), batch);
     return first;
   }
 }

@@ -2,10 +2,13 @@ package io.flotilla.node.core.metadata;
 
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.store.WriteBatch;
+import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataCounters;
+import io.flotilla.proto.state.v1.ProducerKey;
 import io.flotilla.proto.state.v1.RaftGroupRecovery;
 import io.flotilla.proto.state.v1.RaftGroupState;
 import io.flotilla.proto.state.v1.RecoverRaftGroups;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -14,14 +17,17 @@ import java.util.List;
  */
 record RecoveryCommands(MetadataState state) {
 
-  /** Exceeds the topic ids or group numbers allocated in the short time that a replica may lag. */
-  private static final long TOPICS_AND_GROUPS_MAX = 100_000;
+  /** Exceeds the group numbers allocated in the short time that a replica may lag. */
+  private static final long GROUPS_MAX = 100_000;
 
-  /** The same margin for revisions and producer ids, which increase faster. */
-  private static final long REVISIONS_AND_PRODUCERS_MAX = 1_000_000;
+  /** The same margin for revisions, topic ids and producer ids, which increase faster. */
+  private static final long IDS_MAX = 1_000_000;
 
   /** The same margin for node ids. */
   private static final int NODE_IDS_MAX = 9;
+
+  /** A new history skips at most this fraction of the unused topic ids: 262,143 at first. */
+  private static final int TOPIC_SKIP_DIVISOR = 8_192;
 
   void recover(RecoverRaftGroups command, WriteBatch batch) {
     command.getRaftGroupsList().forEach(this::check);
@@ -91,13 +97,44 @@ record RecoveryCommands(MetadataState state) {
     }
     state.setCounters(
         now.toBuilder()
-            .setNextTopicId(now.getNextTopicId() + TOPICS_AND_GROUPS_MAX)
-            .setNextRaftGroup(now.getNextRaftGroup() + TOPICS_AND_GROUPS_MAX)
-            .setNextProducerId(now.getNextProducerId() + REVISIONS_AND_PRODUCERS_MAX)
-            .setRevision(now.getRevision() + REVISIONS_AND_PRODUCERS_MAX)
+            .setNextTopicId(now.getNextTopicId() + IDS_MAX)
+            .setNextRaftGroup(now.getNextRaftGroup() + GROUPS_MAX)
+            .setNextProducerSerial(now.getNextProducerSerial() + IDS_MAX)
+            .setRevision(now.getRevision() + IDS_MAX)
             .setLastNodeId(now.getLastNodeId() + NODE_IDS_MAX)
             .setRecoveries(recoveries)
             .build(),
         batch);
+    state.retireProducerSerials(batch);
+  }
+
+  /**
+   * Runs before a command that gives out ids. A cluster cannot know that it was restored from
+   * snapshots, and its counters went back. But its leader then is another process. So each leader's
+   * process gives out ids that differ from those of any other history.
+   */
+  void enterHistory(MetadataCommand command, WriteBatch batch) {
+    MetadataCounters now = state.counters();
+    long serial = now.getNextProducerSerial();
+    if (command.getHistory() == state.producers().key(serial)) {
+      return;
+    }
+    List<ProducerKey> keys = new ArrayList<>(now.getProducerKeysList());
+    keys.removeIf(unused -> unused.getFirstSerial() == serial);
+    keys.add(ProducerKey.newBuilder().setFirstSerial(serial).setKey(command.getHistory()).build());
+    if (keys.size() > MetadataLimits.PRODUCER_KEYS_MAX) {
+      keys.remove(0);
+    }
+    long skipMax = Math.max(0, Integer.MAX_VALUE - now.getNextTopicId()) / TOPIC_SKIP_DIVISOR;
+    long skipped = Integer.toUnsignedLong(command.getTopicSkip()) % (skipMax + 1);
+    state.setCounters(
+        now.toBuilder()
+            .clearProducerKeys()
+            .addAllProducerKeys(keys)
+            .setNextTopicId(now.getNextTopicId() + skipped)
+            .build(),
+        batch);
+    state.retireProducerSerials(batch);
+    state.raiseRevision(batch);
   }
 }

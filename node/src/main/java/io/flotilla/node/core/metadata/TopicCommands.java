@@ -181,7 +181,8 @@ record TopicCommands(MetadataState state) {
     row.addGrowths(
         PartitionGrowth.newBuilder()
             .setPartitionsBefore(topic.partitionCount())
-            .setNextProducerId(state.counters().getNextProducerId()));
+            .setNextProducerSerial(state.counters().getNextProducerSerial()));
+    state.retireProducerSerials(batch);
     int added = command.getPartitions() - topic.partitionCount();
     addPartitions(row, added, command.getRaftGroupsList(), groups, own);
   }

@@ -28,9 +28,9 @@ public record TopicInfo(
    * One increase of the partition count.
    *
    * @param before the previous partition count
-   * @param nextProducerId all lower producer ids had been allocated at that time
+   * @param nextProducerSerial all lower serial numbers of producers had been allocated at that time
    */
-  public record Growth(int before, long nextProducerId) {}
+  public record Growth(int before, long nextProducerSerial) {}
 
   public TopicInfo {
     groups = List.copyOf(groups);
@@ -76,12 +76,13 @@ public record TopicInfo(
   }
 
   /**
-   * The partition count at the time when a producer id was allocated. Its sequenced requests are
-   * spread over only those partitions, so that a retry reaches the same partition as the original.
+   * The partition count at the time when a producer's serial number was allocated. Its sequenced
+   * requests are spread over only those partitions, so that a retry reaches the same partition as
+   * the original.
    */
-  public int partitionCountFor(long producerId) {
+  public int partitionCountFor(long serial) {
     return growths.stream()
-        .filter(growth -> producerId < growth.nextProducerId())
+        .filter(growth -> serial < growth.nextProducerSerial())
         .findFirst()
         .map(Growth::before)
         .orElse(partitionCount());

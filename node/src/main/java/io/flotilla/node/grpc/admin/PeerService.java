@@ -13,6 +13,8 @@ import io.flotilla.node.router.Recovery;
 import io.flotilla.node.router.ReportExchange;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.security.AuthenticatedUser;
+import io.flotilla.proto.internal.v1.AwaitRevisionRequest;
+import io.flotilla.proto.internal.v1.AwaitRevisionResponse;
 import io.flotilla.proto.internal.v1.DescribeProtectionRequest;
 import io.flotilla.proto.internal.v1.DescribeProtectionResponse;
 import io.flotilla.proto.internal.v1.DescribeRaftGroupsRequest;
@@ -214,6 +216,17 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
       FetchMetadataRequest request, StreamObserver<FetchMetadataResponse> observer) {
     var answer = router.metadataGroup().feed().fetch(request, threads);
     UnaryAnswer.answer(observer, answer, CallScope.current(), threads);
+  }
+
+  @Override
+  public void awaitRevision(
+      AwaitRevisionRequest request, StreamObserver<AwaitRevisionResponse> observer) {
+    var response =
+        router
+            .lease()
+            .reach(request.getRevision())
+            .thenApply(reached -> AwaitRevisionResponse.getDefaultInstance());
+    UnaryAnswer.answer(observer, response, CallScope.current(), threads);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.flotilla.node.grpc.call;
 
+import com.google.common.hash.Hashing;
 import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Time;
@@ -81,6 +82,7 @@ public final class Caller {
   private final Map<Need, FlotillaException> tolerated = new ConcurrentHashMap<>();
 
   private volatile Known known;
+  private volatile long owner; // 0 until it is first needed
 
   private Caller(String name, Kind kind) {
     this(
@@ -170,6 +172,29 @@ public final class Caller {
             refused.accept(why);
           }
         });
+  }
+
+  /**
+   * Identifies the user in what it owns. A user that is deleted and created again is another owner.
+   * 0 for nodes, and for callers without a login.
+   */
+  public long owner() {
+    if (kind == Kind.NODE || kind == Kind.ANONYMOUS || equals(ANYBODY)) {
+      return 0;
+    }
+    if (owner == 0) {
+      AccessImage image = access.get();
+      AccessState user = image.rows().get(image.owners().getOrDefault(proof.tokenId(), ""));
+      owner =
+          Hashing.sha256()
+                  .newHasher()
+                  .putLong(user == null ? 0 : user.getCreatedUnixMs())
+                  .putUnencodedChars(name)
+                  .hash()
+                  .asLong()
+              | 1;
+    }
+    return owner;
   }
 
   public String name() {

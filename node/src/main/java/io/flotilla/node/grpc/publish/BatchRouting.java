@@ -12,6 +12,7 @@ import io.flotilla.node.model.Time;
 import io.flotilla.node.partition.Appended;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.LeaderCall;
+import io.flotilla.node.router.ProducerIdentity;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.TraceContext;
 import io.flotilla.node.trace.TraceSpan;
@@ -22,7 +23,6 @@ import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.proto.v1.Ack;
-import io.flotilla.proto.v1.ProducerSession;
 import io.flotilla.proto.v1.PublishBatch;
 import io.flotilla.proto.v1.PublishStreamResponse;
 import io.flotilla.retry.ErrorCatalogue;
@@ -37,8 +37,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Routes each batch of a publish stream to its leader: appends it locally, or forwards it through
  * one {@link PublishProxy} per node. A batch waits if its local partition applies backpressure or
- * changes its leader, or if its topic is being created. All later batches then wait, too. Every
- * batch gets exactly one response. Confined to the stream's serial executor.
+ * changes its leader, if its topic is being created, or while its producer is checked. All later
+ * batches then wait, too. Every batch gets exactly one response. Confined to the stream's serial
+ * executor.
  */
 final class BatchRouting implements PublishProxy.Owner {
 
@@ -92,7 +93,7 @@ final class BatchRouting implements PublishProxy.Owner {
     return holding;
   }
 
-  void route(OrderedAnswers.Pending pending, ProducerSession producer) {
+  void route(OrderedAnswers.Pending pending, ProducerIdentity producer) {
     PublishBatch batch = pending.batch;
     CompletableFuture<Void> there;
     try {
@@ -111,7 +112,7 @@ final class BatchRouting implements PublishProxy.Owner {
   }
 
   private void holdUntil(
-      CompletableFuture<Void> ready, OrderedAnswers.Pending pending, ProducerSession producer) {
+      CompletableFuture<Void> ready, OrderedAnswers.Pending pending, ProducerIdentity producer) {
     holding = true;
     var unused =
         ready.whenComplete(
@@ -128,7 +129,11 @@ final class BatchRouting implements PublishProxy.Owner {
                     }));
   }
 
-  private void toLeader(OrderedAnswers.Pending pending, ProducerSession producer) {
+  private void toLeader(OrderedAnswers.Pending pending, ProducerIdentity producer) {
+    if (!router.producerIds().isValid(producer)) {
+      holdUntil(router.producerIds().check(producer), pending, producer);
+      return;
+    }
     try {
       PublishBatch batch = pending.batch;
       TopicInfo topic = router.topic(batch.getTopic(), batch.getTopicId());
@@ -212,7 +217,7 @@ final class BatchRouting implements PublishProxy.Owner {
         : batch.getEncoded().getEventCount();
   }
 
-  private AppendBatch command(PublishBatch batch, ProducerSession producer) {
+  private AppendBatch command(PublishBatch batch, ProducerIdentity producer) {
     EventBatch content =
         batch.hasEncoded()
             ? batch.getEncoded()
@@ -221,8 +226,9 @@ final class BatchRouting implements PublishProxy.Owner {
     AppendBatch.Builder command = AppendBatch.newBuilder().setBatch(content).setFirstSequence(-1);
     if (batch.hasFirstSequence()) {
       command
-          .setProducerId(producer.getProducerId())
-          .setProducerEpoch(producer.getEpoch())
+          .setProducerId(producer.id())
+          .setProducerEpoch(producer.epoch())
+          .setOwner(producer.owner())
           .setFirstSequence(batch.getFirstSequence());
     }
     return command.build();
@@ -269,6 +275,11 @@ final class BatchRouting implements PublishProxy.Owner {
     if (ended) {
       return;
     }
+    if (command.getProducerId() != 0
+        && !router.producerIds().isValid(ProducerSessions.of(command))) {
+      toLeader(pending, ProducerSessions.of(command)); // It may have been fenced while it waited.
+      return;
+    }
     try {
       append(pending, id, command);
     } catch (RuntimeException e) {
@@ -286,11 +297,11 @@ final class BatchRouting implements PublishProxy.Owner {
     return thrown == null ? null : StatusMapper.refusal(thrown).reason();
   }
 
-  private void forward(OrderedAnswers.Pending pending, int leader, ProducerSession producer) {
+  private void forward(OrderedAnswers.Pending pending, int leader, ProducerIdentity producer) {
     PublishProxy proxy = proxies.get(leader);
     if (proxy == null) {
       proxy = new PublishProxy(this, serial, leader);
-      proxy.open(router.channel(leader), producer);
+      proxy.open(router.channel(leader), ProducerSessions.session(producer));
       proxies.put(leader, proxy);
     }
     proxy.send(pending);

@@ -9,6 +9,7 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Appended;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.LeaderCall;
+import io.flotilla.node.router.ProducerIdentity;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.TraceSpan;
 import io.flotilla.node.trace.Traces;
@@ -16,7 +17,6 @@ import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
-import io.flotilla.proto.v1.ProducerSession;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.PublishResponse;
 import java.util.List;
@@ -46,7 +46,18 @@ record PartitionAppend(
    */
   CompletableFuture<Appended> run(TraceSpan publish, Executor executor) {
     boolean numbered = batch.getFirstSequence() >= 0;
-    return new Retrying(scope, numbered, executor).run(() -> attempt(publish));
+    return new Retrying(scope, numbered, executor)
+        .run(
+            () -> {
+              // The producer may have been fenced since the last attempt.
+              ProducerIdentity producer = ProducerSessions.of(batch);
+              return !numbered || router.producerIds().isValid(producer)
+                  ? attempt(publish)
+                  : router
+                      .producerIds()
+                      .check(producer)
+                      .thenComposeAsync(valid -> attempt(publish), executor);
+            });
   }
 
   private CompletableFuture<Appended> attempt(TraceSpan publish) {
@@ -71,10 +82,7 @@ record PartitionAppend(
             .addAllEvents(events);
     if (batch.getFirstSequence() >= 0) {
       request
-          .setProducer(
-              ProducerSession.newBuilder()
-                  .setProducerId(batch.getProducerId())
-                  .setEpoch(batch.getProducerEpoch()))
+          .setProducer(ProducerSessions.session(ProducerSessions.of(batch)))
           .setFirstSequence(batch.getFirstSequence())
           .setSequenceGaps(batch.getSequenceGaps());
     }

@@ -14,7 +14,6 @@ import io.flotilla.node.trace.Traces;
 import io.flotilla.proto.v1.OpenProducerRequest;
 import io.flotilla.proto.v1.OpenProducerResponse;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
-import io.flotilla.proto.v1.ProducerSession;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.PublishResponse;
 import io.flotilla.proto.v1.PublishStreamRequest;
@@ -69,15 +68,11 @@ public final class ProducerService extends ProducerServiceGrpc.ProducerServiceIm
       OpenProducerRequest request, StreamObserver<OpenProducerResponse> observer) {
     checkName(request.getName());
     var answer =
-        router
-            .openProducer(request.getName())
+        ProducerSessions.open(router.producerIds(), request, CallScope.current(), threads)
             .thenApply(
                 opened ->
                     OpenProducerResponse.newBuilder()
-                        .setProducer(
-                            ProducerSession.newBuilder()
-                                .setProducerId(opened.id())
-                                .setEpoch(opened.epoch()))
+                        .setProducer(ProducerSessions.session(opened))
                         .build());
     UnaryAnswer.answer(observer, answer, CallScope.current(), threads);
   }

@@ -6,9 +6,11 @@ import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.admin.TopicsOnDemand;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.EventTraces;
+import io.flotilla.node.grpc.call.Retrying;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.partition.Appended;
+import io.flotilla.node.router.ProducerIdentity;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.TraceContext;
 import io.flotilla.node.trace.TraceSpan;
@@ -49,9 +51,21 @@ record PublishCall(
     PublishChecks.check(request, limits);
     CompletableFuture<Void> there =
         onDemand.demand(request.getTopic(), request.getTopicId(), scope);
+    if (request.hasProducer()) {
+      // Afterwards, this node knows all partitions that the topic had when the id was given out.
+      there =
+          there.thenCompose(
+              known ->
+                  new Retrying(scope, true, executor)
+                      .run(() -> router.producerIds().check(producer(request))));
+    }
     return there.isDone()
         ? there.thenCompose(known -> publish(request))
         : there.thenComposeAsync(created -> publish(request), executor);
+  }
+
+  private ProducerIdentity producer(PublishRequest request) {
+    return ProducerSessions.presented(request.getProducer(), scope.caller());
   }
 
   private CompletableFuture<PublishResponse> publish(PublishRequest request) {
@@ -101,7 +115,7 @@ record PublishCall(
     int[] placed = new int[events.size()];
     int count =
         request.hasProducer()
-            ? topic.partitionCountFor(request.getProducer().getProducerId())
+            ? topic.partitionCountFor(producer(request).serial(router.image().producers()))
             : topic.partitionCount();
     int keyless =
         request.hasProducer()
@@ -129,6 +143,7 @@ record PublishCall(
       batch
           .setProducerId(request.getProducer().getProducerId())
           .setProducerEpoch(request.getProducer().getEpoch())
+          .setOwner(producer(request).owner())
           .setFirstSequence(request.getFirstSequence())
           .setSequenceGaps(!request.hasPartition() || request.getSequenceGaps());
     }

@@ -11,15 +11,16 @@ import io.flotilla.node.grpc.call.StreamCall;
 import io.flotilla.node.grpc.call.Throttle;
 import io.flotilla.node.metrics.RequestMeters;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.router.ProducerIdentity;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.Traces;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.proto.v1.GoAway;
+import io.flotilla.proto.v1.OpenProducerRequest;
 import io.flotilla.proto.v1.OpenPublish;
 import io.flotilla.proto.v1.Opened;
-import io.flotilla.proto.v1.ProducerSession;
 import io.flotilla.proto.v1.PublishBatch;
 import io.flotilla.proto.v1.PublishStreamRequest;
 import io.flotilla.proto.v1.PublishStreamResponse;
@@ -59,7 +60,7 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
   private final Deque<PublishBatch> received = new ArrayDeque<>();
   private final Runnable windowChanged = this::windowChanged;
   private Alarm alarm = () -> {};
-  private @Nullable ProducerSession producer;
+  private @Nullable ProducerIdentity producer;
   private boolean opening;
   private boolean windowDue;
   private boolean halfClosed;
@@ -151,12 +152,16 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
     }
     if (open.hasResume()) {
       PublishChecks.session(open.getResume());
-      opened(open.getResume());
+      opened(ProducerSessions.presented(open.getResume(), scope.caller()));
       return;
     }
+    OpenProducerRequest request =
+        OpenProducerRequest.newBuilder()
+            .setName(open.getProducerName())
+            .setExplicitPartitions(true)
+            .build();
     var unused =
-        router
-            .openProducer(open.getProducerName())
+        ProducerSessions.open(router.producerIds(), request, scope, serial)
             .whenComplete(
                 (identity, thrown) ->
                     serial.execute(
@@ -164,23 +169,19 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
                           if (thrown != null) {
                             fail(thrown);
                           } else {
-                            opened(
-                                ProducerSession.newBuilder()
-                                    .setProducerId(identity.id())
-                                    .setEpoch(identity.epoch())
-                                    .build());
+                            opened(identity);
                             pump();
                           }
                         }));
   }
 
-  private void opened(ProducerSession session) {
+  private void opened(ProducerIdentity session) {
     producer = session;
     writer.send(
         PublishStreamResponse.newBuilder()
             .setOpened(
                 Opened.newBuilder()
-                    .setProducer(session)
+                    .setProducer(ProducerSessions.session(session))
                     .setBatchBytesMax(limits.batchBytesMax())
                     .setWindow(windows.current()))
             .build());
@@ -207,7 +208,7 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
       windowDue = false;
       writer.send(PublishStreamResponse.newBuilder().setWindow(windows.current()).build());
     }
-    ProducerSession session = producer;
+    ProducerIdentity session = producer;
     while (session != null && !received.isEmpty() && !routing.holding() && !writer.ended()) {
       route(received.remove(), session);
     }
@@ -237,7 +238,7 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
     }
   }
 
-  private void route(PublishBatch batch, ProducerSession session) {
+  private void route(PublishBatch batch, ProducerIdentity session) {
     OrderedAnswers.Pending pending = answers.take(batch);
     if (pending.counted()) {
       routing.route(pending, session);

@@ -241,4 +241,25 @@ class ProducerSequenceTest {
     assertAppended(Producers.COUNT_MAX + 2, sent(2, 0, 77, 1));
     assertRefused(ErrorReason.ERROR_REASON_SEQUENCE_GAP, 2, sent(1, 0, 77, 1));
   }
+
+  @Test
+  void aUserWithManyProducersEvictsOnlyItsOwn() {
+    AppendBatch quiet = sent(20_000, 0, 0, 1).toBuilder().setOwner(1).build();
+    machine.append(P0, quiet);
+    for (int i = 1; i <= Producers.COUNT_MAX + 5; i++) {
+      machine.append(P0, sent(i, 0, 0, 1).toBuilder().setOwner(2).build());
+    }
+    assertThat(StoreRows.of(machine.store, Table.PRODUCERS)).hasSize(Producers.COUNT_MAX);
+    assertThat(machine.append(P0, quiet).getDuplicate()).isTrue();
+  }
+
+  @Test
+  void anIdFromBeforeLoginsBelongsToTheFirstUserWhoPublishesWithIt() {
+    assertAppended(0, sent(7, 0, 0, 1));
+    assertAppended(1, sent(7, 0, 1, 1).toBuilder().setOwner(1).build());
+    assertRefused(
+        ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER,
+        0,
+        sent(7, 0, 1, 1).toBuilder().setOwner(2).build());
+  }
 }

@@ -287,13 +287,13 @@ class MetadataMachineTest {
 
   @Test
   void producerIdsAreNeverGivenTwice() {
-    assertThat(done(allocate(10)).getProducerId()).isEqualTo(1);
-    assertThat(done(allocate(10_000)).getProducerId()).isEqualTo(11);
+    assertThat(done(allocate(10)).getProducerSerial()).isEqualTo(1);
+    assertThat(done(allocate(10_000)).getProducerSerial()).isEqualTo(11);
     metadata.reopen();
-    assertThat(done(allocate(1)).getProducerId()).isEqualTo(10_011);
+    assertThat(done(allocate(1)).getProducerSerial()).isEqualTo(10_011);
     refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, allocate(0));
     refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, allocate(10_001));
-    assertThat(metadata.image().revision()).isZero();
+    assertThat(metadata.image().producers().nextSerial()).isEqualTo(10_012);
   }
 
   @Test
@@ -301,11 +301,11 @@ class MetadataMachineTest {
     done(allocate(4));
     for (int epoch = 0; epoch < 3; epoch++) {
       MetadataOutcome outcome = done(openProducer("billing"));
-      assertThat(outcome.getProducerId()).isEqualTo(5);
+      assertThat(outcome.getProducerSerial()).isEqualTo(5);
       assertThat(outcome.getProducerEpoch()).isEqualTo(epoch);
       metadata.reopen();
     }
-    assertThat(done(openProducer("other")).getProducerId()).isEqualTo(6);
+    assertThat(done(openProducer("other")).getProducerSerial()).isEqualTo(6);
     refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, openProducer(""));
     refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, openProducer("x".repeat(201)));
   }
@@ -315,13 +315,40 @@ class MetadataMachineTest {
     WriteBatch batch = metadata.store.newBatch();
     for (int i = 0; i < MetadataLimits.PRODUCER_NAMES_MAX; i++) {
       NamedProducerState row =
-          NamedProducerState.newBuilder().setName("n" + i).setProducerId(i + 1).build();
+          NamedProducerState.newBuilder().setName("n" + i).setSerial(i + 1).build();
       batch.put(Table.METADATA, MetadataKeys.producerName("n" + i), row.toByteArray());
     }
     metadata.store.commit(batch);
     metadata.reopen();
     refused(ErrorReason.ERROR_REASON_STREAM_LIMIT, openProducer("one more"));
     assertThat(done(openProducer("n7")).getProducerEpoch()).isEqualTo(1);
+  }
+
+  @Test
+  void anInstanceDoesNotFenceItselfAndCannotTakeBackItsName() {
+    MetadataCommand.Builder open = openProducer("billing").setHistory(1);
+    open.getOpenNamedProducerBuilder().setInstance(7);
+    done(open);
+    open.getOpenNamedProducerBuilder().setReopen(true);
+    assertThat(done(open).getProducerEpoch()).isOne();
+    assertThat(metadata.image().producers().named())
+        .extracting(NamedProducerState::getFirstEpoch)
+        .containsExactly(0);
+
+    done(openProducer("billing").setHistory(1));
+
+    refused(ErrorReason.ERROR_REASON_PRODUCER_FENCED, open);
+  }
+
+  @Test
+  void producerIdsKeepTheKeyOfTheirHistoryUpToALimit() {
+    for (int history = 1; history <= MetadataLimits.PRODUCER_KEYS_MAX + 1; history++) {
+      done(allocate(10).setHistory(history));
+    }
+    metadata.reopen();
+    assertThat(List.of(10, 11, 20, 21))
+        .map(serial -> metadata.image().producers().key(serial))
+        .containsExactly(0L, 2L, 2L, 3L);
   }
 
   @Test

@@ -96,11 +96,11 @@ class TopicGrowthTest {
   @Test
   void aProducerKeepsThePartitionCountFromWhenItWasOpened() {
     metadata.done(newTopic("a", 2, ""));
-    long first = metadata.done(allocate(10)).getProducerId();
+    long first = metadata.done(allocate(10)).getProducerSerial();
     metadata.done(grow("a", 3, 1000));
-    long second = metadata.done(allocate(10)).getProducerId();
+    long second = metadata.done(allocate(10)).getProducerSerial();
     metadata.done(grow("a", 7, 1000));
-    long third = metadata.done(allocate(10)).getProducerId();
+    long third = metadata.done(allocate(10)).getProducerSerial();
 
     assertThat(topic("a").partitionCountFor(first + 9)).isEqualTo(2);
     assertThat(topic("a").partitionCountFor(second)).isEqualTo(3);

@@ -152,6 +152,8 @@ export interface TopicPage {
   partitions: Paging<PartitionRow>;
   settings: Settings;
   own: Settings;
+  /** Whether the user may read its events. */
+  readable: boolean;
 }
 
 export interface GroupsPage {

@@ -45,8 +45,10 @@ export function Topic({ name }: { name: string }) {
               <Partitions page={topic} />
             ) : tab === 'settings' ? (
               <TopicSettings page={topic} />
-            ) : (
+            ) : topic.readable ? (
               <EventsTab topic={topic.topic} />
+            ) : (
+              <div class="empty">You may not read the events of this topic. An administrator can allow it: flotilla acl allow.</div>
             )}
           </>
         )}

@@ -6,6 +6,7 @@ import io.flotilla.certs.NodeTls;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.console.monitor.ClusterMonitor;
+import io.flotilla.console.monitor.ClusterView;
 import io.flotilla.console.page.Pages;
 import io.flotilla.console.page.ServingNode;
 import io.flotilla.console.web.Answers;
@@ -13,6 +14,7 @@ import io.flotilla.console.web.Answers.Problem;
 import io.flotilla.console.web.OriginCheck;
 import io.flotilla.console.web.Params;
 import io.flotilla.console.web.Refusal;
+import io.flotilla.console.web.Rights;
 import io.flotilla.console.web.StaticFiles;
 import io.flotilla.console.web.Streams;
 import io.flotilla.sampler.ClusterSample;
@@ -54,8 +56,6 @@ public final class Console implements HttpHandler, AutoCloseable {
   private final StaticFiles files = new StaticFiles();
   private final Streams streams = new Streams();
   private final ClusterMonitor monitor = new ClusterMonitor(() -> client().admin());
-  private final Pages pages = new Pages(monitor);
-
   private final Sessions sessions;
 
   /** The session that all browsers share when security is off; otherwise null. */
@@ -136,9 +136,9 @@ public final class Console implements HttpHandler, AutoCloseable {
    */
   private boolean admit(HttpExchange exchange) {
     originCheck.check(exchange);
-    Sessions.Session session = session(exchange);
+    Sessions.Visitor visitor = visitor(exchange);
     try {
-      threads.execute(() -> answer(exchange, () -> route(exchange, session)));
+      threads.execute(() -> answer(exchange, () -> route(exchange, visitor)));
       return true;
     } catch (RejectedExecutionException e) {
       throw new Refusal(Refusal.BUSY, "too many requests are waiting: try again later");
@@ -159,17 +159,20 @@ public final class Console implements HttpHandler, AutoCloseable {
   }
 
   /** Responds, or passes the exchange to a stream. Returns true in the second case. */
-  private boolean route(HttpExchange exchange, Sessions.Session session)
+  private boolean route(HttpExchange exchange, Sessions.Visitor visitor)
       throws IOException, InterruptedException {
     String path = exchange.getRequestURI().getPath();
     if (path.startsWith(ACTIONS)) {
       Object done =
-          session.actions.run(path.substring(ACTIONS.length()), originCheck.action(exchange));
+          visitor
+              .session()
+              .actions
+              .run(path.substring(ACTIONS.length()), originCheck.action(exchange));
       Answers.send(exchange, done);
       return false;
     }
     demandGet(exchange);
-    return get(exchange, path, session);
+    return get(exchange, path, visitor);
   }
 
   private static boolean runOrRefuse(HttpExchange exchange, Step step) throws IOException {
@@ -188,11 +191,11 @@ public final class Console implements HttpHandler, AutoCloseable {
     return false;
   }
 
-  private Sessions.Session session(HttpExchange exchange) {
+  private Sessions.Visitor visitor(HttpExchange exchange) {
     String path = exchange.getRequestURI().getPath();
     String action = path.startsWith(ACTIONS) ? path.substring(ACTIONS.length()) : "";
     return everybody != null
-        ? everybody
+        ? new Sessions.Visitor(everybody, Rights.ALL)
         : sessions.of(exchange, action.substring(0, Math.min(action.length(), ACTION_CHARS_MAX)));
   }
 
@@ -203,15 +206,16 @@ public final class Console implements HttpHandler, AutoCloseable {
     }
   }
 
-  private boolean get(HttpExchange exchange, String path, Sessions.Session session)
+  private boolean get(HttpExchange exchange, String path, Sessions.Visitor visitor)
       throws IOException, InterruptedException {
     if (path.startsWith(PAGES)) {
-      page(exchange, path.substring(PAGES.length()), Params.of(exchange));
+      page(exchange, path.substring(PAGES.length()), Params.of(exchange), visitor);
     } else if (path.equals("/api/events")) {
-      streams.open(exchange, session.events.stream(Params.of(exchange)));
+      streams.open(
+          exchange, visitor.session().events.stream(Params.of(exchange), visitor.rights()));
       return true;
     } else if (path.equals("/api/event")) {
-      Answers.send(exchange, session.events.one(Params.of(exchange)));
+      Answers.send(exchange, visitor.session().events.one(Params.of(exchange), visitor.rights()));
     } else {
       files.answer(exchange, path.substring(1));
     }
@@ -219,7 +223,7 @@ public final class Console implements HttpHandler, AutoCloseable {
   }
 
   /** Sends a page's data, unless the browser already has it for the latest sample. */
-  private void page(HttpExchange exchange, String name, Params params)
+  private void page(HttpExchange exchange, String name, Params params, Sessions.Visitor visitor)
       throws IOException, InterruptedException {
     ClusterSample sample = monitor.now();
     if (params.number("seen", 0, 0, Long.MAX_VALUE) == sample.number()) {
@@ -230,12 +234,13 @@ public final class Console implements HttpHandler, AutoCloseable {
     Map<String, Object> answer = new LinkedHashMap<>();
     answer.put("here", place.seenIn(sample.cluster()));
     answer.put("sample", sample.number());
-    answer.put("page", pages.page(name, params));
+    answer.put("page", new Pages(new ClusterView(monitor, visitor.rights())).page(name, params));
     Answers.send(exchange, answer);
   }
 
   private static int status(FlotillaClientException e) {
     return switch (e.code()) {
+      case "UNAUTHENTICATED", "PERMISSION_DENIED" -> 403;
       case "NOT_FOUND" -> 404;
       case "INVALID_ARGUMENT", "OUT_OF_RANGE" -> 400;
       case "ALREADY_EXISTS", "FAILED_PRECONDITION", "ABORTED" -> 409;

@@ -1,6 +1,7 @@
 package io.flotilla.console;
 
 import io.flotilla.certs.NodeTls;
+import io.flotilla.console.web.Rights;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -29,11 +30,12 @@ public record ConsoleOptions(
   @FunctionalInterface
   public interface LoginCheck {
     /**
-     * Throws a {@code Refusal} unless this user may use the console from this address.
+     * Returns the user's rights. Throws a {@code Refusal} unless this user may use the console from
+     * this address.
      *
      * @param action for the audit log: the action that the request asks for; empty if it only reads
      */
-    void check(String name, String token, String address, String action);
+    Rights check(String name, String token, String address, String action);
   }
 
   public ConsoleOptions {

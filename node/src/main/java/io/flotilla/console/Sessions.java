@@ -6,6 +6,7 @@ import io.flotilla.console.events.Events;
 import io.flotilla.console.monitor.ClusterMonitor;
 import io.flotilla.console.page.Actions;
 import io.flotilla.console.web.Refusal;
+import io.flotilla.console.web.Rights;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.LinkedHashMap;
@@ -32,7 +33,7 @@ final class Sessions implements AutoCloseable {
   static final class Session {
     final Events events;
     final Actions actions;
-    private final Supplier<FlotillaClient> client;
+    final Supplier<FlotillaClient> client;
 
     Session(Supplier<FlotillaClient> client, ClusterMonitor monitor) {
       this.client = client;
@@ -58,8 +59,11 @@ final class Sessions implements AutoCloseable {
     this.monitor = monitor;
   }
 
+  /** The sender of a request. */
+  record Visitor(Session session, Rights rights) {}
+
   /** The caller's session. Rejects a request without a name and token, so the browser prompts. */
-  Session of(HttpExchange exchange, String action) {
+  Visitor of(HttpExchange exchange, String action) {
     String[] login = login(exchange.getRequestHeaders().getFirst("Authorization"));
     if (login == null) {
       throw new Refusal(
@@ -68,14 +72,14 @@ final class Sessions implements AutoCloseable {
     try {
       // Not the host name, which the caller's own DNS server may have chosen.
       String address = exchange.getRemoteAddress().getAddress().getHostAddress();
-      logins.check(login[0], login[1], address, action);
+      Rights rights = logins.check(login[0], login[1], address, action);
+      return new Visitor(session(login[1]), rights);
     } catch (Refusal e) {
       if (e.status() == Refusal.UNAUTHORIZED) {
         end(login[1]);
       }
       throw e;
     }
-    return session(login[1]);
   }
 
   /** Parses name and token from the header; null if they are missing. */

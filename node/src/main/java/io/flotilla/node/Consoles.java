@@ -4,14 +4,18 @@ import io.flotilla.certs.NodeTls;
 import io.flotilla.console.Console;
 import io.flotilla.console.ConsoleOptions;
 import io.flotilla.console.web.Refusal;
+import io.flotilla.console.web.Rights;
 import io.flotilla.node.config.HttpConfig;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.grpc.GrpcServer;
 import io.flotilla.node.grpc.access.ConsoleLogins;
 import io.flotilla.node.grpc.admin.NodeFacts;
+import io.flotilla.node.grpc.call.Caller;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.observe.LeaderChanges;
 import io.flotilla.node.raft.ratis.RatisMetrics;
+import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.words.DisplayFormat;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -49,21 +53,41 @@ final class Consoles {
             logins(grpc.consoleLogins())));
   }
 
-  /** Converts the node's login errors to HTTP errors. */
   private static ConsoleOptions.LoginCheck logins(ConsoleLogins logins) {
     return (name, token, address, action) -> {
       try {
-        logins.check(name, token, address, action);
+        return new UserRights(logins, logins.check(name, token, address, action), address);
       } catch (FlotillaException e) {
-        int status =
-            switch (e.reason()) {
-              case ERROR_REASON_UNAUTHENTICATED -> Refusal.UNAUTHORIZED;
-              case ERROR_REASON_PERMISSION_DENIED -> Refusal.FORBIDDEN;
-              default -> Refusal.BUSY;
-            };
-        throw new Refusal(status, String.valueOf(e.getMessage()));
+        throw toHttp(e);
       }
     };
+  }
+
+  private record UserRights(ConsoleLogins logins, Caller caller, String address) implements Rights {
+    @Override
+    public boolean may(Operation operation, Resource resource, String name) {
+      return caller.may(operation, resource, name);
+    }
+
+    @Override
+    public void require(Operation operation, Resource resource, String name) {
+      try {
+        logins.require(caller, address, operation, resource, name);
+      } catch (FlotillaException e) {
+        throw toHttp(e);
+      }
+    }
+  }
+
+  private static Refusal toHttp(FlotillaException e) {
+    int status =
+        switch (e.reason()) {
+          case ERROR_REASON_UNAUTHENTICATED -> Refusal.UNAUTHORIZED;
+          case ERROR_REASON_PERMISSION_DENIED -> Refusal.FORBIDDEN;
+          case ERROR_REASON_INVALID_ARGUMENT -> Refusal.BAD_REQUEST;
+          default -> Refusal.BUSY;
+        };
+    return new Refusal(status, String.valueOf(e.getMessage()));
   }
 
   /** The information that this node reports to other nodes for their consoles. */

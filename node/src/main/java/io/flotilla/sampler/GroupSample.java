@@ -1,8 +1,10 @@
 package io.flotilla.sampler;
 
 import io.flotilla.client.GroupDescription;
+import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
+import io.flotilla.words.TopicMask;
 import java.util.Objects;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
@@ -25,6 +27,43 @@ public record GroupSample(GroupDescription group, long atMs, long nanos, History
         new GroupSample(group, System.currentTimeMillis(), System.nanoTime(), history);
     history.add(new Point(sample.atMs, sample.published(), sample.consumed(), sample.lagMs(), 0));
     return sample;
+  }
+
+  /** The sample without the topics that the mask hides. The history would show their lag. */
+  public GroupSample masked(TopicMask mask) {
+    var partitions =
+        group.partitions().stream().filter(one -> mask.shows(one.partition().topic())).toList();
+    var rest =
+        new GroupDescription(
+            group.name(),
+            group.state(),
+            group.generation(),
+            group.assignor(),
+            group.memberCount(),
+            group.created(),
+            group.coordinator(),
+            group.members().stream().map(one -> masked(one, mask)).toList(),
+            partitions,
+            group.changes().stream()
+                .filter(one -> mask.text(one.what()).equals(one.what()))
+                .toList());
+    boolean whole = partitions.size() == group.partitions().size();
+    return new GroupSample(rest, atMs, nanos, whole ? history : new History());
+  }
+
+  private static GroupMemberDescription masked(GroupMemberDescription member, TopicMask mask) {
+    return new GroupMemberDescription(
+        member.memberId(),
+        member.instanceId(),
+        member.clientId(),
+        member.host(),
+        member.rack(),
+        member.node(),
+        member.topics().stream().filter(mask::shows).toList(),
+        member.joined(),
+        member.partitions().stream().filter(one -> mask.shows(one.topic())).toList(),
+        member.revoking().stream().filter(one -> mask.shows(one.topic())).toList(),
+        member.sessionTimeout());
   }
 
   private Stream<Progress> progress() {

@@ -3,6 +3,7 @@ package io.flotilla.console;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import io.flotilla.console.web.Rights;
 import io.flotilla.node.config.FreePorts;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -61,7 +62,7 @@ class ConsoleTest {
                 List.of("Node-7.Example"),
                 actions,
                 null,
-                (name, token, address, action) -> {}));
+                (name, token, address, action) -> Rights.ALL));
     server.createContext("/", console);
     server.setExecutor(threads);
     server.start();

@@ -1,5 +1,8 @@
 package io.flotilla.console.events;
 
+import static io.flotilla.proto.types.v1.Operation.OPERATION_READ;
+import static io.flotilla.proto.types.v1.Resource.RESOURCE_TOPIC;
+
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.ReceivedEvent;
@@ -8,6 +11,7 @@ import io.flotilla.client.Subscriber;
 import io.flotilla.console.web.Answers;
 import io.flotilla.console.web.Params;
 import io.flotilla.console.web.Refusal;
+import io.flotilla.console.web.Rights;
 import io.flotilla.console.web.Streams;
 import java.time.Duration;
 import java.util.List;
@@ -25,8 +29,11 @@ public final class Events {
     this.client = client;
   }
 
-  /** Creates the writer of an event stream with these parameters. */
-  public Streams.Writer stream(Params params) {
+  /**
+   * Creates the writer of an event stream with these parameters. The stream ends when the right to
+   * read does.
+   */
+  public Streams.Writer stream(Params params, Rights rights) {
     EventRequest request;
     try {
       request = EventRequest.of(params);
@@ -34,22 +41,26 @@ public final class Events {
       // Send the error on the stream, because browsers hide the body of an HTTP error there.
       return stream -> stream.send("problem", Answers.problem(e));
     }
+    Runnable permitted =
+        () -> rights.require(OPERATION_READ, RESOURCE_TOPIC, request.query().topic());
+    permitted.run();
     boolean live = params.flag("live");
     return stream -> {
       try {
         if (live) {
-          new LiveStream(client.get(), request, stream).run();
+          new LiveStream(client.get(), request, stream, permitted).run();
         } else {
-          new SearchStream(client.get(), request, stream).run();
+          new SearchStream(client.get(), request, stream, permitted).run();
         }
-      } catch (FlotillaClientException | IllegalArgumentException e) {
+      } catch (FlotillaClientException | Refusal | IllegalArgumentException e) {
         stream.send("problem", Answers.problem(e));
       }
     };
   }
 
   /** The event at an offset, or the next one that still exists. */
-  public Object one(Params params) {
+  public Object one(Params params, Rights rights) {
+    rights.require(OPERATION_READ, RESOURCE_TOPIC, params.required("topic"));
     int partition = params.integer("partition", 0, 0, Integer.MAX_VALUE);
     long offset = params.number("offset", 0, 0, Long.MAX_VALUE);
     SubscribeOptions options =

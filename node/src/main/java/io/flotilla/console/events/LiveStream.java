@@ -42,11 +42,13 @@ final class LiveStream {
   private final FlotillaClient client;
   private final EventRequest request;
   private final EventStream stream;
+  private final Runnable permitted; // throws if the caller may no longer read
 
-  LiveStream(FlotillaClient client, EventRequest request, EventStream stream) {
+  LiveStream(FlotillaClient client, EventRequest request, EventStream stream, Runnable permitted) {
     this.client = client;
     this.request = request;
     this.stream = stream;
+    this.permitted = permitted;
   }
 
   void run() throws IOException {
@@ -96,6 +98,7 @@ final class LiveStream {
             resume = place(subscriber.positions().offsets());
             placeAt = System.nanoTime();
           }
+          permitted.run();
           stream.send("flow", new Flow(rows, seen, skipped, resume));
           newest.clear();
           quiet = 0;

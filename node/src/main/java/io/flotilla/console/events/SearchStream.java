@@ -35,11 +35,14 @@ final class SearchStream {
 
   private final EventSearch search;
   private final EventStream stream;
+  private final Runnable permitted; // throws if the caller may no longer read
   private long progressSentAt = System.nanoTime();
 
-  SearchStream(FlotillaClient client, EventRequest request, EventStream stream) {
+  SearchStream(
+      FlotillaClient client, EventRequest request, EventStream stream, Runnable permitted) {
     this.search = new EventSearch(client, request.query(), request.resume(), TIME_MAX);
     this.stream = stream;
+    this.permitted = permitted;
   }
 
   void run() throws IOException {
@@ -49,6 +52,7 @@ final class SearchStream {
   }
 
   private void send(List<ReceivedEvent> events) throws IOException {
+    permitted.run();
     if (!events.isEmpty()) {
       stream.send("rows", events.stream().map(EventRow::of).toList());
     }

@@ -2,8 +2,10 @@ package io.flotilla.console.monitor;
 
 import io.flotilla.client.GroupDescription;
 import io.flotilla.client.NodeDescription;
+import io.flotilla.client.TopicPartition;
 import io.flotilla.sampler.ClusterSample;
 import io.flotilla.sampler.TopicSample;
+import io.flotilla.words.DisplayFormat;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -11,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** The last changes in the cluster: the differences between samples. Thread-safe. */
 final class ClusterChanges {
@@ -21,8 +24,8 @@ final class ClusterChanges {
   private final Deque<ClusterChange> kept = new ArrayDeque<>();
 
   /** The latest changes, newest first. */
-  synchronized List<ClusterChange> last(int count) {
-    return kept.stream().limit(count).toList();
+  synchronized List<ClusterChange> last() {
+    return List.copyOf(kept);
   }
 
   synchronized void compare(ClusterSample before, ClusterSample now) {
@@ -41,8 +44,14 @@ final class ClusterChanges {
     }
   }
 
-  private static void add(List<ClusterChange> found, ClusterSample now, String text, String link) {
-    found.add(new ClusterChange(now.atMs(), text, link));
+  private static void add(
+      List<ClusterChange> found, ClusterSample now, String text, String link, String... topics) {
+    found.add(new ClusterChange(now.atMs(), text, link, List.of(topics), List.of()));
+  }
+
+  private static ClusterChange ofGroup(ClusterSample now, String group, String what) {
+    return new ClusterChange(
+        now.atMs(), "Group " + group + what, "groups/" + group, List.of(), List.of(group));
   }
 
   private static void nodes(ClusterSample before, ClusterSample now, List<ClusterChange> found) {
@@ -77,18 +86,18 @@ final class ClusterChanges {
   private static void topics(ClusterSample before, ClusterSample now, List<ClusterChange> found) {
     for (String name : now.topics().keySet()) {
       if (!before.topics().containsKey(name)) {
-        add(found, now, "Topic " + name + " created", "topics/" + name);
+        add(found, now, "Topic " + name + " created", "topics/" + name, name);
       }
     }
     for (String name : before.topics().keySet()) {
       if (!now.topics().containsKey(name)) {
-        add(found, now, "Topic " + name + " deleted", "topics");
+        add(found, now, "Topic " + name + " deleted", "topics", name);
       }
     }
   }
 
   private static void leaders(ClusterSample before, ClusterSample now, List<ClusterChange> found) {
-    Map<Integer, List<String>> moved = new TreeMap<>();
+    Map<Integer, List<TopicPartition>> moved = new TreeMap<>();
     for (TopicSample topic : now.topics().values()) {
       TopicSample was = before.topics().get(topic.name());
       int both = was == null ? 0 : Math.min(was.partitions().size(), topic.partitions().size());
@@ -96,17 +105,22 @@ final class ClusterChanges {
         int from = was.partitions().get(i).leaderNode();
         int to = topic.partitions().get(i).leaderNode();
         if (to != 0 && from != to) {
-          moved.computeIfAbsent(to, node -> new ArrayList<>()).add(topic.name() + "-" + i);
+          moved
+              .computeIfAbsent(to, node -> new ArrayList<>())
+              .add(new TopicPartition(topic.name(), i));
         }
       }
     }
     moved.forEach(
         (node, partitions) -> {
+          List<TopicPartition> named =
+              partitions.size() <= LEADERS_NAMED_MAX ? partitions : List.of();
           String which =
-              partitions.size() <= LEADERS_NAMED_MAX
-                  ? String.join(", ", partitions)
-                  : partitions.size() + " more partitions";
-          add(found, now, "Node " + node + " leads " + which + " now", "nodes");
+              named.isEmpty()
+                  ? partitions.size() + " more partitions"
+                  : named.stream().map(Object::toString).collect(Collectors.joining(", "));
+          String[] topics = named.stream().map(TopicPartition::topic).toArray(String[]::new);
+          add(found, now, "Node " + node + " leads " + which + " now", "nodes", topics);
         });
   }
 
@@ -118,21 +132,11 @@ final class ClusterChanges {
     before.groups().forEach(group -> earlier.put(group.name(), group));
     for (GroupDescription group : now.groups()) {
       GroupDescription was = earlier.get(group.name());
-      String link = "groups/" + group.name();
       if (was == null) {
-        add(found, now, "Group " + group.name() + " is new", link);
+        found.add(ofGroup(now, group.name(), " is new"));
       } else if (was.memberCount() != group.memberCount()) {
-        add(
-            found,
-            now,
-            "Group "
-                + group.name()
-                + ": "
-                + was.memberCount()
-                + " → "
-                + group.memberCount()
-                + " members",
-            link);
+        String members = DisplayFormat.count(group.memberCount(), "member");
+        found.add(ofGroup(now, group.name(), ": " + was.memberCount() + " → " + members));
       }
     }
   }

@@ -25,8 +25,9 @@ import org.slf4j.LoggerFactory;
  * Monitors the cluster for the console. Samples it every two seconds while a browser is polling,
  * and for a minute afterwards. Otherwise it samples every twenty seconds, so that the last hour is
  * always available. Large clusters are sampled less often. All pages are built from the latest
- * sample. Runs on the thread {@code flotilla-console-sample}. Consumer groups are sampled on {@code
- * flotilla-console-groups}, because coordinators may not respond for seconds. Thread-safe.
+ * sample, through a {@link ClusterView}. Runs on the thread {@code flotilla-console-sample}.
+ * Consumer groups are sampled on {@code flotilla-console-groups}, because coordinators may not
+ * respond for seconds. Thread-safe.
  */
 public final class ClusterMonitor implements AutoCloseable {
 
@@ -251,38 +252,40 @@ public final class ClusterMonitor implements AutoCloseable {
     if (before != null) {
       changes.compare(before, now);
     }
+    history.add(point(now, groups.all()));
+  }
+
+  static Point point(ClusterSample now, Collection<GroupSample> samples) {
     long unhealthy =
         now.topics().values().stream()
             .flatMap(topic -> topic.partitions().stream())
             .filter(each -> each.leader() == null || !each.missing().isEmpty())
             .count();
-    Collection<GroupSample> samples = groups.all();
-    history.add(
-        new Point(
-            now.atMs(),
-            now.perSecond(),
-            samples.stream().mapToDouble(GroupSample::consumed).sum(),
-            samples.stream().mapToLong(GroupSample::lagMs).max().orElse(0),
-            unhealthy));
+    return new Point(
+        now.atMs(),
+        now.perSecond(),
+        samples.stream().mapToDouble(GroupSample::consumed).sum(),
+        samples.stream().mapToLong(GroupSample::lagMs).max().orElse(0),
+        unhealthy);
   }
 
   /** The last hour, oldest first. */
-  public List<Point> history() {
+  List<Point> history() {
     return history.points();
   }
 
   /** The last changes in the cluster, newest first. */
-  public List<ClusterChange> changes(int count) {
-    return changes.last(count);
+  List<ClusterChange> changes() {
+    return changes.last();
   }
 
   /** The group samples that have been taken so far. */
-  public GroupSampler groups() {
+  GroupSampler groups() {
     return groups;
   }
 
   /** Why the last listing of groups failed; null if it succeeded. */
-  public @Nullable String groupsProblem() {
+  @Nullable String groupsProblem() {
     return groupsProblem;
   }
 
@@ -292,7 +295,7 @@ public final class ClusterMonitor implements AutoCloseable {
   }
 
   /** A current sample of the group. */
-  public GroupSample group(String name) {
+  GroupSample group(String name) {
     return groups.sample(admin.get(), name, GROUP_OLD);
   }
 

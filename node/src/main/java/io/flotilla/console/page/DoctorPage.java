@@ -1,6 +1,6 @@
 package io.flotilla.console.page;
 
-import io.flotilla.console.monitor.ClusterMonitor;
+import io.flotilla.console.monitor.ClusterView;
 import io.flotilla.doctor.Check;
 import io.flotilla.doctor.Checks;
 import io.flotilla.doctor.Evidence;
@@ -58,10 +58,12 @@ record DoctorPage(String result, long atMs, List<Row> checks) {
   /** The number of checks with each result, for the front page. */
   record Sum(long fail, long warn) {}
 
-  static DoctorPage of(ClusterSample sample, ClusterMonitor monitor) {
-    List<Finding> findings = findings(sample, monitor);
+  static DoctorPage of(ClusterView view) {
+    List<Finding> findings = findings(view);
     return new DoctorPage(
-        Checks.result(findings).text(), sample.atMs(), findings.stream().map(Row::of).toList());
+        Checks.result(findings).text(),
+        view.sample().atMs(),
+        findings.stream().map(Row::of).toList());
   }
 
   static Sum sum(List<Finding> findings) {
@@ -73,8 +75,9 @@ record DoctorPage(String result, long atMs, List<Row> checks) {
   }
 
   /** The findings, worst first. */
-  static List<Finding> findings(ClusterSample sample, ClusterMonitor monitor) {
-    Collection<GroupSample> samples = monitor.groups().all();
+  static List<Finding> findings(ClusterView view) {
+    ClusterSample sample = view.sample();
+    Collection<GroupSample> samples = view.groups().values();
     return Checks.all(
         new Evidence(
             Collections.singletonMap("node " + sample.cluster().answeredBy(), null),
@@ -82,7 +85,7 @@ record DoctorPage(String result, long atMs, List<Row> checks) {
             sample.cluster(),
             null,
             samples.stream().map(GroupSample::group).toList(),
-            Math.max(0, monitor.groups().listed().size() - samples.size()),
-            monitor.groupsProblem()));
+            Math.max(0, sample.groups().size() - samples.size()),
+            view.groupsProblem()));
   }
 }

@@ -1,11 +1,12 @@
 package io.flotilla.console.page;
 
 import io.flotilla.client.GroupDescription;
-import io.flotilla.console.monitor.ClusterMonitor;
+import io.flotilla.console.monitor.ClusterView;
 import io.flotilla.sampler.GroupSample;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** A consumer group in a list. Null fields are not known yet. */
@@ -26,9 +27,10 @@ record GroupRow(
           .reversed()
           .thenComparing(row -> row.name);
 
-  static List<GroupRow> all(ClusterMonitor monitor) {
-    return monitor.groups().listed().stream()
-        .map(group -> of(group, monitor.groups().last(group.name())))
+  static List<GroupRow> all(ClusterView view) {
+    Map<String, GroupSample> samples = view.groups();
+    return view.sample().groups().stream()
+        .map(group -> of(group, samples.get(group.name())))
         .toList();
   }
 

@@ -2,7 +2,7 @@ package io.flotilla.console.page;
 
 import io.flotilla.client.ReplicaDescription;
 import io.flotilla.console.monitor.ClusterChange;
-import io.flotilla.console.monitor.ClusterMonitor;
+import io.flotilla.console.monitor.ClusterView;
 import io.flotilla.console.web.Params;
 import io.flotilla.console.web.Refusal;
 import io.flotilla.doctor.Finding;
@@ -18,17 +18,17 @@ import java.util.Map;
 
 /**
  * The data of each page, as records that become JSON. Each is built from one sample and paginated,
- * so its size does not grow with the cluster. Thread-safe.
+ * so its size does not grow with the cluster. Used for one request.
  */
 public final class Pages {
 
   private static final int SHORT = 5;
   private static final int CHANGES = 10;
 
-  private final ClusterMonitor monitor;
+  private final ClusterView view;
 
-  public Pages(ClusterMonitor monitor) {
-    this.monitor = monitor;
+  public Pages(ClusterView view) {
+    this.view = view;
   }
 
   /** The data of the front page. */
@@ -85,19 +85,20 @@ public final class Pages {
       long createdMs,
       Paging<PartitionRow> partitions,
       Map<String, Object> settings,
-      Map<String, Object> own) {}
+      Map<String, Object> own,
+      boolean readable) {}
 
   /** Returns the data of the page with this name; throws if there is no such page. */
   public Object page(String name, Params params) throws InterruptedException {
-    ClusterSample sample = monitor.now();
+    ClusterSample sample = view.sample();
     return switch (name) {
       case "overview" -> overview(sample);
       case "topics" -> topics(sample, params);
-      case "topic" -> topic(sample, params);
+      case "topic" -> topic(params);
       case "groups" -> groups(params);
-      case "group" -> GroupPage.of(monitor.group(params.required("name")), params);
+      case "group" -> GroupPage.of(view.group(params.required("name")), params);
       case "nodes" -> nodes(sample);
-      case "doctor" -> DoctorPage.of(sample, monitor);
+      case "doctor" -> DoctorPage.of(view);
       default -> throw Refusal.notFound("there is no page " + name);
     };
   }
@@ -112,8 +113,8 @@ public final class Pages {
                     .reversed())
             .limit(SHORT)
             .toList();
-    List<GroupRow> groups = GroupRow.all(monitor);
-    List<Finding> findings = DoctorPage.findings(sample, monitor);
+    List<GroupRow> groups = GroupRow.all(view);
+    List<Finding> findings = DoctorPage.findings(view);
     return new Overview(
         Headline.of(sample, findings),
         DoctorPage.sum(findings),
@@ -125,8 +126,8 @@ public final class Pages {
         NodeRow.all(sample),
         busiest,
         groups.stream().sorted(GroupRow.WORST).limit(SHORT).toList(),
-        monitor.history(),
-        monitor.changes(CHANGES));
+        view.history(),
+        view.changes(CHANGES));
   }
 
   private static Topics topics(ClusterSample sample, Params params) {
@@ -147,22 +148,17 @@ public final class Pages {
     return new Topics(Paging.of(rows, params), sample.topics().size());
   }
 
-  private Topic topic(ClusterSample sample, Params params) throws InterruptedException {
+  private Topic topic(Params params) throws InterruptedException {
     String name = params.required("name");
-    TopicSample topic = sample.topics().get(name);
-    if (topic == null) {
-      topic = monitor.freshSample().topics().get(name);
-    }
-    if (topic == null) {
-      throw Refusal.notFound("there is no topic \"" + name + "\"");
-    }
+    TopicSample topic = view.topic(name);
     return new Topic(
         TopicRow.of(topic),
         String.valueOf(topic.description().topicId()),
         topic.description().created().toEpochMilli(),
         Paging.of(topic.partitions().stream().map(Pages::partition).toList(), params),
         SettingValues.of(topic.description().settings()),
-        SettingValues.of(topic.description().ownSettings()));
+        SettingValues.of(topic.description().ownSettings()),
+        view.mayRead(name));
   }
 
   private static PartitionRow partition(PartitionSample partition) {
@@ -191,7 +187,7 @@ public final class Pages {
     String search = params.text("search", "").toLowerCase(Locale.ROOT);
     List<GroupRow> rows =
         new ArrayList<>(
-            GroupRow.all(monitor).stream()
+            GroupRow.all(view).stream()
                 .filter(group -> group.name().toLowerCase(Locale.ROOT).contains(search))
                 .toList());
     switch (params.text("sort", "lag")) {
@@ -200,7 +196,7 @@ public final class Pages {
       case "members" -> rows.sort(Comparator.comparingInt(GroupRow::members).reversed());
       default -> throw Refusal.badRequest("sort must be lag, name or members");
     }
-    return new Groups(Paging.of(rows, params), monitor.groups().listed().size());
+    return new Groups(Paging.of(rows, params), view.sample().groups().size());
   }
 
   private Nodes nodes(ClusterSample sample) {
@@ -214,6 +210,6 @@ public final class Pages {
         ReplicaSum.all(sample),
         sample.cluster().runningMoves(),
         sample.cluster().stuckMoves(),
-        monitor.changes(Integer.MAX_VALUE));
+        view.changes(Integer.MAX_VALUE));
   }
 }

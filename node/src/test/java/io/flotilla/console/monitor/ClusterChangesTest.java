@@ -16,11 +16,11 @@ final class ClusterChangesTest {
     ClusterSample before = sample(null, 1, replicas(1, 3, 0), 0, 1, 1);
     ClusterSample now = sample(before, 3, replicas(1, 2, 3), 3, 2, 1);
     changes.compare(before, now);
-    assertThat(changes.last(9))
+    assertThat(changes.last())
         .extracting(ClusterChange::text)
         .containsExactly(
             "Node 2 leads orders-1 now", "Node 2 leads the metadata", "Node 3 does not answer");
     changes.compare(now, now);
-    assertThat(changes.last(9)).hasSize(3);
+    assertThat(changes.last()).hasSize(3);
   }
 }

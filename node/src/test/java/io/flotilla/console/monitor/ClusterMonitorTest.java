@@ -41,7 +41,7 @@ class ClusterMonitorTest {
       assertThat(seen.await(SOON.toSeconds(), TimeUnit.SECONDS)).as("it looks by itself").isTrue();
       Duration took = Duration.ofNanos(System.nanoTime() - began);
       assertThat(took).as("rarely").isGreaterThan(INTERVAL.multipliedBy(10L * (LOOKS - 1)));
-      assertThat(monitor.changes(1).get(0).text()).isEqualTo("Node 2 does not answer");
+      assertThat(monitor.changes().get(0).text()).isEqualTo("Node 2 does not answer");
       assertThat(monitor.history()).isNotEmpty();
     }
   }

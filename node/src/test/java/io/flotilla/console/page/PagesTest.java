@@ -13,11 +13,17 @@ import io.flotilla.client.NodeDescription.Activity;
 import io.flotilla.client.NodeDescription.Load;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.console.monitor.ClusterMonitor;
+import io.flotilla.console.monitor.ClusterView;
 import io.flotilla.console.web.Answers;
 import io.flotilla.console.web.Params;
+import io.flotilla.console.web.Refusal;
+import io.flotilla.console.web.Rights;
+import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.sampler.ClusterSample;
 import io.flotilla.sampler.GroupSample;
 import io.flotilla.sampler.History;
+import io.flotilla.words.TopicMask;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -36,29 +42,28 @@ class PagesTest {
   @Test
   void tenThousandPartitionsMakeNoPageSlowOrLarge() throws Exception {
     try (ClusterMonitor monitor = new ClusterMonitor(new Seen(TOPICS, PARTITIONS, 2)::admin)) {
-      Pages pages = new Pages(monitor);
       monitor.now();
       awaitGroups(monitor);
-      costs(pages, "overview", "", Duration.ofMillis(300));
-      costs(pages, "topics", "", Duration.ofMillis(500));
-      costs(pages, "topics", "sort=rate&page=19", Duration.ofMillis(500));
-      costs(pages, "topics", "search=department-9", Duration.ofMillis(500));
-      costs(pages, "topic", "name=" + Seen.topic(7), Duration.ofMillis(500));
-      costs(pages, "groups", "", Duration.ofMillis(500));
-      costs(pages, "group", "name=" + Seen.group(3), Duration.ofMillis(500));
-      costs(pages, "nodes", "", Duration.ofMillis(500));
-      costs(pages, "doctor", "", Duration.ofMillis(500));
+      costs(monitor, "overview", "", Duration.ofMillis(300));
+      costs(monitor, "topics", "", Duration.ofMillis(500));
+      costs(monitor, "topics", "sort=rate&page=19", Duration.ofMillis(500));
+      costs(monitor, "topics", "search=department-9", Duration.ofMillis(500));
+      costs(monitor, "topic", "name=" + Seen.topic(7), Duration.ofMillis(500));
+      costs(monitor, "groups", "", Duration.ofMillis(500));
+      costs(monitor, "group", "name=" + Seen.group(3), Duration.ofMillis(500));
+      costs(monitor, "nodes", "", Duration.ofMillis(500));
+      costs(monitor, "doctor", "", Duration.ofMillis(500));
     }
   }
 
   /** Times the page with its JSON. Takes the fastest of a few tries, as other tests also run. */
-  private static void costs(Pages pages, String name, String query, Duration max)
+  private static void costs(ClusterMonitor monitor, String name, String query, Duration max)
       throws InterruptedException {
     long best = Long.MAX_VALUE;
     int bytes = 0;
     for (int i = 0; i < TRIES && best > max.toNanos(); i++) {
       long began = System.nanoTime();
-      bytes = Answers.json(pages.page(name, Params.parse(query))).length;
+      bytes = Answers.json(new Pages(view(monitor)).page(name, Params.parse(query))).length;
       best = Math.min(best, System.nanoTime() - began);
     }
     Duration took = Duration.ofNanos(best);
@@ -67,9 +72,38 @@ class PagesTest {
     assertThat(bytes).as(name).isLessThanOrEqualTo(BYTES_MAX);
   }
 
+  private static ClusterView view(ClusterMonitor monitor) throws InterruptedException {
+    return new ClusterView(monitor, Rights.ALL);
+  }
+
+  @Test
+  void problemsOfHiddenTopicsAreReportedWithoutTheirNames() throws Exception {
+    Rights none =
+        new Rights() {
+          @Override
+          public boolean may(Operation operation, Resource resource, String name) {
+            return false;
+          }
+
+          @Override
+          public void require(Operation operation, Resource resource, String name) {
+            throw new Refusal(Refusal.FORBIDDEN, "denied");
+          }
+        };
+    try (ClusterMonitor monitor = new ClusterMonitor(new Seen(2, 3, 2)::admin)) {
+      awaitGroups(monitor);
+      assertThat(DoctorPage.of(new ClusterView(monitor, none)).toString())
+          .contains("(hidden 2)-1 has no leader")
+          .doesNotContain("department");
+    }
+    assertThat(
+            new TopicMask("open"::equals).text("partition a-1-2, partition open-0, topic \"a-1\""))
+        .isEqualTo("partition (hidden 1)-2, partition open-0, topic \"(hidden 1)\"");
+  }
+
   private static void awaitGroups(ClusterMonitor monitor) throws InterruptedException {
     long until = System.nanoTime() + SOON.toNanos();
-    while (monitor.groups().listed().isEmpty() || monitor.groups().all().isEmpty()) {
+    while (view(monitor).groups().isEmpty()) {
       assertThat(System.nanoTime()).as("groups are looked at").isLessThan(until);
       monitor.freshSample();
     }
@@ -80,7 +114,7 @@ class PagesTest {
     try (ClusterMonitor monitor = new ClusterMonitor(new Seen(2, 3, 2)::admin)) {
       ClusterSample sample = monitor.now();
       awaitGroups(monitor);
-      DoctorPage page = DoctorPage.of(sample, monitor);
+      DoctorPage page = DoctorPage.of(view(monitor));
       assertThat(page.result()).isEqualTo("fail");
       DoctorPage.Row down = row(page, "NodeDown");
       assertThat(down.result()).isEqualTo("fail");
@@ -96,10 +130,10 @@ class PagesTest {
       assertThat(well.result()).isEqualTo("ok");
       assertThat(well.remedy()).isEmpty();
       assertThat(well.command()).isEmpty();
-      DoctorPage.Sum sum = DoctorPage.sum(DoctorPage.findings(sample, monitor));
+      DoctorPage.Sum sum = DoctorPage.sum(DoctorPage.findings(view(monitor)));
       assertThat(sum.fail()).isEqualTo(2);
       assertThat(sum.warn()).isEqualTo(2);
-      Headline health = Headline.of(sample, DoctorPage.findings(sample, monitor));
+      Headline health = Headline.of(sample, DoctorPage.findings(view(monitor)));
       assertThat(health.level()).isEqualTo(Headline.Level.BAD);
       assertThat(health.sentence()).endsWith("has no leader: publishing fails");
       assertThat(health.more()).contains("Node 2 at node-2:9095 does not answer the others");
@@ -120,13 +154,13 @@ class PagesTest {
   @Test
   void drainsMovesAndAPendingUpgradeAreShown() throws Exception {
     try (ClusterMonitor monitor = new ClusterMonitor(Seen.inMaintenance()::admin)) {
-      Pages.Nodes page = (Pages.Nodes) new Pages(monitor).page("nodes", Params.parse(""));
+      Pages.Nodes page = (Pages.Nodes) new Pages(view(monitor)).page("nodes", Params.parse(""));
       assertThat(page.nodes()).extracting(NodeRow::draining).containsExactly(false, false, true);
       assertThat(page.runningMoves()).containsExactly("a running move");
       assertThat(page.stuckMoves()).containsExactly("a stuck move");
       assertThat(page.featureLevel()).isEqualTo(1);
       assertThat(page.supportedFeatureLevel()).isEqualTo(2);
-      assertThat(row(DoctorPage.of(monitor.now(), monitor), "VersionMix").what())
+      assertThat(row(DoctorPage.of(view(monitor)), "VersionMix").what())
           .containsExactly("all nodes run 1; its new features wait for flotilla cluster upgrade");
     }
   }

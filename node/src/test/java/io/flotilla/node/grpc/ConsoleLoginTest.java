@@ -9,10 +9,19 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.ReplicaDescription;
+import io.flotilla.client.TopicPartition;
 import io.flotilla.node.config.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Base64;
@@ -20,10 +29,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
@@ -45,6 +57,7 @@ class ConsoleLoginTest {
   @TempDir static Path folder;
   private static SecuredNodes nodes;
   private static SSLContext tls;
+  private static HttpClient browser;
 
   @BeforeAll
   static void start() throws Exception {
@@ -53,6 +66,7 @@ class ConsoleLoginTest {
     nodes = SecuredNodes.of(1, folder, id -> web);
     tls = SSLContext.getInstance("TLS");
     tls.init(null, new TrustManager[] {nodes.cluster.trust()}, null);
+    browser = HttpClient.newBuilder().sslContext(tls).build();
     var lines =
         new AppenderBase<ILoggingEvent>() {
           @Override
@@ -171,5 +185,116 @@ class ConsoleLoginTest {
       strangers.shutdown();
       await().atMost(Duration.ofSeconds(60)).until(strangers::isTerminated);
     }
+  }
+
+  /** Sends an action if there is a body. */
+  private static HttpResponse<Stream<String>> send(String login, String path, String body)
+      throws Exception {
+    var request =
+        HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + CONSOLE + "/api/" + path))
+            .header(
+                "Authorization",
+                "Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8)))
+            .header("Content-Type", "application/json");
+    if (!body.isEmpty()) {
+      request.POST(BodyPublishers.ofString(body));
+    }
+    return browser.send(request.build(), BodyHandlers.ofLines());
+  }
+
+  private static String page(String login, String name) throws Exception {
+    var response = send(login, "pages/" + name, "");
+    String body = response.body().collect(Collectors.joining());
+    assertThat(response.statusCode()).as(body).isEqualTo(200);
+    return body;
+  }
+
+  @Test
+  void whatIsDeniedIsOnNoPageAndEveryWayToItAnswers403() throws Exception {
+    String root = "root:" + user("root", "admin");
+    String token = user("vera", "viewer");
+    String vera = "vera:" + token;
+    nodes.flotilla("acl", "deny", "vera", "all", "topic:payroll*");
+    nodes.flotilla("acl", "deny", "vera", "all", "group:payroll*");
+    page(root, "overview"); // What happens from now on is in the list of changes.
+    try (FlotillaClient client = nodes.admin()) {
+      for (String topic : List.of("payroll", "menu")) {
+        client.admin().createTopic(NewTopic.of(topic, 1));
+        for (String group : List.of("payroll-run", "archive")) {
+          client.admin().commitOffsets(group, Map.of(new TopicPartition(topic, 0), 0L));
+        }
+      }
+    }
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .untilAsserted(
+            () ->
+                assertThat(page(root, "overview"))
+                    .contains("Topic payroll created", "payroll-run", "menu"));
+
+    for (String name :
+        List.of(
+            "overview",
+            "topics",
+            "topic?name=menu",
+            "groups",
+            "group?name=archive",
+            "nodes",
+            "doctor")) {
+      assertThat(page(vera, name)).doesNotContain("payroll");
+    }
+    for (String path :
+        List.of(
+            "pages/topic?name=payroll",
+            "pages/topic?name=payroll-absent",
+            "pages/group?name=payroll-run",
+            "events?topic=payroll",
+            "events?topic=menu&live=true",
+            "event?topic=menu")) {
+      assertThat(send(vera, path, "").statusCode()).as(path).isEqualTo(403);
+    }
+    String wish =
+        "{'name':'NAME','topic':'NAME','group':'NAME','confirm':'NAME','value':'x',"
+            + "'to':{'from':'latest'},'settings':{'retention.time':60000}}";
+    for (String action :
+        List.of(
+            "create-topic",
+            "alter-topic",
+            "move-leader",
+            "delete-topic",
+            "reset-group",
+            "delete-group",
+            "publish")) {
+      for (String name : List.of("payroll", "menu")) {
+        var response =
+            send(vera, "actions/" + action, wish.replace("NAME", name).replace('\'', '"'));
+        assertThat(response.statusCode())
+            .as("%s: %s", action, response.body().toList())
+            .isEqualTo(403);
+      }
+    }
+    try (FlotillaClient client = nodes.client(token)) {
+      assertThat(client.admin().describeCluster(true).replicas())
+          .extracting(ReplicaDescription::topic)
+          .contains("menu", "(hidden 1)")
+          .doesNotContain("payroll");
+    }
+    assertThat(String.join("\n", LINES)).containsPattern("user:vera.*Console.*may not describe");
+    nodes.flotilla("acl", "deny", "vera", "describe", "cluster");
+    assertThat(send(vera, "pages/nodes", "").statusCode()).isEqualTo(403);
+  }
+
+  @Test
+  void aLiveViewEndsWhenTheRightToReadDoes() throws Exception {
+    String lena = "lena:" + user("lena", "viewer");
+    nodes.flotilla("topic", "create", "news");
+    nodes.flotilla("acl", "allow", "lena", "read", "topic:news");
+    Queue<String> seen = new ConcurrentLinkedQueue<>();
+    var view = send(lena, "events?topic=news&live=true", "").body();
+    var ended = CompletableFuture.runAsync(() -> view.forEach(seen::add));
+    await().atMost(Duration.ofSeconds(30)).until(() -> seen.contains("event: flow"));
+    nodes.flotilla("acl", "deny", "lena", "read", "topic:news");
+    assertThat(ended).succeedsWithin(Duration.ofSeconds(30));
+    assertThat(seen).anyMatch(line -> line.contains("lena may not read"));
   }
 }

@@ -1,11 +1,16 @@
 package io.flotilla.node.grpc.access;
 
+import static io.flotilla.proto.types.v1.Operation.OPERATION_DESCRIBE;
+import static io.flotilla.proto.types.v1.Resource.RESOURCE_CLUSTER;
+
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import io.flotilla.node.grpc.call.Caller;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.security.AuthenticatedUser;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.types.v1.Resource;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -19,7 +24,7 @@ public final class ConsoleLogins {
 
   private static final String METHOD = "Console";
 
-  /** The roles that may use the console. Its pages show all topics and groups. */
+  /** The roles that may use the console. */
   private static final Set<String> SEEING = Set.of("admin", "viewer");
 
   /** A user's first request from an address after this much idle time counts as a login. */
@@ -41,16 +46,17 @@ public final class ConsoleLogins {
 
   /**
    * Rejects a token that is invalid or belongs to another user. Also rejects users who may not see
-   * everything.
+   * the cluster.
    *
    * @param name the name as typed; never logged, since it may be a token
    * @param address the browser's address
    * @param action the action that the request asks for; empty if it only reads
    */
-  public void check(String name, String token, String address, String action) {
+  public Caller check(String name, String token, String address, String action) {
     String user = "";
+    Caller caller;
     try {
-      Caller caller = callers.ofToken(token.strip());
+      caller = callers.ofToken(token.strip());
       user = caller.name();
       if (!user.equals(name)) {
         throw AuthenticatedUser.refusal("this token belongs to another user");
@@ -60,11 +66,24 @@ public final class ConsoleLogins {
       audit.refused(user, address, METHOD, refusal);
       throw refusal;
     }
+    require(caller, address, OPERATION_DESCRIBE, RESOURCE_CLUSTER, "");
     if (present.asMap().put(List.of(user, address), true) == null) {
       audit.loggedIn(user, address, METHOD);
     }
     if (!action.isEmpty()) {
       audit.consoleAction(user, address, action);
+    }
+    return caller;
+  }
+
+  /** Throws PERMISSION_DENIED, and audits it, unless the caller is permitted the operation. */
+  public void require(
+      Caller caller, String address, Operation operation, Resource resource, String name) {
+    try {
+      caller.demand(operation, resource, name);
+    } catch (FlotillaException rejection) {
+      audit.refused(caller.name(), address, METHOD, rejection);
+      throw rejection;
     }
   }
 

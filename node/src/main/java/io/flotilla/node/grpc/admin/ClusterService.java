@@ -1,5 +1,8 @@
 package io.flotilla.node.grpc.admin;
 
+import static io.flotilla.proto.types.v1.Operation.OPERATION_DESCRIBE;
+import static io.flotilla.proto.types.v1.Resource.RESOURCE_TOPIC;
+
 import com.google.common.util.concurrent.ListenableFuture;
 import io.flotilla.node.controller.Controller;
 import io.flotilla.node.controller.Operations;
@@ -38,6 +41,7 @@ import io.flotilla.proto.v1.UpgradeClusterRequest;
 import io.flotilla.proto.v1.UpgradeClusterResponse;
 import io.flotilla.proto.v1.WatchTopologyRequest;
 import io.flotilla.proto.v1.WatchTopologyResponse;
+import io.flotilla.words.TopicMask;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.List;
@@ -111,7 +115,9 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
     CallScope scope = CallScope.current();
     CompletableFuture<DescribeClusterResponse> answer =
         request.getIncludeReplicas()
-            ? collector.collect(image, scope).thenApply(reported -> withReplicas(image, reported))
+            ? collector
+                .collect(image, scope)
+                .thenApply(reported -> withReplicas(image, reported, mask(scope)))
             : CompletableFuture.completedFuture(
                 description(image).addAllNodes(Descriptions.nodes(image)).build());
     UnaryAnswer.answer(observer, answer, scope, threads);
@@ -276,7 +282,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
   }
 
   private DescribeClusterResponse withReplicas(
-      MetadataImage image, Map<Integer, ReplicaCollector.Response> reported) {
+      MetadataImage image, Map<Integer, ReplicaCollector.Response> reported, TopicMask mask) {
     DescribeClusterResponse.Builder description = description(image);
     for (Node node : Descriptions.nodes(image)) {
       ReplicaCollector.Response answer = reported.get(node.getNodeId());
@@ -287,8 +293,10 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
     }
     List<Replica> all =
         reported.values().stream().flatMap(t -> t.answer().getReplicasList().stream()).toList();
-    reported.values().forEach(t -> description.addAllStuckMoves(t.answer().getStuckMovesList()));
-    description.addAllRunningMoves(Descriptions.moves(image));
+    reported
+        .values()
+        .forEach(t -> description.addAllStuckMoves(mask.texts(t.answer().getStuckMovesList())));
+    description.addAllRunningMoves(mask.texts(Descriptions.moves(image)));
     reported.forEach(
         (id, t) ->
             t.answer()
@@ -296,9 +304,25 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
                 .forEach(
                     warning -> description.addSecurityWarnings("node " + id + ": " + warning)));
     return description
-        .addAllReplicas(Replicas.all(image, all))
+        .addAllReplicas(Replicas.all(image, all).stream().map(one -> masked(one, mask)).toList())
         .setClockUnixMs(self.clockMs())
         .build();
+  }
+
+  private static TopicMask mask(CallScope scope) {
+    return new TopicMask(topic -> scope.caller().may(OPERATION_DESCRIBE, RESOURCE_TOPIC, topic));
+  }
+
+  private static Replica masked(Replica replica, TopicMask mask) {
+    return mask.shows(replica.getTopic())
+        ? replica
+        : replica.toBuilder()
+            .setTopic(mask.name(replica.getTopic()))
+            .clearLogStartOffset()
+            .clearHighWatermark()
+            .clearAppliedIndex()
+            .clearStoredBytes()
+            .build();
   }
 
   private DescribeClusterResponse.Builder description(MetadataImage image) {

@@ -262,7 +262,7 @@ public final class ClusterFile {
     if (!parts.matches()) {
       return null;
     }
-    Instant until = Instant.ofEpochSecond(Long.parseLong(parts.group(1)));
+    Instant until = expiryOf(token);
     byte[] claims = token.substring(0, token.lastIndexOf('.')).getBytes(StandardCharsets.US_ASCII);
     boolean timely = now.isBefore(until) && now.plus(TOKEN_VALID).plus(TOKEN_EARLY).isAfter(until);
     try {
@@ -272,6 +272,12 @@ public final class ClusterFile {
     } catch (GeneralSecurityException | IllegalArgumentException e) {
       return null; // The signature is malformed.
     }
+  }
+
+  /** When an administrator token expires. {@link #adminOf} must have accepted it. */
+  public static Instant expiryOf(String token) {
+    int start = ADMIN_TOKEN.length();
+    return Instant.ofEpochSecond(Long.parseLong(token, start, token.indexOf('.', start), 10));
   }
 
   private boolean isSignature(byte[] content, byte[] signature) throws GeneralSecurityException {

@@ -7,6 +7,7 @@ import java.security.cert.X509Certificate;
 import java.time.Clock;
 import java.util.List;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -54,6 +55,11 @@ public record NodeTls(
         new TlsKeys(new IssuedCertificate(cluster, names, clock)),
         new NodeTrust(() -> files.get().authorities, NodeTrust.NODE),
         files::fault);
+  }
+
+  /** Returns a copy that also rejects certificates that have expired by this clock. */
+  public NodeTls expiringBy(LongSupplier unixMs) {
+    return new NodeTls(cluster, keys, trust.expiringBy(unixMs), fault);
   }
 
   private static Own own(String text) throws GeneralSecurityException {

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
@@ -43,6 +44,7 @@ public final class NodeTrust extends X509ExtendedTrustManager {
   private final String name;
   private final boolean hosts;
   private final @Nullable Supplier<Authorities> users;
+  private final LongSupplier unixMs;
 
   /**
    * @param authorities the CA certificates; several during a rotation
@@ -52,14 +54,16 @@ public final class NodeTrust extends X509ExtendedTrustManager {
   }
 
   NodeTrust(Supplier<Authorities> authorities, String name) {
-    this(authorities, name, false, null);
+    this(authorities, name, false, null, System::currentTimeMillis);
   }
 
   private NodeTrust(
       Supplier<Authorities> authorities,
       String name,
       boolean hosts,
-      @Nullable Supplier<Authorities> users) {
+      @Nullable Supplier<Authorities> users,
+      LongSupplier unixMs) {
+    this.unixMs = unixMs;
     this.authorities = authorities;
     this.name = name;
     this.hosts = hosts;
@@ -68,7 +72,7 @@ public final class NodeTrust extends X509ExtendedTrustManager {
 
   /** For clients: trusts the CAs in a PEM file, which is read again when it changes. */
   public static NodeTrust of(Path file) {
-    return new NodeTrust(Authorities.in(file), NODE, true, null);
+    return new NodeTrust(Authorities.in(file), NODE, true, null, System::currentTimeMillis);
   }
 
   /**
@@ -86,12 +90,29 @@ public final class NodeTrust extends X509ExtendedTrustManager {
           known.set(now);
           return Authorities.of(now);
         };
-    return new NodeTrust(new WatchedFiles<>(sameCluster, file), NODE, true, null);
+    return new NodeTrust(
+        new WatchedFiles<>(sameCluster, file), NODE, true, null, System::currentTimeMillis);
   }
 
   /** For a node's client port: also accepts clients with a certificate from these CAs. */
   public NodeTrust orUsers(Supplier<Authorities> ofUsers) {
-    return new NodeTrust(authorities, name, hosts, ofUsers);
+    return new NodeTrust(authorities, name, hosts, ofUsers, unixMs);
+  }
+
+  NodeTrust expiringBy(LongSupplier clock) {
+    return new NodeTrust(authorities, name, hosts, users, clock);
+  }
+
+  /**
+   * Whether a certificate has expired by the cluster's time, although the JDK's checks, which use
+   * this machine's clock, still accept it.
+   */
+  public boolean hasExpired(X509Certificate[] chain) {
+    long agreed = unixMs.getAsLong();
+    long here = System.currentTimeMillis();
+    return Stream.of(chain)
+        .map(each -> each.getNotAfter().toInstant().toEpochMilli())
+        .anyMatch(end -> end >= here && end < agreed);
   }
 
   /** The currently trusted CAs for node certificates. */
@@ -141,6 +162,9 @@ public final class NodeTrust extends X509ExtendedTrustManager {
   }
 
   private void demandNode(X509Certificate[] chain) throws CertificateException {
+    if (hasExpired(chain)) {
+      throw new CertificateException("the certificate has expired by the other nodes' clocks");
+    }
     if (!hasName(chain)) {
       throw new CertificateException(
           "the certificate of "
@@ -152,7 +176,7 @@ public final class NodeTrust extends X509ExtendedTrustManager {
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-    if (users == null || !users.get().signed(chain)) {
+    if (users == null || !users.get().signed(chain) || hasExpired(chain)) {
       authorities.get().check().checkClientTrusted(chain, type);
       demandNode(chain);
     }

@@ -25,11 +25,21 @@ public interface Access {
   String createToken(String user);
 
   /**
-   * Creates a token with which one new node can fetch the cluster file, within 30 minutes. For
-   * administrators only. Fails with NO_JOIN_TOKENS if there is no cluster file, or if the security
-   * mode is not {@code enforce}.
+   * Creates a token with which one new node can fetch the cluster file, within 30 minutes. It ends
+   * earlier if this client's own token does. For administrators only. Fails with NO_JOIN_TOKENS if
+   * they are turned off, if there is no cluster file, or if the security mode is not {@code
+   * enforce}.
    */
-  String createJoinToken();
+  JoinToken createJoinToken();
+
+  /** Lists the join tokens that have not ended. */
+  JoinTokenList listJoinTokens();
+
+  /** Revokes a join token. Fails if no token has this id. */
+  void revokeJoinToken(String id);
+
+  /** Turns join tokens off, which revokes all, or on, which needs the cluster file. */
+  void enableJoinTokens(boolean enabled);
 
   /** Revokes a token immediately. Fails if the user has no token with this id. */
   void deleteToken(String user, String tokenId);

@@ -52,7 +52,8 @@ record HelpExample(String text) {
   Kind kind() {
     List<String> words = words();
     return switch (words.get(0)) {
-      case "up", "node" -> words.contains("token") ? Kind.SECURED : Kind.NODES;
+      case "up", "node" ->
+          words.contains("token") || words.contains("tokens") ? Kind.SECURED : Kind.NODES;
       case "operation" -> words.contains("drain-4") ? Kind.NODES : Kind.ANSWERS;
       case "certs", "security", "user", "acl", "login", "logout" -> Kind.SECURED;
       case "demo" -> Kind.THROW_AWAY;

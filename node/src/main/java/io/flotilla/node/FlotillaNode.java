@@ -164,6 +164,7 @@ public final class FlotillaNode implements AutoCloseable {
             raft, store, raftConfig, partitionConfig, limits, Time.SYSTEM, images::get);
     FullDisks disks = new FullDisks(config.id(), diskGuard::status);
     peers = new PeerReports(disks, Time.SYSTEM);
+    security.time().follow(peers::clocks, () -> book.nodes().size());
     TrustedTime trusted = new TrustedTime(config.id(), Time.SYSTEM, peers::clocks);
     GroupTime time = new GroupTime(trusted, Time.SYSTEM);
     coordinators =
@@ -174,7 +175,7 @@ public final class FlotillaNode implements AutoCloseable {
     balancer =
         new LeaderBalancer(
             raft.peerId(), partitions, images::get, Time.SYSTEM, config.raft().balanceHold());
-    MetadataProposer proposer = new MetadataProposer(raft, Time.SYSTEM);
+    MetadataProposer proposer = new MetadataProposer(raft, security.time());
     int entryBytesMax = raftConfig.entryBytesMax();
     NodeWatch watch = new NodeWatch(raft, peers::silence, Time.SYSTEM);
     Controller controller =

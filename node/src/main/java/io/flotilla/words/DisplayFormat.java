@@ -64,7 +64,7 @@ public final class DisplayFormat {
         case '\r' -> safe.append("\\r");
         case '\t' -> safe.append("\\t");
         default -> {
-          if (Character.isISOControl(c)) {
+          if (Character.isISOControl(c) || reorders(c)) {
             safe.append(String.format(Locale.ROOT, "\\u%04x", (int) c));
           } else {
             safe.append(c);
@@ -73,5 +73,10 @@ public final class DisplayFormat {
       }
     }
     return safe.toString();
+  }
+
+  /** Whether the character starts a new line or changes the direction of the text after it. */
+  private static boolean reorders(char c) {
+    return (c >= 0x2028 && c <= 0x202E) || (c >= 0x2066 && c <= 0x2069);
   }
 }

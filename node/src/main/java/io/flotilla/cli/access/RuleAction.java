@@ -38,7 +38,7 @@ abstract class RuleAction extends ClusterAction {
   @Parameters(
       index = "0",
       paramLabel = "WHO",
-      description = "A user, role:NAME, or '*' for all users.")
+      description = "A user, role:NAME, external users such as 'k8s:shop/*', or '*' for all users.")
   String who = "";
 
   @Parameters(index = "1", paramLabel = "OPERATION", description = Verb.LIST)

@@ -29,7 +29,7 @@ final class UserLockCommand extends ClusterAction {
   record Answer(
       @Doc("The user.") String name, @Doc("Whether the user is locked out.") boolean locked) {}
 
-  @Parameters(paramLabel = "NAME", description = "The user.")
+  @Parameters(paramLabel = "NAME", description = "The user, or external users such as 'oidc:*'.")
   String name = "";
 
   @Option(names = "--undo", description = "Unlocks the user.")
@@ -48,7 +48,7 @@ final class UserLockCommand extends ClusterAction {
   @Override
   protected ExitCode run(FlotillaClient client, Printer printer) {
     client.access().lockUser(name, !undo);
-    if (!undo && name.contains(":")) {
+    if (!undo && name.contains(":") && !name.endsWith("*")) {
       printer
           .terminal()
           .note(

@@ -28,6 +28,10 @@ public final class NodeCommand {
             "Creates a token that lets one new node join a secured cluster.",
             () -> new NodeTokenCommand())
         .with(
+            "tokens",
+            "Lists join tokens, revokes one, or turns them off.",
+            () -> new NodeTokensCommand())
+        .with(
             "drain",
             "Moves all replicas off the given nodes, so that these nodes can be removed.",
             () -> new NodeDrainCommand())

@@ -250,6 +250,7 @@ public final class ConfigLoader {
         s.text("security.metrics-token-file", d.metricsTokenFile()),
         s.text("security.kubernetes-accounts", d.kubernetesAccounts()),
         s.text("security.kubernetes-url", d.kubernetesUrl()),
+        s.duration("security.rules-age-max", d.rulesAgeMax()),
         oidc(s));
   }
 

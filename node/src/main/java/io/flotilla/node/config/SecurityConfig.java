@@ -1,5 +1,6 @@
 package io.flotilla.node.config;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -40,6 +41,10 @@ import java.util.TreeMap;
  *     log in with tokens for the audience {@code flotilla}, as {@code k8s:NAMESPACE/ACCOUNT}.
  * @param kubernetesUrl URL of the Kubernetes API server. Default https://kubernetes.default.svc.
  *     Set it if the node runs outside of Kubernetes.
+ * @param rulesAgeMax How long a node serves users after the metadata leader last confirmed its
+ *     users and rules, 5s to 365d. After that it rejects users with RULES_STALE, until it has
+ *     caught up. Default 15s. Raise it to keep serving for longer while the metadata has no
+ *     majority; a node that is cut off then also serves deleted users for longer.
  * @param oidc an identity provider
  */
 public record SecurityConfig(
@@ -53,6 +58,7 @@ public record SecurityConfig(
     String metricsTokenFile,
     String kubernetesAccounts,
     String kubernetesUrl,
+    Duration rulesAgeMax,
     OidcConfig oidc) {
 
   /** The security mode, which applies to all callers. */
@@ -90,6 +96,7 @@ public record SecurityConfig(
         "",
         "",
         "https://kubernetes.default.svc",
+        Duration.ofSeconds(15),
         OidcConfig.defaults());
   }
 
@@ -111,6 +118,9 @@ public record SecurityConfig(
     }
     faults.addAll(certificateFaults());
     faults.addAll(oidc.validate());
+    if (rulesAgeMax.toSeconds() < 5 || rulesAgeMax.toDays() > 365) {
+      faults.add("security.rules-age-max must be 5s to 365d");
+    }
     if (!OidcConfig.isSafeUrl(kubernetesUrl)) {
       faults.add("security.kubernetes-url must be an https URL");
     }

@@ -30,6 +30,7 @@ import io.flotilla.node.grpc.call.IdentityGate;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.Parsing;
 import io.flotilla.node.grpc.call.RequestMemory;
+import io.flotilla.node.grpc.call.RuleLease;
 import io.flotilla.node.grpc.group.CoordinatorService;
 import io.flotilla.node.grpc.group.GroupAdminService;
 import io.flotilla.node.grpc.group.GroupCalls;
@@ -121,6 +122,9 @@ public final class GrpcServer {
   private final UnclaimedLag unclaimedLag;
   private final ClusterConnectivity connectivity;
   private final ConsoleLogins consoleLogins;
+  private final Audit audit = new Audit();
+  private final RuleLease rules;
+  private final boolean secured;
   private volatile boolean leaving;
 
   public GrpcServer(
@@ -151,10 +155,11 @@ public final class GrpcServer {
             config.streamSilenceMax());
     this.connectivity =
         new ClusterConnectivity(() -> !(router.metadataLeader() instanceof Route.Nowhere));
-    Audit audit = new Audit();
-    Authentication callers = new Authentication(security, router, audit, Time.SYSTEM);
+    this.rules = new RuleLease(router, security);
+    Authentication callers = new Authentication(security, router, audit, rules);
+    this.secured = callers.secured();
     this.consoleLogins = new ConsoleLogins(callers, audit);
-    JoinService joins = new JoinService(security, router, audit, threads, Time.SYSTEM);
+    JoinService joins = new JoinService(security, router, audit, threads, security.time());
     CallGate gate =
         new CallGate(
             UNARY_DEADLINE,
@@ -162,7 +167,7 @@ public final class GrpcServer {
             () -> leaving,
             connectivity::isLost,
             joins.before(callers));
-    Authorization authorization = new Authorization(audit, callers.secured());
+    Authorization authorization = new Authorization(audit, security);
     if (callers.secured()) {
       var unused = router.onImage(() -> threads.execute(streams::checkCallers));
     }
@@ -294,6 +299,9 @@ public final class GrpcServer {
     cleaner.start();
     unclaimedLag.start();
     connectivity.start();
+    if (secured) {
+      rules.start(streams::checkCallers);
+    }
     LOG.info("listening for clients port={}", port());
   }
 
@@ -357,6 +365,8 @@ public final class GrpcServer {
     cleaner.close();
     unclaimedLag.close();
     connectivity.close();
+    rules.close();
+    audit.endPeriod();
   }
 
   private void endNow() throws InterruptedException {

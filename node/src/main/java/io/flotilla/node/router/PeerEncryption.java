@@ -3,6 +3,7 @@ package io.flotilla.node.router;
 import com.google.common.base.Throwables;
 import io.flotilla.node.config.SecurityConfig.Mode;
 import io.flotilla.node.security.NodeSecurity;
+import io.flotilla.node.security.PeerModes;
 import io.flotilla.proto.internal.v1.HelloResponse;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -103,10 +104,16 @@ final class PeerEncryption implements ClientInterceptor {
             why.getMessage());
       }
       boolean refused = status.getCode() == Status.Code.UNAUTHENTICATED;
-      if (refused && !encrypted) {
+      // The other node observes. It accepts TLS, and plaintext once it knows that a node needs it.
+      boolean observed =
+          refused
+              && String.valueOf(status.getDescription()).contains(PeerModes.CERTIFICATE_REQUIRED);
+      if (observed) {
+        encrypted = security.tls() != null;
+      } else if (refused && !encrypted) {
         onReport(Mode.ENFORCE);
       }
-      if (refused && security.observes()) { // Clients should retry: the next attempt is encrypted.
+      if (observed || (refused && security.observes())) { // A retry can succeed.
         super.onClose(Status.UNAVAILABLE.withDescription(status.getDescription()), new Metadata());
       } else {
         super.onClose(status, trailers);

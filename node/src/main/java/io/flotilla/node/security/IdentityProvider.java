@@ -21,6 +21,7 @@ import io.flotilla.node.model.Time;
 import io.flotilla.work.TaskThread;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Date;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -193,7 +194,12 @@ final class IdentityProvider implements AutoCloseable {
   private JWTClaimsSet claims(SignedJWT token, ProviderKeys keys) {
     DefaultJWTClaimsVerifier<SecurityContext> claims =
         new DefaultJWTClaimsVerifier<>(
-            audience, new JWTClaimsSet.Builder().issuer(keys.issuer()).build(), null);
+            audience, new JWTClaimsSet.Builder().issuer(keys.issuer()).build(), null) {
+          @Override
+          protected Date currentTime() {
+            return Date.from(Instant.ofEpochMilli(time.unixMs()));
+          }
+        };
     claims.setMaxClockSkew(CLOCK_SKEW_SECONDS);
     DefaultJWTProcessor<SecurityContext> processor = new DefaultJWTProcessor<>();
     processor.setJWSTypeVerifier(

@@ -46,7 +46,8 @@ public final class NodeSecurity implements AutoCloseable {
   private final @Nullable WatchedFiles<Authorities> userCa;
   private final @Nullable WatchedFiles<String> metricsToken;
   private final IdentityProviders providers;
-  private final Time time = Time.SYSTEM;
+  private final Duration rulesAgeMax;
+  private final CredentialTime time = new CredentialTime(Time.SYSTEM);
   private final Observations observations = new Observations(time);
   private final PeerModes peerModes = new PeerModes(time);
 
@@ -64,9 +65,10 @@ public final class NodeSecurity implements AutoCloseable {
 
   private NodeSecurity(SecurityConfig config, Supplier<Set<String>> names) {
     mode = config.mode();
+    rulesAgeMax = config.rulesAgeMax();
     clusterFile = config.clusterFile();
     try {
-      tls = config.secured() ? tls(config, names) : null;
+      tls = config.secured() ? tls(config, names).expiringBy(time::unixMs) : null;
       userCa = config.userCa().isEmpty() ? null : Authorities.in(Path.of(config.userCa()));
       metricsToken =
           config.metricsTokenFile().isEmpty()
@@ -109,6 +111,16 @@ public final class NodeSecurity implements AutoCloseable {
   /** The path of the cluster file; empty if the node has none. */
   public String clusterFile() {
     return clusterFile;
+  }
+
+  /** The clock for every check of an expiry time. */
+  public CredentialTime time() {
+    return time;
+  }
+
+  /** The setting {@code security.rules-age-max}. */
+  public Duration rulesAgeMax() {
+    return rulesAgeMax;
   }
 
   public Mode mode() {

@@ -12,6 +12,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * the mode {@code observe}. Thread-safe.
  */
 public final class PeerModes {
+  /** Begins the message with which a node that accepts TLS rejects a call without a certificate. */
+  public static final String CERTIFICATE_REQUIRED = "only nodes with a certificate may";
 
   /** A node that is permanently gone must not keep the others from encrypting. */
   private static final Duration SILENT_MAX = Duration.ofSeconds(30);

@@ -16,6 +16,7 @@ import io.flotilla.node.disk.FullDisks;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.state.v1.JoinTokenSet;
 import io.flotilla.proto.state.v1.RaftGroupMove;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import java.time.Duration;
@@ -88,7 +89,7 @@ class MovePlanTest {
             9_999,
             Set.of(),
             1,
-            List.of(),
+            JoinTokenSet.getDefaultInstance(),
             AccessImage.EMPTY,
             hidden,
             0,

@@ -6,6 +6,7 @@ import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.ProducerImage;
+import io.flotilla.proto.state.v1.JoinTokenSet;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -68,7 +69,7 @@ class VoterPlanTest {
         1,
         Set.of(),
         2,
-        List.of(),
+        JoinTokenSet.getDefaultInstance(),
         AccessImage.EMPTY,
         null,
         0,

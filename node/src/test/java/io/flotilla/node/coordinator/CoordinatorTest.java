@@ -18,6 +18,7 @@ import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.state.v1.CoordinatorCommand;
 import io.flotilla.proto.state.v1.JoinMember;
+import io.flotilla.proto.state.v1.JoinTokenSet;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.work.ManualTimers;
@@ -181,7 +182,7 @@ class CoordinatorTest {
         1_001,
         Set.of(),
         1,
-        List.of(),
+        JoinTokenSet.getDefaultInstance(),
         AccessImage.EMPTY,
         null,
         recoveries,

@@ -249,7 +249,7 @@ class AccessMatrixTest {
             "Bearer " + deleted);
     awaitAtAllNodes("Bearer " + deleted, Status.Code.UNAUTHENTICATED);
     String before = targets.state();
-    String join = "Bearer " + admin.access().createJoinToken();
+    String join = "Bearer " + admin.access().createJoinToken().secret();
     for (MatrixRow row : Stream.concat(rows.stream(), rowsOfNodes()).toList()) {
       headers.forEach(header -> assertRefused(row, header, Status.Code.UNAUTHENTICATED, header));
       if (row.name().endsWith("/RedeemJoinToken")) {

@@ -3,10 +3,6 @@ package io.flotilla.node.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import io.flotilla.client.FlotillaClient;
@@ -16,20 +12,18 @@ import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.AlterUserRequest;
 import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.proto.v1.DeleteTopicsRequest;
+import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 
 /** Tests that a user can neither hide a change from the audit log, nor fill the log cheaply. */
 class AuditedChangesTest {
-
-  private static final Logger AUDIT = (Logger) LoggerFactory.getLogger("flotilla.audit");
 
   @TempDir static Path folder;
   private static SecuredNodes nodes;
@@ -37,7 +31,7 @@ class AuditedChangesTest {
   private static AdminServiceGrpc.AdminServiceBlockingStub topics;
   private static AccessServiceGrpc.AccessServiceBlockingStub users;
 
-  private final ListAppender<ILoggingEvent> log = new ListAppender<>();
+  private final AuditLines log = new AuditLines();
 
   @BeforeAll
   static void start() throws Exception {
@@ -54,19 +48,9 @@ class AuditedChangesTest {
     nodes.close();
   }
 
-  @BeforeEach
-  void listen() {
-    log.start();
-    AUDIT.setLevel(Level.INFO);
-    AUDIT.setAdditive(false);
-    AUDIT.addAppender(log);
-  }
-
   @AfterEach
   void leave() {
-    AUDIT.detachAppender(log);
-    AUDIT.setAdditive(true);
-    AUDIT.setLevel(null);
+    log.close();
   }
 
   @Test
@@ -121,6 +105,36 @@ class AuditedChangesTest {
     assertThat(lines("CreateTopic")).singleElement().asString().contains("plain");
   }
 
+  @Test
+  void aRepeatedChangeIsLoggedAtOnce() {
+    var rule = List.of(MatrixRow.rule("read topic:again"));
+
+    root.access().changeRules("role:again", rule, List.of());
+    root.access().changeRules("role:again", List.of(), rule);
+    root.access().changeRules("role:again", rule, List.of());
+
+    assertThat(log.with("role:again"))
+        .map(line -> line.contains("add_rules"))
+        .containsExactly(true, false, true);
+  }
+
+  @Test
+  void aUserWithoutRightsGetsOneShortLineForAHugeRequest() {
+    String token = root.access().createUser("plain", List.of(), List.of());
+    var own = SecuredNodes.with(token, AccessServiceGrpc.newBlockingStub(nodes.channel(1)));
+    for (int ids : List.of(80_000, 1_000)) {
+      var huge =
+          AlterUserRequest.newBuilder()
+              .setName("plain")
+              .addAllDeleteTokens(Collections.nCopies(ids, token.substring(4, 14)));
+
+      assertThatThrownBy(() -> own.alterUser(huge.build()))
+          .isInstanceOf(StatusRuntimeException.class);
+    }
+
+    assertThat(String.join("", log.with("AlterUser", "plain"))).hasSizeBetween(1, 3_000);
+  }
+
   private static AlterUserRequest.Builder padded(String user, int rules) {
     AlterUserRequest.Builder request = AlterUserRequest.newBuilder().setName(user);
     for (int i = 0; i < rules; i++) {
@@ -130,12 +144,6 @@ class AuditedChangesTest {
   }
 
   private List<String> lines(String method) {
-    synchronized (log) { // The appender uses the same lock.
-      return log.list.stream()
-          .map(ILoggingEvent::getFormattedMessage)
-          .filter(line -> line.contains("\"user\":\"mallory\""))
-          .filter(line -> line.contains("\"method\":\"" + method + "\""))
-          .toList();
-    }
+    return log.with("\"user\":\"mallory\"", "\"method\":\"" + method + "\"");
   }
 }

@@ -12,6 +12,7 @@ import io.flotilla.certs.ClusterFile;
 import io.flotilla.certs.NodeTrust;
 import io.flotilla.client.AccessRule;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.JoinToken;
 import io.flotilla.node.FlotillaNode;
 import io.flotilla.node.Joining;
 import io.flotilla.node.config.ClusterNode;
@@ -124,7 +125,7 @@ class JoinTokenTest {
       throws Exception {
     try (SecuredNodes own = SecuredNodes.of(1, other);
         FlotillaClient owner = own.admin()) {
-      String token = owner.access().createJoinToken();
+      String token = owner.access().createJoinToken().secret();
       assertThatThrownBy(() -> fetch("data", token))
           .hasMessageContainingAll("has another CA", "the token was not sent");
 
@@ -148,7 +149,7 @@ class JoinTokenTest {
 
   @Test
   void aNodeThatLostTheAnswerAsksAgainAndNobodyElseCan() throws Exception {
-    String token = admin.access().createJoinToken();
+    String token = admin.access().createJoinToken().secret();
     Path inTheWay = Files.createDirectories(machine.resolve("first/cluster.pem.fetched"));
     assertThatThrownBy(() -> fetch("first", token)).isInstanceOf(IOException.class);
 
@@ -163,18 +164,58 @@ class JoinTokenTest {
   void theTokenOfAnAdministratorWhoIsLockedOutFetchesNothing() throws Exception {
     try (FlotillaClient eve =
         nodes.client(admin.access().createUser("eve", List.of("admin"), List.of()))) {
-      String token = eve.access().createJoinToken();
+      String token = eve.access().createJoinToken().secret();
       admin.access().lockUser("eve", true);
-      assertThatThrownBy(() -> fetch("data", token))
-          .hasMessageContaining("no longer an administrator");
+      assertThatThrownBy(() -> fetch("data", token)).hasMessageContaining("was revoked");
+
       admin.access().lockUser("eve", false);
-      assertThat(fetch("data", token)).exists();
+      assertThatThrownBy(() -> fetch("data", token)).hasMessageContaining("was revoked");
     }
   }
 
   @Test
+  void aJoinTokenEndsWithTheTokenThatCreatedIt() throws Exception {
+    String stolen = admin.access().createUser("olga", List.of("admin"), List.of());
+    try (FlotillaClient thief = nodes.client(stolen)) {
+      String token = thief.access().createJoinToken().secret();
+
+      admin.access().deleteToken("olga", stolen.substring(4, 14));
+
+      assertThatThrownBy(() -> fetch("data", token)).hasMessageContaining("was revoked");
+    }
+    assertThat(admin.access().createJoinToken().expires())
+        .isBefore(Instant.now().plus(Duration.ofMinutes(10)));
+  }
+
+  @Test
+  void tokensAreListedRevokedAndTurnedOff() throws Exception {
+    JoinToken first = admin.access().createJoinToken();
+    JoinToken second = admin.access().createJoinToken();
+    assertThat(nodes.flotilla("node", "tokens")).contains(first.id(), second.id(), "file:tester");
+
+    assertThat(nodes.flotilla("node", "tokens", "--revoke", first.id()))
+        .doesNotContain(first.id())
+        .contains(second.id());
+    assertThatThrownBy(() -> fetch("data", first.secret())).hasMessageContaining("was revoked");
+    assertThatThrownBy(() -> admin.access().revokeJoinToken("typo"))
+        .hasMessageContaining("no join token has this id");
+
+    try (FlotillaClient user =
+        nodes.client(admin.access().createUser("uwe", List.of("admin"), List.of()))) {
+      assertThat(nodes.flotilla("node", "tokens", "--disable")).contains("turned off");
+      assertThatThrownBy(() -> fetch("data", second.secret())).hasMessageContaining("was revoked");
+      assertThatThrownBy(() -> user.access().createJoinToken()).hasMessageContaining("turned off");
+      assertThatThrownBy(() -> user.access().enableJoinTokens(true))
+          .hasMessageContaining("only a holder of the cluster file");
+    } finally {
+      nodes.flotilla("node", "tokens", "--enable");
+    }
+    assertThat(fetch("data", admin.access().createJoinToken().secret())).exists();
+  }
+
+  @Test
   void theFileIsHandedOutAsItIsNow() throws Exception {
-    String token = admin.access().createJoinToken();
+    String token = admin.access().createJoinToken().secret();
     String next = ClusterFile.create(Instant.now()).caPem();
     Files.writeString(nodes.file, next, StandardOpenOption.APPEND);
 
@@ -183,7 +224,7 @@ class JoinTokenTest {
 
   @Test
   void corruptAndForgedTokensAreRefusedWithAClearMessage() throws Exception {
-    String token = admin.access().createJoinToken();
+    String token = admin.access().createJoinToken().secret();
     String body = token.substring(0, token.lastIndexOf('_') + 1) + "0".repeat(64);
     for (String mangled : List.of(token.substring(0, 80), body + token.substring(body.length()))) {
       assertThatThrownBy(() -> fetch("data", mangled)).hasMessageContaining("is incomplete");
@@ -219,7 +260,7 @@ class JoinTokenTest {
     log.addAppender(lines);
     try (FlotillaClient anna =
         nodes.client(admin.access().createUser("anna", List.of("admin"), List.of()))) {
-      String token = anna.access().createJoinToken();
+      String token = anna.access().createJoinToken().secret();
       fetch("data", token);
 
       assertThat(lines.list.toString())
@@ -244,7 +285,9 @@ class JoinTokenTest {
       try (FlotillaClient anybody = FlotillaClient.connect(other.servers());
           FlotillaClient owner = other.admin()) {
         assertThatThrownBy(() -> anybody.access().createJoinToken())
-            .hasMessageContaining("is not an administrator");
+            .hasMessageContaining("not encrypted");
+        assertThatThrownBy(() -> anybody.access().enableJoinTokens(false))
+            .hasMessageContaining("not encrypted");
         assertThatThrownBy(() -> owner.access().createJoinToken())
             .hasMessageContaining("need security.mode enforce");
       }

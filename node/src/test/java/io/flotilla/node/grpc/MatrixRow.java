@@ -99,11 +99,13 @@ record MatrixRow(
 
   /** Every single permission that does not include the required one. */
   private static List<AccessRule> allBut(AccessRule need) {
-    return Stream.of("read", "write", "create", "delete", "alter", "describe", "configure")
-        .flatMap(
-            verb ->
-                Stream.of("topic:*", "group:*", "producer:*", "cluster")
-                    .map(what -> rule(verb + " " + what)))
+    return Stream.of(
+            Stream.of("read", "write", "create", "delete", "alter", "describe")
+                .map(verb -> verb + " topic:*"),
+            Stream.of("read", "delete", "describe").map(verb -> verb + " group:*"),
+            Stream.of("create", "alter", "describe", "configure").map(verb -> verb + " cluster"),
+            Stream.of("write producer:*"))
+        .flatMap(texts -> texts.map(MatrixRow::rule))
         .filter(rule -> !includes(rule, need))
         .toList();
   }

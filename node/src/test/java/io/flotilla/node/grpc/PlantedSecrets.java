@@ -69,7 +69,7 @@ final class PlantedSecrets extends AppenderBase<ILoggingEvent> implements AutoCl
     String root = plant(nodes.adminToken());
     try (FlotillaClient admin = nodes.client(root)) {
       token = plant(admin.access().createUser("planted", List.of("viewer"), List.of()));
-      String join = plant(admin.access().createJoinToken());
+      String join = plant(admin.access().createJoinToken().secret());
       wrong =
           List.of(
               token + "x",

@@ -26,6 +26,7 @@ class FeatureLevelTest {
   private static final Map<String, Integer> LEVELS =
       Map.of(
           "MetadataCommand.alter_access", 2,
+          "MetadataCommand.alter_join_tokens", 2,
           "MetadataCommand.add_join_token", 2,
           "MetadataCommand.claim_join_token", 2,
           "MetadataCommand.change_voters", 2,

@@ -4,6 +4,8 @@ import io.flotilla.client.Access;
 import io.flotilla.client.AccessCheck;
 import io.flotilla.client.AccessRule;
 import io.flotilla.client.Identity;
+import io.flotilla.client.JoinToken;
+import io.flotilla.client.JoinTokenList;
 import io.flotilla.client.Quota;
 import io.flotilla.client.SecurityDescription;
 import io.flotilla.client.UserDescription;
@@ -13,6 +15,7 @@ import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.proto.v1.AccessServiceGrpc;
 import io.flotilla.proto.v1.AccessServiceGrpc.AccessServiceBlockingStub;
+import io.flotilla.proto.v1.AlterJoinTokensRequest;
 import io.flotilla.proto.v1.AlterUserRequest;
 import io.flotilla.proto.v1.CheckAccessRequest;
 import io.flotilla.proto.v1.CheckAccessResponse;
@@ -21,6 +24,7 @@ import io.flotilla.proto.v1.CreateUserRequest;
 import io.flotilla.proto.v1.DeleteUserRequest;
 import io.flotilla.proto.v1.DescribeSecurityRequest;
 import io.flotilla.proto.v1.JoinServiceGrpc;
+import io.flotilla.proto.v1.ListJoinTokensRequest;
 import io.flotilla.proto.v1.ListUsersRequest;
 import io.flotilla.proto.v1.ListUsersResponse;
 import io.flotilla.proto.v1.NodeProtection;
@@ -66,16 +70,46 @@ public record AccessCalls(UnaryCalls unary, Duration timeout) implements Access 
   }
 
   @Override
-  public String createJoinToken() {
+  public JoinToken createJoinToken() {
     CreateJoinTokenRequest request = CreateJoinTokenRequest.getDefaultInstance();
     // Safe to retry: a token whose response was lost expires unused.
-    return unary
-        .call(
-            JoinServiceGrpc::newBlockingStub,
-            s -> s.createJoinToken(request),
-            Repeat.IDEMPOTENT,
-            timeout)
-        .getToken();
+    var made = callJoin(s -> s.createJoinToken(request), Repeat.IDEMPOTENT);
+    return new JoinToken(
+        made.getToken(), made.getId(), Instant.ofEpochMilli(made.getExpiresUnixMs()));
+  }
+
+  @Override
+  public JoinTokenList listJoinTokens() {
+    var all =
+        callJoin(s -> s.listJoinTokens(ListJoinTokensRequest.getDefaultInstance()), Repeat.READ);
+    return new JoinTokenList(
+        !all.getDisabled(),
+        all.getTokensList().stream()
+            .map(
+                one ->
+                    new JoinTokenList.Token(
+                        one.getId(),
+                        one.getCreator(),
+                        Instant.ofEpochMilli(one.getExpiresUnixMs()),
+                        one.getUsed()))
+            .toList());
+  }
+
+  @Override
+  public void revokeJoinToken(String id) {
+    var request = AlterJoinTokensRequest.newBuilder().setRevoke(id).build();
+    var unused = callJoin(s -> s.alterJoinTokens(request), Repeat.ONCE);
+  }
+
+  @Override
+  public void enableJoinTokens(boolean enabled) {
+    var request = AlterJoinTokensRequest.newBuilder().setDisabled(!enabled).build();
+    var unused = callJoin(s -> s.alterJoinTokens(request), Repeat.IDEMPOTENT);
+  }
+
+  private <T> T callJoin(
+      Function<JoinServiceGrpc.JoinServiceBlockingStub, T> request, Repeat repeat) {
+    return unary.call(JoinServiceGrpc::newBlockingStub, request, repeat, timeout);
   }
 
   @Override

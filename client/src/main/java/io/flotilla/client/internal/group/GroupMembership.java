@@ -284,6 +284,7 @@ final class GroupMembership {
   private static boolean isDown(CallError error) {
     return error.is(ErrorReason.ERROR_REASON_UNSPECIFIED)
         || error.is(ErrorReason.ERROR_REASON_STARTING)
+        || error.is(ErrorReason.ERROR_REASON_RULES_STALE)
         || error.is(ErrorReason.ERROR_REASON_SHUTTING_DOWN);
   }
 

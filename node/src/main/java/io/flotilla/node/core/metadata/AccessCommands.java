@@ -1,6 +1,7 @@
 package io.flotilla.node.core.metadata;
 
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.TopicName;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.AlterAccess;
@@ -10,6 +11,8 @@ import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Quota;
 import io.flotilla.proto.types.v1.Resource;
 import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +27,15 @@ record AccessCommands(MetadataState state) {
   private static final Pattern RESOURCE =
       Pattern.compile("[a-zA-Z0-9._-]{0,200}\\*|[a-zA-Z0-9._-]{1,200}");
 
+  /** The operations that some call requires. A rule for any other operation could never match. */
+  private static final Map<Resource, List<String>> OPERATIONS =
+      Map.of(
+          Resource.RESOURCE_TOPIC,
+              List.of("read", "write", "create", "delete", "alter", "describe", "all"),
+          Resource.RESOURCE_GROUP, List.of("read", "delete", "describe", "all"),
+          Resource.RESOURCE_CLUSTER, List.of("create", "alter", "describe", "configure", "all"),
+          Resource.RESOURCE_PRODUCER, List.of("write", "all"));
+
   /** In bytes per second. A lower quota most likely means that the unit was left out. */
   private static final long BYTE_RATE_MIN = 1_000;
 
@@ -32,7 +44,7 @@ record AccessCommands(MetadataState state) {
     AccessState before = state.access().rows().get(who);
     boolean user = NAME.matcher(who).matches();
     if (command.getDelete()) {
-      if (AccessImage.isExternal(who) && state.access().isLocked(who)) {
+      if (isExternal(who) && before != null && before.getLocked()) {
         throw FlotillaException.invalid(
             who
                 + " is locked out and is authenticated externally, so deleting it would restore its"
@@ -46,13 +58,14 @@ record AccessCommands(MetadataState state) {
     }
     boolean shared =
         !command.getCreate()
-            && (AccessImage.isExternal(who) || isRole(who) || who.equals(AccessImage.EVERYBODY));
+            && (isExternal(who) || isRole(who) || who.equals(AccessImage.EVERYBODY));
     if (!user && !shared) {
       throw FlotillaException.invalid(
           "\""
               + who
-              + "\" must be a user's name, [a-zA-Z0-9._-]{1,100}, role:NAME, or *; users with"
-              + " oidc:, k8s: or cert: need not be created");
+              + "\" must be a user's name, [a-zA-Z0-9._-]{1,100}, role:NAME, or *. External"
+              + " users are not created. They are oidc:NAME, k8s:NAMESPACE/ACCOUNT or cert:NAME,"
+              + " with the roles role:oidc:NAME. These may end in * for a prefix");
     }
     if (command.getCreate()) {
       if (before != null && before.getTokensList().containsAll(command.getAddTokensList())) {
@@ -72,6 +85,7 @@ record AccessCommands(MetadataState state) {
                 : AccessState.newBuilder().setWho(who).setCreatedUnixMs(nowMs).build(),
             command);
     check(next, user);
+    requireEffect(command, next);
     // A row that is not a user's is stored only while it has content.
     boolean empty =
         !user && next.toBuilder().clearWho().clearCreatedUnixMs().build().getSerializedSize() == 0;
@@ -89,7 +103,31 @@ record AccessCommands(MetadataState state) {
     if (role.equals(AccessImage.ADMIN) || role.equals(AccessImage.VIEWER)) {
       throw FlotillaException.invalid("the role " + role + " cannot be changed");
     }
-    return NAME.matcher(role).matches() || AccessImage.isExternal(role);
+    return NAME.matcher(role).matches() || (role.startsWith("oidc:") && isExternal(role));
+  }
+
+  private static boolean isExternal(String who) {
+    return AccessImage.isExternal(who) || AccessImage.isPrefix(who);
+  }
+
+  /** Rejects a change that would be stored, but that something else overrides. */
+  private void requireEffect(AlterAccess command, AccessState next) {
+    String who = next.getWho();
+    boolean denies = command.getAddRulesList().stream().anyMatch(AccessRule::getDeny);
+    boolean admin = next.getRolesList().contains(AccessImage.ADMIN);
+    for (AccessState prefix : state.access().matching(who)) {
+      if (!prefix.getWho().equals(who)) {
+        admin |= prefix.getRolesList().contains(AccessImage.ADMIN);
+        if (prefix.getLocked() && command.hasLocked() && !command.getLocked()) {
+          throw FlotillaException.invalid(
+              who + " would stay locked out: unlock " + prefix.getWho() + " first");
+        }
+      }
+    }
+    if (denies && admin) {
+      throw FlotillaException.invalid(
+          "no deny rule applies to " + who + ", which has the role admin: remove that role first");
+    }
   }
 
   private static void demandExists(@Nullable AccessState row, String who) {
@@ -128,7 +166,7 @@ record AccessCommands(MetadataState state) {
   }
 
   private void check(AccessState next, boolean user) {
-    boolean external = AccessImage.isExternal(next.getWho());
+    boolean external = isExternal(next.getWho());
     if (external && next.getTokensCount() > 0) {
       throw FlotillaException.invalid(
           next.getWho() + " cannot have tokens of this cluster: it is authenticated externally");
@@ -185,6 +223,20 @@ record AccessCommands(MetadataState state) {
           cluster
               ? "a rule for the cluster has no name, not \"" + rule.getName() + "\""
               : "\"" + rule.getName() + "\" must be a name, or a prefix followed by *");
+    }
+    List<String> possible = OPERATIONS.getOrDefault(rule.getResource(), List.of());
+    if (possible.stream()
+        .noneMatch(word -> rule.getOperation().name().equalsIgnoreCase("operation_" + word))) {
+      throw FlotillaException.invalid(
+          "the rule could never match: the operations on this kind of resource are "
+              + String.join(", ", possible));
+    }
+    if (rule.getResource() == Resource.RESOURCE_TOPIC) {
+      String fixed = rule.getName().replace("*", "");
+      // These prefixes are not names, but names begin with them.
+      if (!List.of("*", ".*", "..*").contains(rule.getName())) {
+        TopicName.check(fixed);
+      }
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.node.core.metadata;
 
+import io.flotilla.node.model.PrintableName;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.AccessToken;
 import io.flotilla.proto.types.v1.AccessRule;
@@ -7,7 +8,9 @@ import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -19,10 +22,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Users and their rules at one revision of the metadata. Immutable and thread-safe.
  *
- * @param rows the entries, keyed by user name, {@code role:NAME}, or {@code *} for all users
+ * @param rows the entries, keyed by user name, {@code role:NAME}, a prefix of external users or
+ *     roles followed by {@code *}, or {@code *} for all users
  * @param owners the owner of each token, by token id
+ * @param prefixLengths the distinct lengths of the prefixes that have a row, longest first
  */
-public record AccessImage(SortedMap<String, AccessState> rows, Map<String, String> owners) {
+public record AccessImage(
+    SortedMap<String, AccessState> rows, Map<String, String> owners, List<Integer> prefixLengths) {
 
   /** This role may do everything, regardless of rules. */
   public static final String ADMIN = "admin";
@@ -33,10 +39,15 @@ public record AccessImage(SortedMap<String, AccessState> rows, Map<String, Strin
   /** The rules of this row apply to all users. */
   public static final String EVERYBODY = "*";
 
-  static final String ROLE = "role:";
+  /** Begins the name of a holder of the cluster file, or of a node's key. It has no row. */
+  public static final String KEY_HOLDER = "file:";
+
+  public static final String ROLE = "role:";
 
   private static final Pattern EXTERNAL =
-      Pattern.compile("(oidc|k8s|cert):[^\\x00-\\x1f\\x7f-\\x9f]{1,255}");
+      Pattern.compile("(oidc|cert|k8s(?=:[^/:]+/[^/:]+$)):(?! )[^*]{1,255}(?<! )");
+  private static final Pattern PREFIX =
+      Pattern.compile("(oidc|cert|k8s(?=:([^/:]+/)?[^/:]+$)):(?! )[^*]{0,255}\\*");
 
   private static final String ANY = "*";
 
@@ -49,7 +60,8 @@ public record AccessImage(SortedMap<String, AccessState> rows, Map<String, Strin
           Operation.OPERATION_ALTER,
           Operation.OPERATION_CONFIGURE);
 
-  public static final AccessImage EMPTY = new AccessImage(Collections.emptySortedMap(), Map.of());
+  public static final AccessImage EMPTY =
+      new AccessImage(Collections.emptySortedMap(), Map.of(), List.of());
 
   /**
    * The result of an authorization check.
@@ -66,7 +78,14 @@ public record AccessImage(SortedMap<String, AccessState> rows, Map<String, Strin
     Map<String, String> owners = new HashMap<>();
     rows.values()
         .forEach(row -> row.getTokensList().forEach(t -> owners.put(t.getId(), row.getWho())));
-    return new AccessImage(Collections.unmodifiableSortedMap(rows), owners);
+    List<Integer> prefixLengths =
+        rows.keySet().stream()
+            .filter(who -> who.endsWith(ANY) && !who.equals(EVERYBODY))
+            .map(who -> who.length() - 1)
+            .distinct()
+            .sorted(Comparator.reverseOrder())
+            .toList();
+    return new AccessImage(Collections.unmodifiableSortedMap(rows), owners, prefixLengths);
   }
 
   /** Returns a copy with the row replaced, or removed if it is null. */
@@ -100,33 +119,54 @@ public record AccessImage(SortedMap<String, AccessState> rows, Map<String, Strin
 
   /** Whether this user or role is authenticated externally. It then needs no row. */
   public static boolean isExternal(String name) {
-    return EXTERNAL.matcher(name).matches();
+    return EXTERNAL.matcher(name).matches() && PrintableName.isPrintable(name);
   }
 
-  /** Whether a user is locked. */
+  /** Whether this is a prefix of external names followed by *, such as {@code k8s:shop/*}. */
+  public static boolean isPrefix(String who) {
+    return PREFIX.matcher(who).matches() && PrintableName.isPrintable(who);
+  }
+
+  /** Whether a user is locked, by its name or by a prefix. */
   public boolean isLocked(String user) {
-    return rows.getOrDefault(user, AccessState.getDefaultInstance()).getLocked();
+    return matching(user).stream().anyMatch(AccessState::getLocked);
+  }
+
+  /** The row of a name, then the rows of its prefixes, longest first. */
+  List<AccessState> matching(String name) {
+    List<AccessState> found = new ArrayList<>();
+    add(name, found);
+    for (int length : prefixLengths) {
+      if (length <= name.length()) {
+        add(name.substring(0, length) + ANY, found);
+      }
+    }
+    return found;
   }
 
   /**
-   * The rows that determine a user's permissions: its own, its roles', and the one for all users.
+   * The rows that determine a user's permissions: its own, its prefixes', its roles', and the one
+   * for all users. The first row lists all of its roles.
    *
    * @param roles the roles from an external user's credentials
    */
   public List<AccessState> rights(String user, List<String> roles) {
-    AccessState own = rows.get(user);
+    List<AccessState> rights = matching(user);
     if (isExternal(user)) {
-      own =
-          (own == null ? AccessState.newBuilder().setWho(user) : own.toBuilder())
-              .addAllRoles(roles)
-              .build();
+      Set<String> all = new LinkedHashSet<>();
+      rights.forEach(row -> all.addAll(row.getRolesList()));
+      all.addAll(roles);
+      AccessState.Builder own =
+          rows.containsKey(user)
+              ? rights.remove(0).toBuilder()
+              : AccessState.newBuilder().setWho(user);
+      rights.add(0, own.clearRoles().addAllRoles(all).build());
     }
-    if (own == null) {
+    if (rights.isEmpty()) {
       return List.of();
     }
-    List<AccessState> rights = new ArrayList<>(List.of(own));
-    for (String role : own.getRolesList()) {
-      add(ROLE + role, rights);
+    for (String role : rights.get(0).getRolesList()) {
+      rights.addAll(matching(ROLE + role));
     }
     add(EVERYBODY, rights);
     return rights;

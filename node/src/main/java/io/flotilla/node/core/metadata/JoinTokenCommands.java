@@ -2,15 +2,17 @@ package io.flotilla.node.core.metadata;
 
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.store.WriteBatch;
+import io.flotilla.proto.state.v1.AlterJoinTokens;
 import io.flotilla.proto.state.v1.ClaimJoinToken;
+import io.flotilla.proto.state.v1.JoinTokenSet;
 import io.flotilla.proto.state.v1.JoinTokenState;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Applies commands for join tokens. Each token is valid for one node, until it expires. Confined to
- * the apply thread.
+ * Applies commands for join tokens. Each token is valid for one node, until it expires, is revoked,
+ * or its creator loses the right to create it. Confined to the apply thread.
  */
 record JoinTokenCommands(MetadataState state) {
 
@@ -19,13 +21,22 @@ record JoinTokenCommands(MetadataState state) {
     if (tokens.stream().anyMatch(each -> each.getName().equals(token.getName()))) {
       return; // Already applied.
     }
+    if (stored().getDisabled()) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_NO_JOIN_TOKENS,
+          "join tokens are turned off; with the cluster file, run flotilla node tokens --enable");
+    }
+    if (!hasValidCreator(token)) {
+      throw refusal(token.getCreator() + " is no longer an administrator");
+    }
     if (tokens.size() >= MetadataLimits.JOIN_TOKENS_MAX) {
       throw FlotillaException.invalid(
           "there are "
               + tokens.size()
-              + " join tokens already, used or not: wait until one expires");
+              + " join tokens already, used or not: revoke one with flotilla node tokens");
     }
-    tokens.add(token);
+    long expires = Math.min(token.getExpiresUnixMs(), nowMs + MetadataLimits.JOIN_TOKEN_MS_MAX);
+    tokens.add(token.toBuilder().setExpiresUnixMs(expires).build());
     put(tokens, batch);
   }
 
@@ -35,7 +46,7 @@ record JoinTokenCommands(MetadataState state) {
         tokens.stream()
             .filter(each -> each.getName().equals(claim.getName()))
             .findFirst()
-            .orElseThrow(() -> refusal("the join token has expired"));
+            .orElseThrow(() -> refusal("the join token has expired, or was revoked"));
     if (token.getClaimHash().isEmpty()) {
       tokens.set(
           tokens.indexOf(token), token.toBuilder().setClaimHash(claim.getClaimHash()).build());
@@ -45,16 +56,50 @@ record JoinTokenCommands(MetadataState state) {
     }
   }
 
+  void alter(AlterJoinTokens command, long nowMs, WriteBatch batch) {
+    boolean disabled = command.hasDisabled() ? command.getDisabled() : stored().getDisabled();
+    List<JoinTokenState> tokens = valid(nowMs);
+    tokens.removeIf(token -> disabled || command.getRevokeList().contains(token.getName()));
+    put(tokens, disabled, batch);
+  }
+
+  /** Called after each change of users, so that undoing that change restores no token. */
+  void deleteEnded(long nowMs, WriteBatch batch) {
+    put(valid(nowMs), batch);
+  }
+
+  private JoinTokenSet stored() {
+    return state.counters().getJoinTokens();
+  }
+
   private List<JoinTokenState> valid(long nowMs) {
-    List<JoinTokenState> tokens = new ArrayList<>(state.counters().getJoinTokensList());
-    tokens.removeIf(token -> token.getExpiresUnixMs() <= nowMs);
+    List<JoinTokenState> tokens = new ArrayList<>(stored().getTokensList());
+    tokens.removeIf(token -> token.getExpiresUnixMs() <= nowMs || !hasValidCreator(token));
     return tokens;
   }
 
+  private boolean hasValidCreator(JoinTokenState token) {
+    String creator = token.getCreator();
+    AccessImage access = state.access();
+    return creator.startsWith(AccessImage.KEY_HOLDER)
+        || (!access.isLocked(creator)
+            && (token.getCreatorTokenId().isEmpty()
+                || access.bearer(token.getCreatorTokenId()) != null)
+            && access.matching(creator).stream()
+                .anyMatch(row -> row.getRolesList().contains(AccessImage.ADMIN)));
+  }
+
   private void put(List<JoinTokenState> tokens, WriteBatch batch) {
-    state.setCounters(
-        state.counters().toBuilder().clearJoinTokens().addAllJoinTokens(tokens).build(), batch);
-    state.raiseRevision(batch);
+    put(tokens, stored().getDisabled(), batch);
+  }
+
+  private void put(List<JoinTokenState> tokens, boolean disabled, WriteBatch batch) {
+    JoinTokenSet next =
+        JoinTokenSet.newBuilder().addAllTokens(tokens).setDisabled(disabled).build();
+    if (!next.equals(stored())) {
+      state.setCounters(state.counters().toBuilder().setJoinTokens(next).build(), batch);
+      state.raiseRevision(batch);
+    }
   }
 
   private static FlotillaException refusal(String why) {

@@ -2,7 +2,7 @@ package io.flotilla.node.core.metadata;
 
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
-import io.flotilla.proto.state.v1.JoinTokenState;
+import io.flotilla.proto.state.v1.JoinTokenSet;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.Collections;
 import java.util.HashMap;
@@ -40,7 +40,7 @@ public record MetadataImage(
     long nextGroup,
     Set<String> removed,
     int featureLevel,
-    List<JoinTokenState> joinTokens,
+    JoinTokenSet joinTokens,
     AccessImage access,
     @Nullable TopicInfo hiddenTopic,
     int recoveries,
@@ -71,7 +71,7 @@ public record MetadataImage(
         nextGroup,
         Set.of(),
         1,
-        List.of(),
+        JoinTokenSet.getDefaultInstance(),
         AccessImage.EMPTY,
         null,
         0,

@@ -45,6 +45,9 @@ public final class MetadataLimits {
   /** Maximum unexpired join tokens, used or not. */
   public static final int JOIN_TOKENS_MAX = 20;
 
+  /** The longest life of a join token, in milliseconds. */
+  public static final long JOIN_TOKEN_MS_MAX = 30 * 60_000;
+
   /** Group numbers start here, so that they are not mistaken for partition numbers. */
   public static final long FIRST_GROUP = 1000;
 

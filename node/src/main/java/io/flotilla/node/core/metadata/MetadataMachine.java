@@ -89,7 +89,12 @@ public final class MetadataMachine implements StateMachine {
       case RAISE_FEATURE_LEVEL -> nodes.raiseLevel(command.getRaiseFeatureLevel(), batch);
       case MOVE_RAFT_GROUPS -> moves.move(command.getMoveRaftGroups(), batch);
       case REPORT_MEMBERS -> moves.report(command.getReportMembers(), batch);
-      case ALTER_ACCESS -> access.alter(command.getAlterAccess(), command.getTimeUnixMs(), batch);
+      case ALTER_ACCESS -> {
+        access.alter(command.getAlterAccess(), command.getTimeUnixMs(), batch);
+        joinTokens.deleteEnded(command.getTimeUnixMs(), batch);
+      }
+      case ALTER_JOIN_TOKENS ->
+          joinTokens.alter(command.getAlterJoinTokens(), command.getTimeUnixMs(), batch);
       case ADD_JOIN_TOKEN ->
           joinTokens.add(command.getAddJoinToken(), command.getTimeUnixMs(), batch);
       case CLAIM_JOIN_TOKEN ->

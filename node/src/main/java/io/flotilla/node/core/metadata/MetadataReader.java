@@ -100,7 +100,7 @@ public final class MetadataReader {
         counters.getNextRaftGroup(),
         Set.copyOf(counters.getRemovedPeersList()),
         Math.max(1, counters.getFeatureLevel()),
-        counters.getJoinTokensList(),
+        counters.getJoinTokens(),
         AccessImage.of(access),
         hiddenTopic,
         counters.getRecoveries(),

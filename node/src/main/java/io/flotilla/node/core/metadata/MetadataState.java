@@ -69,7 +69,7 @@ final class MetadataState {
               counters.getNextRaftGroup(),
               Set.copyOf(counters.getRemovedPeersList()),
               Math.max(1, counters.getFeatureLevel()),
-              counters.getJoinTokensList(),
+              counters.getJoinTokens(),
               access,
               hiddenTopic,
               counters.getRecoveries(),

@@ -2,8 +2,10 @@ package io.flotilla.node.grpc.access;
 
 import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.Caller;
+import io.flotilla.node.grpc.call.Denials;
 import io.flotilla.node.grpc.call.PageToken;
 import io.flotilla.node.grpc.call.Retrying;
 import io.flotilla.node.grpc.call.UnaryAnswer;
@@ -82,6 +84,11 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
 
   @Override
   public void alterUser(AlterUserRequest request, StreamObserver<AlterUserResponse> observer) {
+    if (request.getDeleteTokensCount() > MetadataLimits.TOKENS_PER_USER_MAX) {
+      throw FlotillaException.invalid(
+          "delete_tokens has %d ids, but a user has at most %d tokens"
+              .formatted(request.getDeleteTokensCount(), MetadataLimits.TOKENS_PER_USER_MAX));
+    }
     if (!request.getDeleteTokensList().stream().allMatch(UserTokens::isId)) {
       throw FlotillaException.invalid(
           "a token is deleted by its id: the ten characters after flt_");
@@ -243,7 +250,7 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
             ? "a rule of "
                 + decision.who()
                 + (decision.allowed() ? " allows " : " denies ")
-                + Caller.text(decision.rule())
+                + Denials.text(decision.rule())
             : decision.allowed() ? "the user has " + decision.who() : "no rule allows it";
     observer.onNext(
         CheckAccessResponse.newBuilder()

@@ -5,8 +5,11 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.flotilla.node.grpc.call.CallGate;
+import io.flotilla.node.grpc.call.Caller;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.proto.v1.CreateTopicsRequest;
 import io.flotilla.proto.v1.CreateTopicsResponse;
 import io.flotilla.proto.v1.DeleteTopicsRequest;
@@ -39,21 +42,28 @@ final class AuditedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
   private final String user;
   private final Audit audit;
 
+  /** A caller that may create users could get any number of budgets, so it has none. */
+  private final boolean budgeted;
+
   /** The text of the request, or of each topic in a batch. Empty until the request arrives. */
   private volatile List<String> requests = List.of();
 
   private volatile @Nullable Object response;
 
-  AuditedCall(ServerCall<Q, A> call, String user, Audit audit) {
+  AuditedCall(ServerCall<Q, A> call, Caller caller, Audit audit) {
     super(call);
-    this.user = user;
+    this.user = caller.name();
+    this.budgeted = !caller.may(Operation.OPERATION_ALTER, Resource.RESOURCE_CLUSTER, "");
     this.audit = audit;
   }
 
-  /** Keeps the request for the log. Rejects one that is too long to be logged in full. */
+  /**
+   * Keeps the request for the log. Rejects one that is too long to be logged in full, or that
+   * exceeds the user's budget.
+   */
   void received(Message request) {
     List<String> texts = new ArrayList<>();
-    BoundedText text = new BoundedText();
+    BoundedText text = new BoundedText(budgeted ? Audit.CHANGE_CHARS_MAX : REQUEST_CHARS_MAX);
     try {
       for (Message part : parts(withoutUnknownFields(request))) {
         TextFormat.printer().emittingSingleLine(true).print(part, text);
@@ -63,20 +73,28 @@ final class AuditedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     } catch (IOException e) {
       throw new UncheckedIOException("a request cannot be printed", e);
     }
+    if (budgeted) {
+      audit.reserve(user, text.chars + (long) texts.size() * Audit.LINE_CHARS);
+    }
     requests = texts;
   }
 
   /** Collects texts, and rejects the request as soon as they are too long together. */
   private static final class BoundedText extends StringWriter {
+    private final int max;
     private long chars;
+
+    BoundedText(int max) {
+      this.max = max;
+    }
 
     @Override
     public StringWriter append(CharSequence more) {
       chars += more.length();
-      if (chars > REQUEST_CHARS_MAX) {
+      if (chars > max) {
         throw FlotillaException.invalid(
             "the request is too long for the audit log, which takes "
-                + REQUEST_CHARS_MAX
+                + max
                 + " characters; split it into several calls");
       }
       return super.append(more);

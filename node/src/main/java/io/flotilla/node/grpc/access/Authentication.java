@@ -5,7 +5,9 @@ import io.flotilla.certs.NodeTls;
 import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.grpc.call.CallGate;
 import io.flotilla.node.grpc.call.Caller;
+import io.flotilla.node.grpc.call.RuleLease;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PrintableName;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.security.AuthenticatedUser;
@@ -15,6 +17,7 @@ import io.flotilla.node.security.Observations;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.AccessToken;
 import io.flotilla.proto.v1.AccessServiceGrpc;
+import io.flotilla.proto.v1.JoinServiceGrpc;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -49,13 +52,15 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
    * Nodes that are not secured yet call these services. Such calls are not recorded, since they do
    * not come from clients that need migration.
    */
-  private static final String BETWEEN_NODES = "flotilla.internal.";
+  private static final String BETWEEN_NODES = PeerAccess.SERVICES;
 
   private static final int UNKNOWN_MAX = 10_000;
+  private static final int NAME_CHARS_MAX = 255;
 
   private final NodeSecurity security;
   private final Router router;
   private final Audit audit;
+  private final RuleLease rules;
   private final Time time;
   private final RefreshGate refreshes;
 
@@ -70,11 +75,12 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
                 }
               }));
 
-  public Authentication(NodeSecurity security, Router router, Audit audit, Time time) {
+  public Authentication(NodeSecurity security, Router router, Audit audit, RuleLease rules) {
     this.security = security;
     this.router = router;
     this.audit = audit;
-    this.time = time;
+    this.rules = rules;
+    this.time = security.time();
     this.refreshes = new RefreshGate(time);
   }
 
@@ -106,6 +112,7 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
 
   private boolean isEnforced(ServerCall<?, ?> call) {
     return !security.observes()
+        || JoinServiceGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName())
         || AccessServiceGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName());
   }
 
@@ -139,7 +146,7 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
     }
     String token = header.substring(BEARER.length()).strip();
     if (token.startsWith(NodeTls.KEY_HOLDER) && ClientCertificates.isNode(call)) {
-      return Caller.administrator("file:" + token.substring(NodeTls.KEY_HOLDER.length()));
+      return keyHolder(token.substring(NodeTls.KEY_HOLDER.length()), null);
     }
     return ofToken(tls, token, proof -> user(call, proof));
   }
@@ -149,7 +156,7 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
     return ofToken(
         Objects.requireNonNull(security.tls(), "a cluster without security has no users"),
         token,
-        proof -> Caller.user(proof, true, () -> router.image().access(), refusal -> {}, time));
+        proof -> Caller.user(proof, true, rules, refusal -> {}, time));
   }
 
   private Caller ofToken(NodeTls tls, String token, Function<AuthenticatedUser, Caller> user) {
@@ -163,8 +170,7 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
   }
 
   private Caller user(ServerCall<?, ?> call, AuthenticatedUser proof) {
-    return Caller.user(
-        proof, isEnforced(call), () -> router.image().access(), record(call, proof.name()), time);
+    return Caller.user(proof, isEnforced(call), rules, record(call, proof.name()), time);
   }
 
   private Caller administrator(@Nullable Supplier<ClusterFile> cluster, String token) {
@@ -175,15 +181,27 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
           "the administrator's token is older than ten minutes, or of another cluster; clocks may"
               + " differ by five minutes at most");
     }
-    return Caller.administrator("file:" + name);
+    return keyHolder(name, ClusterFile.expiryOf(token));
+  }
+
+  private static Caller keyHolder(String name, @Nullable Instant until) {
+    if (name.length() > NAME_CHARS_MAX || !PrintableName.isPrintable(name)) {
+      throw AuthenticatedUser.refusal(
+          "an administrator's name must have at most " + NAME_CHARS_MAX + " printable characters");
+    }
+    return Caller.administrator(AccessImage.KEY_HOLDER + name, until);
   }
 
   private AuthenticatedUser external(AuthenticatedUser proof) {
     if (!AccessImage.isExternal(proof.name())) {
       throw AuthenticatedUser.refusal(
-          "the name in a token or certificate must have 1 to 255 printable characters");
+          "a token or certificate must have exactly one name, of 1 to 255 printable characters,"
+              + " without * and without a space at either end");
     }
-    if (router.wholeImage().access().isLocked(proof.name())) {
+    if (!proof.roles().stream().allMatch(PrintableName::isPrintable)) {
+      throw AuthenticatedUser.refusal("the roles in a token must have only printable characters");
+    }
+    if (rules.current().isLocked(proof.name())) {
       throw AuthenticatedUser.refusal(proof.name() + " is locked out");
     }
     return proof;
@@ -205,7 +223,7 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
 
   /** Finds the token's user. Until this node has caught up, it may not know who was locked out. */
   private @Nullable AccessState bearer(String tokenId) {
-    AccessState known = router.wholeImage().access().bearer(tokenId);
+    AccessState known = rules.current().bearer(tokenId);
     if (known != null || unknown.contains(tokenId)) {
       return known;
     }

@@ -1,8 +1,11 @@
 package io.flotilla.node.grpc.access;
 
 import com.google.protobuf.Message;
+import io.flotilla.node.grpc.call.CallGate;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.Caller;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.security.NodeSecurity;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -20,14 +23,15 @@ import org.jspecify.annotations.Nullable;
 public final class Authorization implements ServerInterceptor {
 
   private final Audit audit;
+  private final NodeSecurity security;
+
+  /** False if {@code security.mode} is none. Changes are not logged then. */
   private final boolean enforced;
 
-  /**
-   * @param enforced false if {@code security.mode} is none; nothing is logged then
-   */
-  public Authorization(Audit audit, boolean enforced) {
+  public Authorization(Audit audit, NodeSecurity security) {
     this.audit = audit;
-    this.enforced = enforced;
+    this.security = security;
+    this.enforced = security.tls() != null;
   }
 
   @Override
@@ -36,15 +40,27 @@ public final class Authorization implements ServerInterceptor {
     Caller caller = CallScope.current().caller();
     MethodDescriptor<Q, A> method = call.getMethodDescriptor();
     boolean audited = enforced && !caller.isNode() && Permissions.changes(method);
-    ServerCall<Q, A> served = audited ? new AuditedCall<>(call, caller.name(), audit) : call;
+    ServerCall<Q, A> served = audited ? new AuditedCall<>(call, caller, audit) : call;
     return new SimpleForwardingServerCallListener<>(next.startCall(served, headers)) {
       private @Nullable Q request;
 
       @Override
       public void onMessage(Q message) {
         Permissions.check(method, caller, Objects.requireNonNull(message));
-        if (served instanceof AuditedCall<Q, A> change) {
-          change.received((Message) message);
+        try {
+          if (method.getFullMethodName().startsWith(PeerAccess.SERVICES)) {
+            PeerAccess.check(security, caller, message);
+          }
+          if (served instanceof AuditedCall<Q, A> change) {
+            change.received((Message) message);
+          }
+        } catch (FlotillaException rejection) {
+          audit.refused(
+              enforced && !caller.isAnonymous() ? caller.name() : "",
+              CallGate.host(call),
+              Objects.requireNonNull(method.getBareMethodName()),
+              rejection);
+          throw rejection;
         }
         request = method.getType().clientSendsOneMessage() ? message : null;
         super.onMessage(message);

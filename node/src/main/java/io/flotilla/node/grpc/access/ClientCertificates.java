@@ -10,11 +10,15 @@ import io.grpc.ServerCall;
 import io.grpc.ServerTransportFilter;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Supplier;
-import javax.naming.InvalidNameException;
+import javax.naming.NamingException;
+import javax.naming.directory.Attribute;
 import javax.naming.ldap.LdapName;
+import javax.naming.ldap.Rdn;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -47,7 +51,7 @@ final class ClientCertificates extends ServerTransportFilter {
   public Attributes transportReady(Attributes attributes) {
     X509Certificate[] chain = chain(attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
     NodeTls tls = security.tls();
-    if (tls == null || chain.length == 0) {
+    if (tls == null || chain.length == 0 || tls.trust().hasExpired(chain)) {
       return attributes;
     }
     if (tls.trust().isNode(chain)) {
@@ -68,19 +72,30 @@ final class ClientCertificates extends ServerTransportFilter {
     }
   }
 
-  /** The certificate's URI name, as in SPIFFE. Falls back to the common name, then to empty. */
+  /**
+   * The certificate's URI name, as in SPIFFE, or else its common name. Empty if it has none, or two
+   * of a kind: its CA may have checked only one of them.
+   */
   private static String name(X509Certificate certificate) {
     List<String> uris = NodeTrust.names(certificate, NodeTrust.URI_NAME);
-    if (!uris.isEmpty()) {
-      return uris.get(0);
-    }
+    List<Object> common = commonNames(certificate);
+    List<?> names = uris.isEmpty() ? common : uris;
+    return common.size() <= 1 && names.size() == 1 && names.get(0) instanceof String name
+        ? name
+        : "";
+  }
+
+  private static List<Object> commonNames(X509Certificate certificate) {
     try {
-      return new LdapName(certificate.getSubjectX500Principal().getName())
-          .getRdns().stream()
-              .filter(part -> part.getType().equals("CN"))
-              .map(part -> part.getValue().toString())
-              .reduce("", (outer, inner) -> inner);
-    } catch (InvalidNameException e) {
+      List<Object> names = new ArrayList<>();
+      for (Rdn part : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
+        Attribute values = part.toAttributes().get("CN");
+        if (values != null) {
+          names.addAll(Collections.list(values.getAll()));
+        }
+      }
+      return names;
+    } catch (NamingException e) {
       throw new IllegalStateException("cannot parse the certificate's subject name", e);
     }
   }

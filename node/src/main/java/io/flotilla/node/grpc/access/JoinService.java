@@ -3,9 +3,11 @@ package io.flotilla.node.grpc.access;
 import io.flotilla.certs.ClusterFile;
 import io.flotilla.certs.NodeTls;
 import io.flotilla.node.core.metadata.AccessImage;
+import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.grpc.call.CallGate;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.Caller;
+import io.flotilla.node.grpc.call.Retrying;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.grpc.call.UnaryAnswer;
 import io.flotilla.node.model.FeatureLevel;
@@ -14,15 +16,21 @@ import io.flotilla.node.model.Time;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.security.AuthenticatedUser;
 import io.flotilla.node.security.NodeSecurity;
-import io.flotilla.proto.state.v1.AccessState;
+import io.flotilla.proto.state.v1.AlterJoinTokens;
 import io.flotilla.proto.state.v1.ClaimJoinToken;
+import io.flotilla.proto.state.v1.JoinTokenSet;
 import io.flotilla.proto.state.v1.JoinTokenState;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.v1.AlterJoinTokensRequest;
+import io.flotilla.proto.v1.AlterJoinTokensResponse;
 import io.flotilla.proto.v1.CreateJoinTokenRequest;
 import io.flotilla.proto.v1.CreateJoinTokenResponse;
 import io.flotilla.proto.v1.JoinServiceGrpc;
+import io.flotilla.proto.v1.JoinTokenInfo;
+import io.flotilla.proto.v1.ListJoinTokensRequest;
+import io.flotilla.proto.v1.ListJoinTokensResponse;
 import io.flotilla.proto.v1.RedeemJoinTokenRequest;
 import io.flotilla.proto.v1.RedeemJoinTokenResponse;
 import io.grpc.Grpc;
@@ -34,7 +42,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
-import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -43,13 +52,12 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /**
- * gRPC service that creates join tokens, and returns the cluster file in exchange for one. The file
+ * gRPC service that manages join tokens, and returns the cluster file in exchange for one. The file
  * is sent only after the metadata group has recorded the use of the token. Runs on flotilla-call;
  * thread-safe.
  */
 public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
 
-  private static final Duration VALID = Duration.ofMinutes(30);
   private static final String REDEEM = "RedeemJoinToken";
 
   private final NodeSecurity security;
@@ -95,26 +103,17 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
               .orElseThrow(
                   () ->
                       AuthenticatedUser.refusal(
-                          "the join token has expired, or is not of this cluster"));
-      if (!stored.getCreator().isEmpty() && !isAdministrator(stored.getCreator())) {
-        throw AuthenticatedUser.refusal(
-            "the user who made the join token is no longer an administrator");
-      }
-      return Caller.administrator(stored.getName()); // Only for this method.
+                          "the join token was revoked, has expired, or is not of this cluster"));
+      return Caller.administrator(stored.getName(), null); // Only for this method.
     } catch (FlotillaException refusal) {
       audit.refused("", CallGate.host(call), REDEEM, refusal);
       throw refusal;
     }
   }
 
-  private boolean isAdministrator(String user) {
-    AccessState row = router.wholeImage().access().rows().get(user);
-    return row != null && !row.getLocked() && row.getRolesList().contains(AccessImage.ADMIN);
-  }
-
   private Optional<JoinTokenState> find(String token) {
     byte[] hash = cluster().joinTokenHash(token).getBytes(StandardCharsets.US_ASCII);
-    return router.image().joinTokens().stream()
+    return router.image().joinTokens().getTokensList().stream()
         .filter(each -> MessageDigest.isEqual(each.getHashBytes().toByteArray(), hash))
         .findFirst();
   }
@@ -131,19 +130,101 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
     CallScope scope = CallScope.current();
     ClusterFile cluster = cluster();
     String token = JoinTokens.create(cluster.fingerprint());
+    AuthenticatedUser creator = scope.caller().credential();
+    Instant until = creator.until();
+    long expires =
+        Math.min(
+            time.unixMs() + MetadataLimits.JOIN_TOKEN_MS_MAX,
+            until == null ? Long.MAX_VALUE : until.toEpochMilli());
     JoinTokenState.Builder stored =
         JoinTokenState.newBuilder()
             .setName(JoinTokens.name(token))
-            .setCreator(scope.caller().rights().isEmpty() ? "" : scope.caller().name())
+            .setCreator(creator.name())
+            .setCreatorTokenId(creator.tokenId())
             .setHash(cluster.joinTokenHash(token))
-            .setExpiresUnixMs(time.unixMs() + VALID.toMillis());
+            .setExpiresUnixMs(expires);
     var answer =
         propose(
                 MetadataCommand.newBuilder().setAddJoinToken(stored),
                 "CreateJoinToken",
                 stored.getName())
-            .thenApply(done -> CreateJoinTokenResponse.newBuilder().setToken(token).build());
+            .thenApply(
+                done ->
+                    CreateJoinTokenResponse.newBuilder()
+                        .setToken(token)
+                        .setId(stored.getName())
+                        .setExpiresUnixMs(expires)
+                        .build());
     UnaryAnswer.answer(observer, answer, scope, executor);
+  }
+
+  @Override
+  public void listJoinTokens(
+      ListJoinTokensRequest request, StreamObserver<ListJoinTokensResponse> observer) {
+    CallScope scope = CallScope.current();
+    UnaryAnswer.answer(observer, list(scope), scope, executor);
+  }
+
+  private CompletableFuture<ListJoinTokensResponse> list(CallScope scope) {
+    return new Retrying(scope, true, executor)
+        .catchUp(router::catchUp)
+        .thenApply(done -> list(router.image().joinTokens()));
+  }
+
+  private ListJoinTokensResponse list(JoinTokenSet all) {
+    var response = ListJoinTokensResponse.newBuilder().setDisabled(all.getDisabled());
+    for (JoinTokenState token : all.getTokensList()) {
+      if (token.getExpiresUnixMs() > time.unixMs()) {
+        response
+            .addTokensBuilder()
+            .setId(token.getName())
+            .setCreator(token.getCreator())
+            .setExpiresUnixMs(token.getExpiresUnixMs())
+            .setUsed(!token.getClaimHash().isEmpty());
+      }
+    }
+    return response.build();
+  }
+
+  @Override
+  public void alterJoinTokens(
+      AlterJoinTokensRequest request, StreamObserver<AlterJoinTokensResponse> observer) {
+    if (security.tls() == null) {
+      throw refusal("this cluster has no join tokens: security.mode is none");
+    }
+    CallScope scope = CallScope.current();
+    // A join token gives a user the cluster file, so no user may allow join tokens again.
+    if (request.hasDisabled()
+        && !request.getDisabled()
+        && !scope.caller().name().startsWith(AccessImage.KEY_HOLDER)) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_PERMISSION_DENIED,
+          "only a holder of the cluster file may turn join tokens on");
+    }
+    var response =
+        list(scope)
+            .thenComposeAsync(
+                known -> router.propose(command(request, known), scope.left()), executor)
+            .thenApply(done -> AlterJoinTokensResponse.getDefaultInstance());
+    UnaryAnswer.answer(observer, response, scope, executor);
+  }
+
+  /** Rejects an unknown id. Otherwise a typo would leave a stolen token valid unnoticed. */
+  private MetadataCommand command(AlterJoinTokensRequest request, ListJoinTokensResponse known) {
+    AlterJoinTokens.Builder change = AlterJoinTokens.newBuilder();
+    if (request.hasRevoke()) {
+      List<String> ids = known.getTokensList().stream().map(JoinTokenInfo::getId).toList();
+      if (!ids.contains(request.getRevoke())) {
+        throw FlotillaException.invalid("no join token has this id; still valid are " + ids);
+      }
+      change.addRevoke(request.getRevoke());
+    }
+    if (request.hasDisabled()) {
+      change.setDisabled(request.getDisabled());
+    }
+    MetadataCommand command = MetadataCommand.newBuilder().setAlterJoinTokens(change).build();
+    FeatureLevel.demand(command, router.image().featureLevel());
+    return command;
   }
 
   @Override
@@ -182,7 +263,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
             executor);
   }
 
-  /** Fails in the mode observe, where any client can write metadata and become an administrator. */
+  /** Fails in the mode observe, where the administrators have not been reviewed yet. */
   private ClusterFile cluster() {
     NodeTls tls = security.tls();
     Supplier<ClusterFile> cluster = tls == null ? null : tls.cluster();

@@ -147,9 +147,11 @@ final class Permissions {
 
     inspect(AccessServiceGrpc.getDescribeSecurityMethod());
 
-    // JoinService checks join tokens, and writes the audit lines of both methods.
+    // JoinService checks join tokens, and writes the audit lines of these two methods.
     need(JoinServiceGrpc.getCreateJoinTokenMethod(), (caller, r) -> caller.demandAdministrator());
     any(JoinServiceGrpc.getRedeemJoinTokenMethod());
+    inspect(JoinServiceGrpc.getListJoinTokensMethod());
+    change(JoinServiceGrpc.getAlterJoinTokensMethod(), (caller, r) -> demandAccess(caller));
 
     nodes(PeerServiceGrpc.getServiceDescriptor());
     nodes(CoordinatorServiceGrpc.getServiceDescriptor());
@@ -234,9 +236,10 @@ final class Permissions {
     any(method);
   }
 
+  /** Registers a service between nodes. {@link PeerAccess} checks its callers. */
   private static void nodes(ServiceDescriptor service) {
     for (MethodDescriptor<?, ?> method : service.getMethods()) {
-      need(method, (caller, r) -> caller.demandNode());
+      any(method);
     }
   }
 }

@@ -31,7 +31,7 @@ final class UserTokens {
           "flt_([0-9a-z]{" + ID_CHARS + "})_[0-9a-z]{" + (SECRET_CHARS + CHECK_CHARS) + "}");
 
   private static final Pattern SECRET =
-      Pattern.compile("(flt_[0-9a-z]{" + ID_CHARS + "}_)[0-9a-z]{40,}");
+      Pattern.compile("(flt_[0-9a-z]{" + ID_CHARS + "}_|flj_[0-9a-f]{64}_)[0-9a-z]{40,}");
 
   private UserTokens() {}
 

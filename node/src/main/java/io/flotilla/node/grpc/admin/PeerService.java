@@ -12,7 +12,6 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.Recovery;
 import io.flotilla.node.router.ReportExchange;
 import io.flotilla.node.router.Router;
-import io.flotilla.node.security.AuthenticatedUser;
 import io.flotilla.proto.internal.v1.AwaitRevisionRequest;
 import io.flotilla.proto.internal.v1.AwaitRevisionResponse;
 import io.flotilla.proto.internal.v1.DescribeProtectionRequest;
@@ -180,9 +179,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
     if (command.getCommandCase() == MetadataCommand.CommandCase.COMMAND_NOT_SET) {
       throw FlotillaException.invalid("command is empty, or of a kind this node does not know");
     }
-    if (command.hasAlterAccess() && CallScope.current().caller().isAnonymous()) {
-      throw AuthenticatedUser.refusal("only nodes with a certificate may change users and rules");
-    }
+
     if (command.hasRegisterNode() && command.getRegisterNode().getJoinsAbove() == 0) {
       reports.demandMember(command.getRegisterNode().getNodeId());
     }

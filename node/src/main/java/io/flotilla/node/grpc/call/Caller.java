@@ -8,7 +8,6 @@ import io.flotilla.node.model.TopicName;
 import io.flotilla.node.security.AuthenticatedUser;
 import io.flotilla.node.security.Observations;
 import io.flotilla.proto.state.v1.AccessState;
-import io.flotilla.proto.types.v1.AccessRule;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
@@ -16,7 +15,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,13 +30,13 @@ public final class Caller {
 
   /** The image before the first check. Declared first, because the constants below need it. */
   private static final AccessImage NOTHING =
-      new AccessImage(Collections.emptySortedMap(), Map.of());
+      new AccessImage(Collections.emptySortedMap(), Map.of(), List.of());
 
   /** Every caller when {@code security.mode} is none. */
-  public static final Caller ANYBODY = new Caller("anybody", Kind.ADMINISTRATOR);
+  public static final Caller ANYBODY = new Caller("anybody", Kind.ADMINISTRATOR, null);
 
   /** Another node. It has already authorized the calls that it forwards. */
-  public static final Caller NODE = new Caller("node", Kind.NODE);
+  public static final Caller NODE = new Caller("node", Kind.NODE, null);
 
   /**
    * The limit on cached permissions per stream. A caller that uses more is checked on every
@@ -59,7 +57,7 @@ public final class Caller {
   }
 
   /** A requested permission. */
-  private record Need(Operation operation, Resource resource, String name) {}
+  record Need(Operation operation, Resource resource, String name) {}
 
   /**
    * The cached results for one image.
@@ -75,6 +73,7 @@ public final class Caller {
   private final AuthenticatedUser proof;
   private final boolean enforced;
   private final Supplier<AccessImage> access;
+  private final @Nullable RuleLease lease; // only users have one
   private final Consumer<FlotillaException> refused;
   private final Time time;
 
@@ -84,12 +83,12 @@ public final class Caller {
   private volatile Known known;
   private volatile long owner; // 0 until it is first needed
 
-  private Caller(String name, Kind kind) {
+  private Caller(String name, Kind kind, @Nullable Instant until) {
     this(
-        new AuthenticatedUser(name, List.of(), "", null),
+        new AuthenticatedUser(name, List.of(), "", until),
         kind,
         true,
-        () -> AccessImage.EMPTY,
+        null,
         refusal -> {},
         Time.SYSTEM);
   }
@@ -98,22 +97,27 @@ public final class Caller {
       AuthenticatedUser proof,
       Kind kind,
       boolean enforced,
-      Supplier<AccessImage> access,
+      @Nullable RuleLease lease,
       Consumer<FlotillaException> refused,
       Time time) {
     this.name = proof.name();
     this.kind = kind;
     this.proof = proof;
     this.enforced = enforced;
-    this.access = access;
+    this.lease = lease;
+    this.access = lease != null ? lease : () -> AccessImage.EMPTY;
     this.refused = refused;
     this.time = time;
     this.known = new Known(NOTHING, true, ConcurrentHashMap.newKeySet(), false);
   }
 
-  /** A caller that may do everything, regardless of the rules. */
-  public static Caller administrator(String name) {
-    return new Caller(name, Kind.ADMINISTRATOR);
+  /**
+   * A caller that may do everything, regardless of the rules.
+   *
+   * @param until when its token expires; null if never. Its open calls continue after that
+   */
+  public static Caller administrator(String name, @Nullable Instant until) {
+    return new Caller(name, Kind.ADMINISTRATOR, until);
   }
 
   /**
@@ -125,7 +129,7 @@ public final class Caller {
   public static Caller user(
       AuthenticatedUser proof,
       boolean enforced,
-      Supplier<AccessImage> access,
+      RuleLease access,
       Consumer<FlotillaException> refused,
       Time time) {
     return new Caller(proof, Kind.USER, enforced, access, refused, time);
@@ -144,7 +148,7 @@ public final class Caller {
             new AuthenticatedUser(Observations.ANONYMOUS, List.of(), "", until),
             Kind.ANONYMOUS,
             false,
-            () -> AccessImage.EMPTY,
+            null,
             refused,
             time);
     caller.tolerated.put(
@@ -161,7 +165,9 @@ public final class Caller {
    */
   long validMs() {
     Instant until = proof.until();
-    return until == null ? Long.MAX_VALUE : until.toEpochMilli() - time.unixMs();
+    return until == null || kind == Kind.ADMINISTRATOR
+        ? Long.MAX_VALUE
+        : until.toEpochMilli() - time.unixMs();
   }
 
   /** Reports the would-be rejections again, for a stream that is still open. */
@@ -201,6 +207,11 @@ public final class Caller {
     return name;
   }
 
+  /** The token or certificate with which the caller logged in. */
+  public AuthenticatedUser credential() {
+    return proof;
+  }
+
   /** The roles that the cluster has assigned to the user. */
   public List<String> roles() {
     return rights().stream().limit(1).flatMap(own -> own.getRolesList().stream()).toList();
@@ -233,11 +244,17 @@ public final class Caller {
     }
   }
 
-  /** Rejects a user who is locked, or whose token expired or was deleted since the call began. */
+  /**
+   * Rejects a user who is locked, or whose token expired or was deleted since the call began. Also
+   * rejects a user while the rules are too old.
+   */
   public void demandValid() {
     boolean ended = validMs() < -ENDED_GRACE.toMillis();
     if (enforced && kind == Kind.USER && (ended || !now().valid)) {
       throw reported(invalid());
+    }
+    if (enforced && lease != null) {
+      lease.require();
     }
   }
 
@@ -253,7 +270,7 @@ public final class Caller {
     }
     AccessImage.Decision decision = decide(now.at, need);
     if (!decision.allowed()) {
-      return denied(need, decision);
+      return Denials.of(name, need, decision);
     }
     if (now.allowed.size() < REMEMBERED_MAX) {
       now.allowed.add(need);
@@ -271,15 +288,6 @@ public final class Caller {
   private FlotillaException reported(FlotillaException refusal) {
     refused.accept(refusal);
     return refusal;
-  }
-
-  /** Rejects all callers except the cluster's nodes. A node without a certificate is anonymous. */
-  public void demandNode() {
-    if (kind != Kind.NODE && !equals(ANYBODY) && !isAnonymous()) {
-      throw reported(
-          new FlotillaException(
-              ErrorReason.ERROR_REASON_PERMISSION_DENIED, "only nodes may call this service"));
-    }
   }
 
   /** Rejects all callers except those that are exempt from the rules. */
@@ -302,7 +310,7 @@ public final class Caller {
   /** Whether the token is still valid, and no permission granted so far has been revoked. */
   boolean holds() {
     Known now = now();
-    return now.valid && !now.lost;
+    return now.valid && !now.lost && (!enforced || lease == null || lease.isValid());
   }
 
   /**
@@ -341,48 +349,5 @@ public final class Caller {
     Known now = new Known(image, valid, still, lost);
     known = now;
     return now;
-  }
-
-  private FlotillaException denied(Need need, AccessImage.Decision decision) {
-    String operation = word(need.operation.name());
-    String resource = word(need.resource.name());
-    String what = need.name.isEmpty() ? "the " + resource : resource + " \"" + need.name + "\"";
-    AccessRule rule = decision.rule();
-    String argument = need.name.isEmpty() ? resource : resource + ":" + need.name;
-    String why =
-        rule == null
-            ? "; to allow it: flotilla acl allow "
-                + quoted(name)
-                + " "
-                + operation
-                + " "
-                + quoted(argument)
-            : "; a rule of " + decision.who() + " denies " + text(rule);
-    return new FlotillaException(
-        ErrorReason.ERROR_REASON_PERMISSION_DENIED,
-        name + " may not " + operation + " " + what + why,
-        Map.of("user", name, "operation", operation, "resource", resource, "name", need.name),
-        null,
-        null);
-  }
-
-  /**
-   * Quotes a word for a shell. Callers choose these words, and administrators paste the command.
-   */
-  private static String quoted(String word) {
-    return word.matches("[\\w.:/@-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
-  }
-
-  /** A rule in the syntax of the command line. */
-  public static String text(AccessRule rule) {
-    String resource = word(rule.getResource().name());
-    return word(rule.getOperation().name())
-        + " "
-        + (rule.getName().isEmpty() ? resource : resource + ":" + rule.getName());
-  }
-
-  /** For example, {@code OPERATION_READ} becomes {@code read}. */
-  private static String word(String constant) {
-    return constant.substring(constant.indexOf('_') + 1).toLowerCase(Locale.ROOT);
   }
 }

@@ -25,7 +25,9 @@ public final class OpenStreams {
   public static final Duration END_MAX = Duration.ofSeconds(1);
 
   private static final GoAway LOST =
-      message("the caller's permissions have changed: open a new stream", END_MAX);
+      message(
+          "the caller's permissions have changed, or cannot be confirmed: open a new stream",
+          END_MAX);
 
   private static final GoAway TOKEN_ENDS =
       message(
@@ -99,7 +101,7 @@ public final class OpenStreams {
 
   /**
    * Ends the streams whose callers lost a permission or are locked out. Called when users or rules
-   * change.
+   * change, and when the {@link RuleLease} expires.
    */
   public void checkCallers() {
     streams.forEach(

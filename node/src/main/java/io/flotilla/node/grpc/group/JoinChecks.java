@@ -5,6 +5,7 @@ import io.flotilla.node.core.group.TopicPattern;
 import io.flotilla.node.grpc.call.FieldChecks;
 import io.flotilla.node.grpc.read.ReadChecks;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PrintableName;
 import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.v1.Assignor;
@@ -78,6 +79,9 @@ final class JoinChecks {
   }
 
   private static void text(String field, String value) {
+    if (!PrintableName.isPrintable(value)) {
+      throw FlotillaException.invalid(field + " must not have control or invisible characters");
+    }
     if (value.length() > TEXT_CHARS_MAX) {
       throw FlotillaException.invalid(
           field + " has " + value.length() + " characters; the limit is " + TEXT_CHARS_MAX);

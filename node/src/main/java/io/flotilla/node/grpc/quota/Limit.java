@@ -27,22 +27,23 @@ enum Limit {
   }
 
   /**
-   * The user's own limit, else the highest limit of its roles, else the default. 0 means no limit.
+   * The user's own limit, else the highest limit of its roles, else that of its longest prefix,
+   * else the default. 0 means no limit.
    */
   long of(String user, List<AccessState> rights) {
     long roles = 0;
-    long everybody = 0;
+    long fallback = 0;
     for (AccessState row : rights) {
       long limit = in(row.getQuota());
       if (limit > 0 && row.getWho().equals(user)) {
         return limit;
-      } else if (row.getWho().equals(AccessImage.EVERYBODY)) {
-        everybody = limit;
-      } else {
+      } else if (row.getWho().startsWith(AccessImage.ROLE)) {
         roles = Math.max(roles, limit);
+      } else if (fallback == 0) {
+        fallback = limit;
       }
     }
-    return roles > 0 ? roles : everybody;
+    return roles > 0 ? roles : fallback;
   }
 
   private long in(Quota quota) {

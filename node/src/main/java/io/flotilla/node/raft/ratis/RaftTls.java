@@ -16,10 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Mutual TLS between nodes on the Raft port. A node in security mode observe also accepts
- * plaintext. It sends plaintext while any node is in mode none. Once no node is, it reconnects with
- * TLS, on the thread {@code flotilla-raft-tls}. So a node in mode enforce never has to accept
- * plaintext. Thread-safe.
+ * Mutual TLS between nodes on the Raft port. A node in security mode observe accepts and sends
+ * plaintext while any node is in mode none. Once no node is, it reconnects with TLS, on the thread
+ * {@code flotilla-raft-tls}. So a node in mode enforce never has to accept plaintext. Thread-safe.
  */
 public final class RaftTls implements AutoCloseable {
 
@@ -59,7 +58,7 @@ public final class RaftTls implements AutoCloseable {
                 port.customize(
                     peers == null || incoming == null
                         ? netty
-                        : netty.protocolNegotiator(new OptionalRaftTls(incoming)),
+                        : netty.protocolNegotiator(new OptionalRaftTls(incoming, peers)),
                     types))
         .build();
   }

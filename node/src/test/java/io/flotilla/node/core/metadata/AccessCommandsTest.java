@@ -11,6 +11,7 @@ import static io.flotilla.proto.types.v1.Resource.RESOURCE_TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.AccessToken;
 import io.flotilla.proto.state.v1.AlterAccess;
 import io.flotilla.proto.state.v1.MetadataCommand;
@@ -173,6 +174,19 @@ class AccessCommandsTest {
             create("b", many),
             alter("anna").addAddTokens(token("2")).addAddTokens(token("3")),
             alter("role:x").addAddRoles("admin"),
+            alter("oidc:a*b").setLocked(true),
+            alter("oidc:anna ").setLocked(true),
+            alter("oidc:" + Character.toString(0x202E)).setLocked(true),
+            alter("k8s:billing").setLocked(true),
+            alter("k8s:system:serviceaccount:*").setLocked(true),
+            alter("file:*").setLocked(true),
+            alter("an*").setLocked(true),
+            alter("role:k8s:shop/ops", deny(OPERATION_ALL, RESOURCE_TOPIC, "t")),
+            alter("role:cert:*", deny(OPERATION_ALL, RESOURCE_TOPIC, "t")),
+            alter("anna", deny(OPERATION_WRITE, RESOURCE_GROUP, "g")),
+            alter("anna", deny(OPERATION_READ, RESOURCE_CLUSTER, "")),
+            alter("anna", deny(OPERATION_READ, RESOURCE_TOPIC, "__*")),
+            alter("anna", deny(OPERATION_READ, RESOURCE_TOPIC, "t")).addAddRoles("admin"),
             alter("*").setLocked(true))) {
       assertThat(apply(wrong).getError()).isEqualTo(ErrorReason.ERROR_REASON_INVALID_ARGUMENT);
       assertThat(metadata.image()).isEqualTo(before);
@@ -187,5 +201,26 @@ class AccessCommandsTest {
     metadata.reopen();
     assertThat(metadata.image()).isEqualTo(before);
     assertThat(may("anna", OPERATION_WRITE, RESOURCE_TOPIC, "any")).isTrue();
+  }
+
+  @Test
+  void aPrefixGivesItsRulesRolesAndLockToExternalUsers() {
+    done(alter("k8s:shop/*", allow(OPERATION_READ, RESOURCE_TOPIC, "*")));
+    done(alter("k8s:*", deny(OPERATION_ALL, RESOURCE_TOPIC, "payroll")).addAddRoles("viewer"));
+    done(alter("role:oidc:team-*", allow(OPERATION_READ, RESOURCE_TOPIC, "orders")));
+    done(alter("oidc:*").setLocked(true));
+    metadata.reopen();
+
+    assertThat(may("k8s:shop/a", OPERATION_READ, RESOURCE_TOPIC, "orders")).isTrue();
+    assertThat(may("k8s:shop/a", OPERATION_READ, RESOURCE_TOPIC, "payroll")).isFalse();
+    assertThat(may("k8s:shop2/a", OPERATION_READ, RESOURCE_TOPIC, "orders")).isFalse();
+    assertThat(may("k8s:shop2/a", OPERATION_DESCRIBE, RESOURCE_TOPIC, "orders")).isTrue();
+    AccessImage access = metadata.image().access();
+    assertThat(access.rights("oidc:anna", List.of("oidc:team-a")))
+        .map(AccessState::getWho)
+        .containsExactly("oidc:anna", "oidc:*", "role:oidc:team-*");
+    assertThat(access.isLocked("oidc:anna")).isTrue();
+    assertThat(access.isLocked("cert:anna")).isFalse();
+    assertThat(apply(alter("oidc:anna").setLocked(false)).getMessage()).contains("unlock oidc:*");
   }
 }

@@ -3,6 +3,7 @@ package io.flotilla.node.core.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.proto.state.v1.AlterJoinTokens;
 import io.flotilla.proto.state.v1.ClaimJoinToken;
 import io.flotilla.proto.state.v1.JoinTokenState;
 import io.flotilla.proto.state.v1.MetadataCommand;
@@ -15,13 +16,22 @@ class JoinTokenCommandsTest {
 
   static MetadataCommand.Builder add(String name, long expires) {
     return MetadataCommand.newBuilder()
-        .setAddJoinToken(JoinTokenState.newBuilder().setName(name).setExpiresUnixMs(expires));
+        .setAddJoinToken(
+            JoinTokenState.newBuilder()
+                .setName(name)
+                .setCreator("file:root")
+                .setExpiresUnixMs(expires));
   }
 
   static MetadataCommand.Builder claim(String name, String by) {
     return MetadataCommand.newBuilder()
         .setClaimJoinToken(
             ClaimJoinToken.newBuilder().setName(name).setClaimHash(ByteString.copyFromUtf8(by)));
+  }
+
+  static MetadataCommand.Builder revoke(String name, boolean disabled) {
+    return MetadataCommand.newBuilder()
+        .setAlterJoinTokens(AlterJoinTokens.newBuilder().addRevoke(name).setDisabled(disabled));
   }
 
   private String refusalAt(long time, MetadataCommand.Builder command) {
@@ -47,6 +57,13 @@ class JoinTokenCommandsTest {
     }
     assertThat(refusalAt(99, add("more", 200))).contains("20 join tokens already");
     assertThat(refusalAt(100, add("more", 200))).isEmpty();
-    assertThat(metadata.image().joinTokens()).hasSize(1);
+    assertThat(metadata.image().joinTokens().getTokensList()).hasSize(1);
+  }
+
+  @Test
+  void noTokenLivesLongerThanHalfAnHour() {
+    assertThat(refusalAt(0, add("t", Long.MAX_VALUE))).isEmpty();
+
+    assertThat(refusalAt(30 * 60_000, claim("t", "late"))).contains("has expired");
   }
 }

@@ -47,7 +47,9 @@ class MetadataPropertiesTest {
             case 7 ->
                 random.nextBoolean()
                     ? JoinTokenCommandsTest.add(name, i + 100)
-                    : JoinTokenCommandsTest.claim(name, "c" + random.nextInt(2));
+                    : random.nextInt(3) == 0
+                        ? JoinTokenCommandsTest.revoke(name, random.nextInt(4) == 0)
+                        : JoinTokenCommandsTest.claim(name, "c" + random.nextInt(2));
             case 6 -> Metadata.prefer(name, random.nextInt(5), 1 + random.nextInt(4));
             default ->
                 Metadata.leads(1 + random.nextInt(3), 1000 + random.nextInt(60), random.nextInt(9));

@@ -1,13 +1,17 @@
 package io.flotilla.node.grpc.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.joran.JoranConfigurator;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.flotilla.node.model.FlotillaException;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -80,5 +84,59 @@ class AuditTest {
 
     assertThat(told()).hasSizeLessThan(1_100);
     assertThat(told()).last().asString().contains("file:eve", "CreateUser");
+  }
+
+  @Test
+  void aFloodOfBadTokensHidesNoOtherRejection() {
+    for (int i = 0; i < 1_100; i++) {
+      audit.refused(
+          "",
+          "10.0.0.9",
+          "Fetch",
+          FlotillaException.invalid("the token is not valid: its type is " + i));
+    }
+
+    refuse("a user at the same address");
+    audit.refused("", "10.0.0.9", "Fetch", FlotillaException.invalid("oidc:anna is locked out"));
+    audit.refused(
+        "",
+        "10.0.0.7",
+        "Fetch",
+        FlotillaException.invalid("the token is not valid: its type is 7"));
+
+    assertThat(told().size()).isLessThan(30);
+    assertThat(told().toString()).contains("the same address", "oidc:anna", "10.0.0.7");
+    audit.endPeriod();
+    assertThat(told()).last().asString().contains("suppressed", "10.0.0.9", "\"repeated\":1080");
+  }
+
+  @Test
+  void aUserWhoseChangesFillItsBudgetWaitsAndOthersDoNot() {
+    audit.reserve("mallory", Audit.CHANGE_CHARS_MAX);
+
+    assertThatThrownBy(() -> audit.reserve("mallory", 1)).hasMessageContaining("audit log");
+    audit.reserve("anna", 1);
+    audit.endPeriod();
+    audit.reserve("mallory", 1);
+  }
+
+  @Test
+  void charactersThatReorderALineAreEscaped() {
+    refuse("topic " + Character.toString(0x202E));
+
+    assertThat(told()).singleElement().asString().contains("u202E");
+  }
+
+  @Test
+  void theLogLevelOfTheNodeDoesNotTurnTheAuditLogOff() throws Exception {
+    LoggerContext context = new LoggerContext();
+    context.putProperty("FLOTILLA_LOG", "WARN");
+    JoranConfigurator settings = new JoranConfigurator();
+    settings.setContext(context);
+
+    settings.doConfigure(Objects.requireNonNull(Audit.class.getResource("/logback.xml")));
+
+    assertThat(context.getLogger("io.flotilla").isInfoEnabled()).isFalse();
+    assertThat(context.getLogger("flotilla.audit").isInfoEnabled()).isTrue();
   }
 }

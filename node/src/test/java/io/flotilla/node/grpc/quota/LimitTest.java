@@ -29,4 +29,10 @@ class LimitTest {
     assertThat(ofAnna(row("anna", 0), row("role:a", 0), row("*", 9))).isEqualTo(9);
     assertThat(ofAnna(row("anna", 0))).isZero();
   }
+
+  @Test
+  void theLongestPrefixAppliesAfterRolesAndBeforeTheDefault() {
+    assertThat(ofAnna(row("k8s:shop/*", 2), row("k8s:*", 5), row("*", 9))).isEqualTo(2);
+    assertThat(ofAnna(row("k8s:*", 5), row("role:a", 3))).isEqualTo(3);
+  }
 }

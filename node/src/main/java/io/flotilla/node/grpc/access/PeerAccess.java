@@ -1,0 +1,90 @@
+package io.flotilla.node.grpc.access;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.node.grpc.call.Caller;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.security.AuthenticatedUser;
+import io.flotilla.node.security.NodeSecurity;
+import io.flotilla.node.security.PeerModes;
+import io.flotilla.proto.internal.v1.HelloRequest;
+import io.flotilla.proto.internal.v1.ProposeMetadataRequest;
+import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.types.v1.ErrorReason;
+
+/**
+ * Decides who may use the services between nodes. A node in the mode none has no certificate, so a
+ * stranger looks the same. Such callers are served only while a node in that mode is known, and
+ * never change who may log in. Stateless.
+ */
+final class PeerAccess {
+  /** The package of the services between nodes. */
+  static final String SERVICES = "flotilla.internal.";
+
+  private PeerAccess() {}
+
+  /** Rejects a request to one of these services, unless the caller may be a node. */
+  static void check(NodeSecurity security, Caller caller, Object request) {
+    boolean unsecured = security.tls() == null;
+    if (caller.isNode()) {
+      return;
+    }
+    if (!unsecured && !caller.isAnonymous()) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_PERMISSION_DENIED, "only nodes may call this service");
+    }
+    if (request instanceof ProposeMetadataRequest proposal) {
+      MetadataCommand.CommandCase kind = kind(proposal);
+      if (changesLogins(kind)) {
+        String why = PeerModes.CERTIFICATE_REQUIRED + " propose " + kind;
+        throw unsecured
+            ? new FlotillaException(
+                ErrorReason.ERROR_REASON_PERMISSION_DENIED,
+                why + ", and this node has security.mode none: first restart it with observe")
+            : AuthenticatedUser.refusal(why);
+      }
+    }
+    if (!unsecured && !isProbe(request) && !security.peerModes().needPlainText()) {
+      throw AuthenticatedUser.refusal(PeerModes.CERTIFICATE_REQUIRED + " call this service");
+    }
+  }
+
+  /** A starting node sends such a request to learn whether this node accepts TLS. */
+  private static boolean isProbe(Object request) {
+    return request instanceof HelloRequest hello
+        && (hello.getStarting() || !hello.hasAddress())
+        && !hello.hasLeaders()
+        && hello.getMetadataRecoveries() == 0;
+  }
+
+  private static MetadataCommand.CommandCase kind(ProposeMetadataRequest proposal) {
+    try {
+      return MetadataCommand.parseFrom(proposal.getCommand()).getCommandCase();
+    } catch (InvalidProtocolBufferException e) {
+      throw FlotillaException.invalid("command is not a MetadataCommand: " + e.getMessage());
+    }
+  }
+
+  /** Has no default, so that each new command must be classified. */
+  private static boolean changesLogins(MetadataCommand.CommandCase kind) {
+    return switch (kind) {
+      case ALTER_ACCESS, ADD_JOIN_TOKEN, CLAIM_JOIN_TOKEN, ALTER_JOIN_TOKENS -> true;
+      case REGISTER_NODE,
+          CREATE_TOPICS,
+          DELETE_TOPICS,
+          REPORT_LEADERS,
+          ALLOCATE_PRODUCER_IDS,
+          OPEN_NAMED_PRODUCER,
+          ALTER_TOPIC,
+          PREFER_LEADER,
+          RECOVER_RAFT_GROUPS,
+          MOVE_RAFT_GROUPS,
+          REPORT_MEMBERS,
+          DRAIN_NODES,
+          REMOVE_NODE,
+          RAISE_FEATURE_LEVEL,
+          CHANGE_VOTERS,
+          COMMAND_NOT_SET ->
+          false;
+    };
+  }
+}

@@ -4,6 +4,7 @@ import io.flotilla.node.core.log.CompactionPlan;
 import io.flotilla.node.core.log.CompactionRules;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.Compact;
+import io.flotilla.work.TaskThread;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -25,7 +26,8 @@ final class Compactor {
    */
   private static final int STEP_BYTES = 256 << 10;
 
-  private record Round(Partition partition, CompactionRules rules, long upTo, long nowMs) {
+  private record Round(
+      String topic, Partition partition, CompactionRules rules, long upTo, long nowMs) {
     Compact step() {
       return Compact.newBuilder()
           .setUpToOffset(upTo)
@@ -38,21 +40,23 @@ final class Compactor {
 
   private final Map<PartitionId, Round> running = new ConcurrentHashMap<>();
   private final Executor executor;
+  private final CleanupLog log;
 
   /**
    * @param executor proposes the next step, because the apply thread must not be blocked
    */
-  Compactor(Executor executor) {
+  Compactor(TaskThread executor) {
+    this.log = new CleanupLog("compaction ended", executor);
     this.executor = executor;
   }
 
   /** Starts a compaction round, unless one is running or it is not worthwhile. */
-  void check(Partition partition, CompactionRules rules, long nowMs) {
+  void check(String topic, Partition partition, CompactionRules rules, long nowMs) {
     CompactionPlan plan = partition.compactionPlan(rules, nowMs);
-    Round round = new Round(partition, rules, plan.upTo(), nowMs);
+    Round round = new Round(topic, partition, rules, plan.upTo(), nowMs);
     if (plan.due() && running.putIfAbsent(partition.id(), round) == null) {
-      LOG.info("compaction begins partition={} to={}", partition.id(), plan.upTo());
-      step(round, removed(partition), System.nanoTime());
+      LOG.debug("compaction begins partition={} to={}", partition.id(), plan.upTo());
+      step(round, removed(partition));
     }
   }
 
@@ -60,7 +64,7 @@ final class Compactor {
     return partition.state().getCompaction().getRemovedEvents();
   }
 
-  private void step(Round round, long removedBefore, long startedNanos) {
+  private void step(Round round, long removedBefore) {
     var unused =
         round
             .partition
@@ -68,20 +72,20 @@ final class Compactor {
             .whenCompleteAsync(
                 (more, fault) -> {
                   if (fault == null && more) {
-                    step(round, removedBefore, startedNanos);
+                    step(round, removedBefore);
                     return;
                   }
                   running.remove(round.partition.id());
                   if (fault == null) {
-                    LOG.info(
-                        "compaction ends partition={} removed={} ms={}",
+                    log.add(
+                        round.topic,
                         round.partition.id(),
-                        removed(round.partition) - removedBefore,
-                        (System.nanoTime() - startedNanos) / 1_000_000);
+                        removed(round.partition) - removedBefore);
                   } else {
                     LOG.info(
-                        "compaction interrupted; will resume partition={} because={}",
-                        round.partition.id(),
+                        "compaction interrupted; will resume topic={} partition={} because={}",
+                        round.topic,
+                        round.partition.id().partition(),
                         fault.toString());
                   }
                 },

@@ -31,6 +31,7 @@ public final class LogCleaner implements AutoCloseable {
 
   /** A partition that this node leads, and the rules for what it retains. */
   private record Led(
+      String topic,
       Partition partition,
       List<Integer> nodes,
       RetentionLimits limits,
@@ -43,6 +44,7 @@ public final class LogCleaner implements AutoCloseable {
   private final Compactor compactor;
   private final TaskThread thread =
       new TaskThread("flotilla-cleanup", "retention check failed; retrying");
+  private final CleanupLog trims = new CleanupLog("retention trimmed", thread);
 
   /**
    * @param defaults the values for settings that a topic does not set; every setting is present
@@ -77,11 +79,11 @@ public final class LogCleaner implements AutoCloseable {
               ? one.limits
               : new RetentionLimits(RetentionLimits.UNLIMITED, one.limits.bytes());
       if (now.isPresent()) {
-        takeBack(one.partition, now.getAsLong());
+        takeBack(one.topic, one.partition, now.getAsLong());
       }
-      trim(one.partition, limits, now.orElse(0));
+      trim(one.topic, one.partition, limits, now.orElse(0));
       if (one.compaction != null && now.isPresent()) {
-        compactor.check(one.partition, one.compaction, now.getAsLong());
+        compactor.check(one.topic, one.partition, one.compaction, now.getAsLong());
       }
     }
   }
@@ -99,7 +101,7 @@ public final class LogCleaner implements AutoCloseable {
                 ? new RetentionLimits(settings.getRetentionMs(), settings.getRetentionBytes())
                 : RetentionLimits.NONE;
         CompactionRules compaction = topic.compacts() ? rules(settings) : null;
-        led.add(new Led(partition, group.nodeIds(), limits, compaction));
+        led.add(new Led(topic.name(), partition, group.nodeIds(), limits, compaction));
       }
     }
     return led;
@@ -118,15 +120,16 @@ public final class LogCleaner implements AutoCloseable {
    * events would get that future time until it arrives, and none would expire by age. Does nothing
    * while this node's clock is ahead.
    */
-  private void takeBack(Partition partition, long nowMs) {
+  private void takeBack(String topic, Partition partition, long nowMs) {
     long ahead = partition.state().getLastAppendTimeUnixMs() - nowMs;
     if (ahead <= AHEAD_MS_MAX || time.here() - nowMs > AHEAD_MS_MAX) {
       return;
     }
     LOG.warn(
         "some events have append times in the future because a clock was ahead; new events get"
-            + " correct times partition={} ahead={}",
-        partition.id(),
+            + " correct times topic={} partition={} ahead={}",
+        topic,
+        partition.id().partition(),
         Duration.ofMillis(ahead));
     var unused =
         partition
@@ -142,7 +145,7 @@ public final class LogCleaner implements AutoCloseable {
                 });
   }
 
-  private static void trim(Partition partition, RetentionLimits limits, long nowMs) {
+  private void trim(String topic, Partition partition, RetentionLimits limits, long nowMs) {
     long logStart = partition.logStartOffset();
     long point = partition.trimPoint(limits, nowMs);
     if (point <= logStart) {
@@ -154,11 +157,7 @@ public final class LogCleaner implements AutoCloseable {
             .whenComplete(
                 (trimmed, fault) -> {
                   if (fault == null) {
-                    LOG.info(
-                        "retention trimmed partition={} from={} to={}",
-                        partition.id(),
-                        logStart,
-                        trimmed);
+                    trims.add(topic, partition.id(), trimmed - logStart);
                   } else {
                     LOG.debug("retention did not trim partition={}", partition.id(), fault);
                   }

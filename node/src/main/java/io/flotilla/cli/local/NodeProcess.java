@@ -52,6 +52,7 @@ public final class NodeProcess {
     Logins.NODE_FILES.forEach(builder.environment()::remove);
     Process process = builder.start();
     process.getOutputStream().close();
+    LogRotation.watch(log, process);
     NodeProcess node = new NodeProcess(place, log, process);
     Files.writeString(cluster.pid(place), process.pid() + " " + started(process.toHandle()) + "\n");
     return node;

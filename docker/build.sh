@@ -52,7 +52,7 @@ main() {
   if [[ -z "${DOCKER_BUILDKIT:-}" ]]; then
     if docker buildx version >/dev/null 2>&1; then flags+=(--load); else export DOCKER_BUILDKIT=0; fi
   fi
-  SOURCE_DATE_EPOCH=$(date --date="$(committed)" +%s) docker build --quiet --tag "$tag" ${flags[@]+"${flags[@]}"} \
+  SOURCE_DATE_EPOCH=$(git log -1 --format=%ct 2>/dev/null || echo 1767225600) docker build --quiet --tag "$tag" ${flags[@]+"${flags[@]}"} \
     ${base:+--build-arg BASE_IMAGE="$base"} \
     --build-arg VERSION="$(version)" --build-arg REVISION="$(git rev-parse --short HEAD 2>/dev/null || echo unknown)" \
     "$STAGE" >/dev/null
@@ -66,7 +66,7 @@ version() {
 
 # The time of the last commit. It becomes the modification time of all files.
 committed() {
-  git log -1 --format=%cI 2>/dev/null || echo 2026-01-01T00:00:00Z
+  TZ=UTC git log -1 --format=%cd --date=format-local:%Y-%m-%dT%H:%M:%SZ 2>/dev/null || echo 2026-01-01T00:00:00Z
 }
 
 # Stages the image's files. The same sources and JDK give the same contents, names, permissions and times.
@@ -83,7 +83,7 @@ stage() {
   at=$(committed)
   # Makes the permissions independent of the umask.
   chmod -R u=rwX,go=rX "$stage"
-  find "$stage" -exec touch --date="$at" {} +
+  find "$stage" -exec touch -d "$at" {} +
 }
 
 # Prints one hash of the whole folder.
@@ -95,7 +95,7 @@ digest() {
 only_this_platform() {
   local jar ours
   case $(uname -m) in
-    aarch64) ours='linux-aarch64\.so$|linux_aarch_64\.so$|epoll_aarch_64\.so$|(^|/)linux/aarch64/' ;;
+    aarch64 | arm64) ours='linux-aarch64\.so$|linux_aarch_64\.so$|epoll_aarch_64\.so$|(^|/)linux/aarch64/' ;;
     *) ours='linux64\.so$|linux_x86_64\.so$|epoll_x86_64\.so$|(^|/)linux/amd64/' ;;
   esac
   for jar in "$@"; do

@@ -30,7 +30,8 @@ final class CompletionCommand extends Action {
 
   /** The supported shells. */
   enum Shell {
-    BASH("source <(flotilla completion bash)", "~/.bashrc"),
+    // In bash 3.2, "source <(...)" reads nothing.
+    BASH("eval \"$(flotilla completion bash)\"", "~/.bashrc"),
     ZSH("source <(flotilla completion zsh)", "~/.zshrc, after compinit"),
     FISH("flotilla completion fish | source", "~/.config/fish/config.fish");
 

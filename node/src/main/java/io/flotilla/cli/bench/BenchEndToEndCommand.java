@@ -45,7 +45,11 @@ public final class BenchEndToEndCommand extends LoadAction {
     where.open(client);
     try (LatencyReader reader = new LatencyReader(client, where.topic);
         LoadGenerator load =
-            load(client, plan, (n, due) -> LatencyReader.stamped(payloads.event(n), due))) {
+            load(
+                client,
+                plan,
+                payloads,
+                (n, due) -> LatencyReader.stamped(payloads.event(n), due))) {
       Measurement measurement = new Measurement(load, printer.terminal(), Processes.nodes(client));
       measurement.warmUp(time.warmUp);
       reader.times();

@@ -2,6 +2,7 @@ package io.flotilla.cli.bench;
 
 import io.flotilla.cli.command.DurationConverter;
 import io.flotilla.cli.error.CliException;
+import io.flotilla.cli.output.Text;
 import io.flotilla.client.Compression;
 import io.flotilla.client.ProducerOptions;
 import java.time.Duration;
@@ -12,6 +13,9 @@ import picocli.CommandLine.Option;
 final class EventFlags {
 
   private static final int SIZE_MAX = 900_000;
+
+  /** Room in a buffer for an event's key, headers and bookkeeping. */
+  private static final long EVENT_OVERHEAD = 256;
 
   @Option(
       names = "--size",
@@ -83,8 +87,25 @@ final class EventFlags {
     }
   }
 
-  ProducerOptions options() {
+  /**
+   * The options of each producer. All buffers together get an eighth of the heap, because batches
+   * are copied while they grow and when they are sent.
+   *
+   * @param valueBytes the size of the largest value
+   */
+  ProducerOptions options(int producers, int valueBytes, long heapBytes) {
+    long share = heapBytes / 8 / producers;
+    if (share < valueBytes + EVENT_OVERHEAD) {
+      throw CliException.usage(
+          "cannot run "
+              + Text.count(producers, "producer")
+              + " with events of "
+              + Text.bytes(valueBytes),
+          "their buffers do not fit into this command's heap of " + Text.bytes(heapBytes),
+          "use fewer --producers, or a larger heap: JAVA_TOOL_OPTIONS=-Xmx4g");
+    }
     return ProducerOptions.builder()
+        .bufferBytes(Math.min(share, ProducerOptions.defaults().bufferBytes()))
         .compression(compression)
         .linger(linger)
         .batchBytes(batch)

@@ -4,6 +4,7 @@ import io.flotilla.cli.command.ClusterAction;
 import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.ProducerOptions;
 import picocli.CommandLine.ArgGroup;
 
 /**
@@ -36,7 +37,7 @@ abstract class LoadAction extends ClusterAction {
     Payloads payloads = Payloads.of(what, printer.terminal());
     time.check();
     where.open(client);
-    try (LoadGenerator load = load(client, plan, (n, due) -> payloads.event(n))) {
+    try (LoadGenerator load = load(client, plan, payloads, (n, due) -> payloads.event(n))) {
       Measurement measurement = new Measurement(load, printer.terminal(), Processes.nodes(client));
       measurement.warmUp(time.warmUp);
       PublishFigures figures =
@@ -47,8 +48,13 @@ abstract class LoadAction extends ClusterAction {
   }
 
   final LoadGenerator load(
-      FlotillaClient client, LoadGenerator.Plan plan, LoadGenerator.EventFactory maker) {
-    return new LoadGenerator(() -> client.producer(what.options()), plan, maker).start();
+      FlotillaClient client,
+      LoadGenerator.Plan plan,
+      Payloads payloads,
+      LoadGenerator.EventFactory maker) {
+    ProducerOptions options =
+        what.options(plan.producers(), payloads.valueBytesMax(), Runtime.getRuntime().maxMemory());
+    return new LoadGenerator(() -> client.producer(options), plan, maker).start();
   }
 
   /** The exit code. If events failed, also prints why, because the results are then misleading. */

@@ -48,6 +48,7 @@ public final class LoadGenerator implements AutoCloseable {
   private final EventFactory maker;
   private final List<Producer> producers = new ArrayList<>();
   private final List<Thread> threads = new ArrayList<>();
+  private final List<Semaphore> rooms = new ArrayList<>();
   private final LongAdder acknowledged = new LongAdder();
   private final LongAdder bytes = new LongAdder();
   private final LongAdder failed = new LongAdder();
@@ -69,7 +70,11 @@ public final class LoadGenerator implements AutoCloseable {
       Producer producer = opened.get();
       producers.add(producer);
       int first = i;
-      Thread thread = new Thread(() -> publish(producer, first), "bench-producer-" + i);
+      Semaphore room =
+          new Semaphore(
+              plan.ratePerSecond() > 0 ? OPEN_IN_FLIGHT_MAX : Math.min(plan.inFlight(), 1 << 30));
+      rooms.add(room);
+      Thread thread = new Thread(() -> publish(producer, first, room), "bench-producer-" + i);
       thread.setDaemon(true);
       threads.add(thread);
     }
@@ -107,9 +112,9 @@ public final class LoadGenerator implements AutoCloseable {
     return gap.longestNanos();
   }
 
-  private void publish(Producer producer, int first) {
+  private void publish(Producer producer, int first, Semaphore room) {
     boolean open = plan.ratePerSecond() > 0;
-    Semaphore room = new Semaphore(open ? OPEN_IN_FLIGHT_MAX : plan.inFlight());
+
     double everyNanos = open ? 1e9 / plan.ratePerSecond() : 0;
     for (long n = first; !ending; n += plan.producers()) {
       long due = begun + Math.round(n * everyNanos);
@@ -117,6 +122,9 @@ public final class LoadGenerator implements AutoCloseable {
         return;
       }
       room.acquireUninterruptibly();
+      if (ending) {
+        return;
+      }
       long from = open ? due : System.nanoTime();
       Event event = maker.event(n, from);
       byte[] value = event.value();
@@ -162,6 +170,7 @@ public final class LoadGenerator implements AutoCloseable {
   @Override
   public void close() {
     ending = true;
+    rooms.forEach(Semaphore::release);
     threads.forEach(LockSupport::unpark);
     try {
       for (Thread thread : threads) {

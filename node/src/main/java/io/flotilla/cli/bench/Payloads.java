@@ -17,7 +17,9 @@ public final class Payloads {
   /** The number of distinct values: enough that compression cannot exploit repeats. */
   private static final int VALUES = 2_000;
 
-  private static final int FILE_BYTES_MAX = 256 << 20;
+  /** The limit for all values together. Reading a file briefly needs three times as much. */
+  private static final int BYTES_MAX =
+      (int) Math.min(256 << 20, Runtime.getRuntime().maxMemory() / 6);
 
   private final List<byte[]> values;
   private final List<byte[]> keys;
@@ -56,7 +58,12 @@ public final class Payloads {
   public static Payloads random(int bytes, int keys) {
     Random random = new Random(1);
     return new Payloads(
-        random.ints(VALUES).mapToObj(any -> value(bytes, random)).toList(), keys(keys), 0);
+        random
+            .ints(Math.min(VALUES, BYTES_MAX / bytes))
+            .mapToObj(any -> value(bytes, random))
+            .toList(),
+        keys(keys),
+        0);
   }
 
   private static List<byte[]> keys(int count) {
@@ -78,7 +85,7 @@ public final class Payloads {
 
   private static List<byte[]> lines(String file, Terminal terminal) {
     try (InputStream in = Input.open(file, terminal)) {
-      String text = new String(in.readNBytes(FILE_BYTES_MAX), StandardCharsets.ISO_8859_1);
+      String text = new String(in.readNBytes(BYTES_MAX), StandardCharsets.ISO_8859_1);
       List<byte[]> lines =
           text.lines().map(line -> line.getBytes(StandardCharsets.ISO_8859_1)).toList();
       if (lines.isEmpty()) {
@@ -90,6 +97,10 @@ public final class Payloads {
       throw CliException.local(
           "cannot publish \"" + file + "\"", "it cannot be read: " + e, "check the file");
     }
+  }
+
+  int valueBytesMax() {
+    return values.stream().mapToInt(value -> value.length).max().orElse(0);
   }
 
   /** The n-th event. */

@@ -31,7 +31,7 @@ class EventFlagsTest {
   @Test
   void batchesHaveTheSizeThatIsAskedFor() {
     flags.batch = 512 << 10;
-    assertThat(flags.options().batchBytes()).isEqualTo(512 << 10);
+    assertThat(flags.options(1, 1_000, 1L << 30).batchBytes()).isEqualTo(512 << 10);
   }
 
   @Test
@@ -41,5 +41,15 @@ class EventFlagsTest {
     flags.skew = 0;
     flags.batch = 0;
     assertThatThrownBy(flags::check).isInstanceOf(CliException.class);
+  }
+
+  @Test
+  void theBuffersOfAllProducersFitIntoTheHeap() {
+    long heap = 400L << 20;
+    EventFlags defaults = new EventFlags();
+    assertThat(defaults.options(1, 1_000, heap).bufferBytes()).isEqualTo(32L << 20);
+    assertThat(100 * defaults.options(100, 1_000, heap).bufferBytes()).isLessThan(heap / 4);
+    assertThatThrownBy(() -> defaults.options(5_000, 900_000, heap))
+        .hasMessageContaining("5,000 producers");
   }
 }

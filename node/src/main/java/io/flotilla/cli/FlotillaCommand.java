@@ -26,6 +26,7 @@ import io.flotilla.cli.subscribe.SubscribeCommand;
 import io.flotilla.cli.top.TopCommand;
 import io.flotilla.cli.topic.TopicCommand;
 import io.flotilla.cli.verify.VerifyCommand;
+import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine;
 
@@ -40,9 +41,16 @@ final class FlotillaCommand {
 
   private FlotillaCommand() {}
 
-  /** Inserts default subcommands: {@code explain REASON} is {@code explain error REASON}. */
-  static List<String> withDefaultCommands(String... args) {
-    return table().withDefaultCommands(List.of(args));
+  /**
+   * Rewrites other spellings: {@code explain REASON} is {@code explain error REASON}, {@code
+   * --version} is {@code version}, and options may precede the command.
+   */
+  static List<String> normalize(String... args) {
+    List<String> words = new ArrayList<>(List.of(args));
+    if (args.length > 0 && List.of("--version", "-version", "-V").contains(args[0])) {
+      words.set(0, "version");
+    }
+    return table().normalize(words);
   }
 
   /** Builds the parser for these arguments. */

@@ -16,6 +16,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine;
@@ -34,7 +35,11 @@ public final class Main {
   public static void main(String[] args) {
     // Some locales, such as Arabic and Persian, have digits that scripts and logs do not expect.
     Locale.setDefault(Locale.ROOT);
-    System.exit(run(args, Terminal.system()));
+    Terminal terminal = Terminal.system();
+    if (Collections.indexOfSubList(FlotillaCommand.normalize(args), List.of("node", "run")) != 0) {
+      Thread.setDefaultUncaughtExceptionHandler(new FatalErrors()); // A node has its own rules.
+    }
+    System.exit(run(args, terminal));
   }
 
   /** Runs a command line. Tests pass their own streams. */
@@ -55,7 +60,7 @@ public final class Main {
       Welcome.LINES.forEach(terminal::line);
       return ExitCode.DONE.number();
     }
-    List<String> words = FlotillaCommand.withDefaultCommands(args);
+    List<String> words = FlotillaCommand.normalize(args);
     CommandLine root = FlotillaCommand.parser(words, terminal);
     try {
       ParseResult parsed = root.parseArgs(words.toArray(String[]::new));

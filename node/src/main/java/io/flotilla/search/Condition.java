@@ -18,6 +18,7 @@ public final class Condition {
   public static final String FORMS =
       "FIELD=TEXT, FIELD!=TEXT, FIELD~TEXT (contains), FIELD<NUMBER or FIELD>NUMBER. FIELD is key,"
           + " value, or a path into a JSON value, such as .customer.id or .items[0].name."
+          + " JSON numbers are compared by value."
           + " Events without the field do not match. A TEXT alone, or ~TEXT, matches anywhere in"
           + " the key, the value or a header.";
 
@@ -91,11 +92,19 @@ public final class Condition {
       return false;
     }
     return switch (operator) {
-      case "=" -> found.equals(operand);
-      case "!=" -> !found.equals(operand);
+      case "=" -> isEqual(found, json);
+      case "!=" -> !isEqual(found, json);
       case "~" -> found.contains(operand);
       default -> compares(number(found));
     };
+  }
+
+  /** JSON numbers are compared by value: 10.10 equals 10.1. Everything else is compared as text. */
+  private boolean isEqual(String found, Supplier<JsonNode> json) {
+    JsonNode node = path == null ? null : json.get().at(path);
+    return (number != null && node != null && node.isNumber())
+        ? node.decimalValue().compareTo(number) == 0
+        : found.equals(operand);
   }
 
   private boolean contains(@Nullable String text) {

@@ -1,7 +1,9 @@
 package io.flotilla.search;
 
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.flotilla.client.Header;
 import io.flotilla.client.ReceivedEvent;
@@ -19,7 +21,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EventFilter implements Predicate<ReceivedEvent> {
 
-  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final ObjectMapper JSON =
+      new ObjectMapper()
+          .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+          .configure(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES, false);
 
   private final byte @Nullable [] key;
   private final List<String> headers;
@@ -94,7 +99,7 @@ public final class EventFilter implements Predicate<ReceivedEvent> {
       }
       try {
         return JSON.readTree(value);
-      } catch (IOException notJson) {
+      } catch (IOException | NumberFormatException notJson) {
         return MissingNode.getInstance();
       }
     }

@@ -44,7 +44,7 @@ public final class EventSearch {
     boolean take(List<ReceivedEvent> events) throws IOException;
   }
 
-  private static final Duration FOREVER = Duration.ofNanos(Long.MAX_VALUE);
+  static final Duration FOREVER = Duration.ofNanos(Long.MAX_VALUE);
   private static final Duration POLL = Duration.ofMillis(200);
   private static final long BUFFER_BYTES = 2L << 20;
 
@@ -64,7 +64,7 @@ public final class EventSearch {
    */
   private static final long WINDOW_MAX = 200_000;
 
-  private static final Comparator<ReceivedEvent> BY_TIME =
+  static final Comparator<ReceivedEvent> BY_TIME =
       Comparator.comparing(ReceivedEvent::appendTime)
           .thenComparingInt(ReceivedEvent::partition)
           .thenComparingLong(ReceivedEvent::offset);

@@ -1,5 +1,6 @@
 package io.flotilla.words;
 
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
@@ -22,9 +23,21 @@ public final class Similar {
     int most = Math.min(MISTAKES_MAX, written.length() / LETTERS_A_MISTAKE);
     return names.stream()
         .filter(name -> Math.abs(name.length() - written.length()) <= most)
-        .filter(name -> distance(name, written) <= most)
+        .filter(
+            name ->
+                distance(name, written) <= most
+                    || name.equalsIgnoreCase(written)
+                    || isSwapped(name, written))
         .min(Comparator.comparingInt(name -> distance(name, written)))
         .orElse(null);
+  }
+
+  /** Whether the names differ only in the order of two adjacent letters. */
+  private static boolean isSwapped(String a, String b) {
+    int at = Arrays.mismatch(a.toCharArray(), b.toCharArray());
+    return at >= 0
+        && at + 1 < a.length()
+        && b.equals(a.substring(0, at) + a.charAt(at + 1) + a.charAt(at) + a.substring(at + 2));
   }
 
   /** The nearest name at any distance; empty if there are no names. */

@@ -116,7 +116,7 @@ final class AllCommandsTest {
     List<String> examples = HelpLayout.examplesOf(command);
     assertThat(examples).as(command.getCommandSpec().qualifiedName()).hasSizeBetween(2, 3);
     for (String example : examples) {
-      List<String> words = FlotillaCommand.withDefaultCommands(Words.of(example));
+      List<String> words = FlotillaCommand.normalize(Words.of(example));
       CommandLine parser = FlotillaCommand.parser(words, Terminal.system());
       assertThat(parser.parseArgs(words.toArray(String[]::new)).subcommand())
           .as(example)

@@ -176,4 +176,22 @@ final class MainTest {
         new ObjectMapper().readTree(CommandLineRun.of("version", "-o", "json").out());
     assertThat(version.get("version").asText()).isNotEmpty();
   }
+
+  @Test
+  void versionIsAlsoAnOption() {
+    assertThat(CommandLineRun.of("--version")).isEqualTo(CommandLineRun.of("version"));
+  }
+
+  @Test
+  void optionsMayComeBeforeTheCommand() {
+    assertThat(CommandLineRun.of("-s", NOBODY, "--utc", "topic", "--timeout=100ms", "list").err())
+        .contains("cannot list topics", NOBODY);
+    assertThat(CommandLineRun.of("-o", "json", "explain", "TOPIC_NOT_FOUND"))
+        .isEqualTo(CommandLineRun.of("explain", "TOPIC_NOT_FOUND", "-o", "json"));
+    assertThat(FlotillaCommand.normalize("-p", "topic", "node", "drain", "4"))
+        .containsExactly("node", "drain", "-p", "topic", "4");
+    assertThat(CommandLineRun.of("-s", NOBODY, "topik").err())
+        .contains("unknown command \"topik\"");
+    assertThat(CommandLineRun.of("-s").exitCode()).isEqualTo(2);
+  }
 }

@@ -125,7 +125,7 @@ public final class WrittenCommand {
   }
 
   private static Optional<String> parse(List<String> typed, boolean whole) {
-    List<String> words = FlotillaCommand.withDefaultCommands(typed.toArray(String[]::new));
+    List<String> words = FlotillaCommand.normalize(typed.toArray(String[]::new));
     CommandLine root = FlotillaCommand.parser(words, Terminal.system());
     collectErrors(root);
     ParseResult parsed = root.parseArgs(words.toArray(String[]::new));

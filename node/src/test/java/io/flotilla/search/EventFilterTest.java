@@ -111,4 +111,23 @@ final class EventFilterTest {
   private static EventFilter filter(String... headers) {
     return new EventFilter("customer-7", List.of(headers), List.of());
   }
+
+  @ParameterizedTest
+  @CsvSource({
+    "10.10, =10.10, true",
+    "10.10, =10.1, true",
+    "10.10, !=10.100, false",
+    "10.10, ~.10, true",
+    "10, =10.0, true",
+    "1e3, =1000, true",
+    "12345678.5, =12345678.5, true",
+    "0.10000000000000000001, >0.1, true",
+    "9007199254740993, =9007199254740992, false",
+    "1e400, >1, true",
+    "1e99999999999, =1, false",
+    "\"007\", =7, false"
+  })
+  void jsonNumbersAreComparedExactlyByValue(String price, String condition, boolean holds) {
+    assertThat(holds(".price" + condition, "{\"price\":" + price + "}")).isEqualTo(holds);
+  }
 }

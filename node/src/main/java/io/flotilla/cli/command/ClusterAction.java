@@ -6,9 +6,15 @@ import io.flotilla.cli.error.Failures;
 import io.flotilla.cli.error.Failures.Asked;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.settings.Logins;
+import io.flotilla.client.Admin;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
+import io.flotilla.client.GroupDescription;
+import io.flotilla.client.TopicDescription;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.words.Similar;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 
 /**
@@ -42,15 +48,43 @@ public abstract class ClusterAction extends Action {
   protected final ExitCode run(Printer printer) throws Exception {
     String servers = connection.servers(settings());
     long started = System.nanoTime();
+    String meant = null;
     try (FlotillaClient client = connect(servers, printer)) {
-      return run(client, printer);
+      try {
+        return run(client, printer);
+      } catch (FlotillaClientException failure) {
+        meant = meant(client.admin(), failure);
+        throw failure;
+      }
     } catch (FlotillaClientException failure) {
       Duration waited = Duration.ofNanos(System.nanoTime() - started);
       CliException report =
           Failures.of(new Asked("cannot " + intent(), topic(), group()), servers, waited, failure);
+      if (meant != null) {
+        report = new CliException(report.report().suggesting(meant));
+      }
       report.initCause(failure);
       throw report;
     }
+  }
+
+  /**
+   * An existing name that is similar to that of a missing topic or group; null if there is none.
+   */
+  private @Nullable String meant(Admin admin, FlotillaClientException failure) {
+    try {
+      if (failure.reason() == ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND) {
+        return Similar.to(
+            topic(), admin.listTopics().stream().map(TopicDescription::name).toList());
+      }
+      if (failure.reason() == ErrorReason.ERROR_REASON_GROUP_NOT_FOUND) {
+        return Similar.to(
+            group(), admin.listGroups().stream().map(GroupDescription::name).toList());
+      }
+    } catch (FlotillaClientException e) {
+      failure.addSuppressed(e);
+    }
+    return null;
   }
 
   /** A usage error that names the {@link #intent}. */

@@ -20,6 +20,10 @@ public final class CommandTable {
 
   private static final List<String> HELP = List.of("-h", "--help");
 
+  /** Options of {@link OutputOptions} and {@link ServerOptions} whose value is the next word. */
+  private static final List<String> WITH_VALUE =
+      List.of("-s", "--server", "--timeout", "-o", "--output", "-p", "--profile");
+
   /** A command, or a nested group. */
   private record Entry(String name, String sentence, Supplier<Object> maker) {}
 
@@ -45,19 +49,25 @@ public final class CommandTable {
     return this;
   }
 
-  /** The arguments with default commands inserted. */
-  public List<String> withDefaultCommands(List<String> words) {
-    String first = words.isEmpty() ? "" : words.get(0);
+  /** The arguments with default commands inserted, and with options moved behind the command. */
+  public List<String> normalize(List<String> words) {
+    int at = 0;
+    while (at < words.size() && words.get(at).startsWith("-")) {
+      at += WITH_VALUE.contains(words.get(at)) ? 2 : 1;
+    }
+    String name = at < words.size() ? words.get(at) : "";
     Entry named =
-        entries.stream().filter(entry -> entry.name().equals(first)).findFirst().orElse(null);
+        entries.stream().filter(entry -> entry.name().equals(name)).findFirst().orElse(null);
     List<String> all = new ArrayList<>(words);
     if (named != null) {
+      all.remove(at);
       if (named.maker().get() instanceof CommandTable group) {
-        List<String> behind = words.subList(1, words.size());
-        all.subList(1, all.size()).clear();
-        all.addAll(group.withDefaultCommands(behind));
+        all = group.normalize(all);
       }
-    } else if (defaultCommand != null && !HELP.contains(first)) {
+      all.add(0, name);
+    } else if (defaultCommand == null && at < words.size() && WITH_VALUE.contains(words.get(0))) {
+      all.add(0, all.remove(at)); // The error then names the unknown command.
+    } else if (defaultCommand != null && (words.isEmpty() || !HELP.contains(words.get(0)))) {
       all.add(0, defaultCommand);
     }
     return all;

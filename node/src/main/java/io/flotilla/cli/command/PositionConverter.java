@@ -62,6 +62,13 @@ public final class PositionConverter implements ITypeConverter<StartPosition> {
   }
 
   private static TypeConversionException bad(String text) {
-    return new TypeConversionException("\"" + text + "\" is not a position; use " + FORMS);
+    return new TypeConversionException(
+        "\""
+            + text
+            + "\" is not a position; use "
+            + FORMS
+            + (text.matches("(-|last:?)[0-9]+")
+                ? "; for the last events: subscribe --last N"
+                : ""));
   }
 }

@@ -21,6 +21,18 @@ public record ErrorReport(
     @Doc("What to do about it.") @Nullable String hint,
     @Doc("Where the reason is documented.") @Nullable String docs) {
 
+  /** This report, with a suggestion for a misspelled name. */
+  public ErrorReport suggesting(String name) {
+    return new ErrorReport(
+        reason,
+        code,
+        message,
+        where,
+        because,
+        "did you mean \"" + name + "\"? If not: " + hint,
+        docs);
+  }
+
   /** Formats the report in the format that {@code -o} selects. */
   public List<String> lines(Format format) {
     return switch (format.kind()) {

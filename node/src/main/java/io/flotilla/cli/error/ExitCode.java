@@ -8,7 +8,7 @@ public enum ExitCode {
   DONE(0, "done"),
   NO(1, "negative result: not found, refused, unhealthy"),
   USAGE(2, "invalid arguments or input"),
-  WOULD_CHANGE(3, "a dry run would change something"),
+  WOULD_CHANGE(3, "a dry run would change something; also Java's own code for a full heap"),
   UNREACHABLE(4, "the cluster cannot be reached"),
   FORBIDDEN(5, "permission denied"),
   UNKNOWN_OUTCOME(6, "timed out with unknown outcome"),

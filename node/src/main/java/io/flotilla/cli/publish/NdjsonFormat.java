@@ -3,6 +3,7 @@ package io.flotilla.cli.publish;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
+import com.google.common.collect.Iterables;
 import io.flotilla.cli.output.Json;
 import io.flotilla.client.Event;
 import io.flotilla.client.Header;
@@ -59,6 +60,7 @@ final class NdjsonFormat implements LineFormat {
     byte[] key = null;
     byte[] value = null;
     List<Header> headers = new ArrayList<>();
+    List<String> order = List.of();
     Instant timestamp = null;
     Set<String> seen = new HashSet<>();
     while (parser.nextToken() != JsonToken.END_OBJECT) {
@@ -74,11 +76,39 @@ final class NdjsonFormat implements LineFormat {
         case "value" -> value = JsonBytes.of(parser);
         case "value_base64" -> value = base64(field, parser);
         case "headers", "headers_base64" -> headers(field, parser, headers);
+        case "header_order" -> order = names(parser);
         case "timestamp" -> timestamp = TimestampText.of(parser);
         default -> skip(field, parser);
       }
     }
-    return new Event(key, value, headers, timestamp);
+    return new Event(key, value, ordered(headers, order), timestamp);
+  }
+
+  private static List<String> names(JsonParser parser) throws IOException, BadLineException {
+    List<String> names = new ArrayList<>();
+    if (parser.currentToken() == JsonToken.START_ARRAY) {
+      while (parser.nextToken() == JsonToken.VALUE_STRING) {
+        names.add(parser.getText());
+      }
+    }
+    if (parser.currentToken() != JsonToken.END_ARRAY) {
+      throw new BadLineException("\"header_order\" is not a list of strings");
+    }
+    return names;
+  }
+
+  /** A filter may have removed or added headers. Those that the order does not name come last. */
+  private static List<Header> ordered(List<Header> headers, List<String> order) {
+    List<Header> rest = new ArrayList<>(headers);
+    List<Header> ordered = new ArrayList<>();
+    for (String name : order) {
+      int at = Iterables.indexOf(rest, header -> header.key().equals(name));
+      if (at >= 0) {
+        ordered.add(rest.remove(at));
+      }
+    }
+    ordered.addAll(rest);
+    return ordered;
   }
 
   private static void skip(String field, JsonParser parser) throws IOException, BadLineException {

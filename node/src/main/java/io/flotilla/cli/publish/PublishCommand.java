@@ -280,7 +280,10 @@ public final class PublishCommand extends ClusterAction {
 
   private static String counts(Tally tally, Tally.FirstFailure first) {
     return String.format(
-        " (%s acknowledged, %s not, from line %d on)",
-        Text.count(tally.acknowledged()), Text.count(tally.failed()), first.line());
+        " (%s acknowledged, %s not; the first failure is line %d, and reading ended at line %d)",
+        Text.count(tally.acknowledged()),
+        Text.count(tally.failed()),
+        first.line(),
+        tally.lastLine());
   }
 }

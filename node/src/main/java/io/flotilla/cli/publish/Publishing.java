@@ -1,5 +1,6 @@
 package io.flotilla.cli.publish;
 
+import com.google.common.collect.Range;
 import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.Event;
@@ -7,6 +8,7 @@ import io.flotilla.client.Header;
 import io.flotilla.client.Position;
 import io.flotilla.client.Producer;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +24,9 @@ final class Publishing {
   private static final long PROGRESS_FIRST_NANOS = 1_000_000_000L;
   private static final long PROGRESS_EVERY_NANOS = 250_000_000L;
 
+  /** Timestamps from 1973 on, in seconds. Read as milliseconds, all are before 1974. */
+  private static final Range<Long> SECONDS = Range.closed(100_000_000L, 100_000_000_000L);
+
   /** Values that all events share. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Defaults(
@@ -34,6 +39,7 @@ final class Publishing {
   private final long started = System.nanoTime();
   private long handedOver;
   private long bytes;
+  private boolean warned;
   private long nextProgress = started + PROGRESS_FIRST_NANOS;
 
   Publishing(Producer producer, Defaults defaults, Tally tally, Terminal terminal) {
@@ -49,6 +55,7 @@ final class Publishing {
     if (sent == null) {
       return false;
     }
+    warnOfSeconds(event.timestamp(), line);
     Event whole = complete(event);
     CompletableFuture<Position> answer =
         defaults.partition() == null
@@ -61,6 +68,16 @@ final class Publishing {
     bytes += length(whole.key()) + length(whole.value());
     progress();
     return tally.firstFailure() == null;
+  }
+
+  private void warnOfSeconds(@Nullable Instant time, long line) {
+    if (!warned && time != null && SECONDS.contains(time.toEpochMilli())) {
+      warned = true;
+      terminal.note(
+          ("warning: the timestamp of line %d is %s, because numbers are milliseconds."
+                  + " If you mean seconds (%s), multiply by 1000")
+              .formatted(line, time, Instant.ofEpochSecond(time.toEpochMilli())));
+    }
   }
 
   /** Waits for all responses. */

@@ -108,6 +108,10 @@ final class Tally {
     return sent - acknowledged;
   }
 
+  synchronized long lastLine() {
+    return lastLine;
+  }
+
   synchronized long acknowledged() {
     return acknowledged;
   }

@@ -27,7 +27,8 @@ final class EventJson {
   /** The JSON fields, for the schema. */
   @Doc(
       "An event. Bytes that are not UTF-8 come as key_base64, value_base64 and headers_base64"
-          + " instead.")
+          + " instead. If grouping the headers by name changes their order, header_order lists"
+          + " their names in the original order.")
   record Shape(
       @Doc("The topic.") String topic,
       @Doc("The partition.") int partition,
@@ -108,6 +109,16 @@ final class EventJson {
     if (!binary.isEmpty()) {
       Base64.Encoder base64 = Base64.getEncoder();
       headers(json, "headers_base64", binary, header -> base64.encodeToString(header.value()));
+    }
+    List<Header> written = new ArrayList<>();
+    texts.values().forEach(written::addAll);
+    binary.values().forEach(written::addAll);
+    if (!written.equals(headers)) {
+      json.writeArrayFieldStart("header_order");
+      for (Header header : headers) {
+        json.writeString(header.key());
+      }
+      json.writeEndArray();
     }
   }
 

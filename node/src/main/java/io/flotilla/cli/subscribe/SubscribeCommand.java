@@ -16,8 +16,11 @@ import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
+import io.flotilla.search.LastEvents;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -28,7 +31,7 @@ import picocli.CommandLine.Parameters;
  */
 @Examples(
     value = {
-      "flotilla subscribe orders",
+      "flotilla subscribe orders --last 10",
       "flotilla subscribe orders --from earliest --until-end -o ndjson",
       "flotilla subscribe orders 'audit.*' --group billing -o '{{topic}} {{key}} {{value}}'"
     },
@@ -71,6 +74,14 @@ public final class SubscribeCommand extends ClusterAction {
       description = "Stops after this many events.")
   long max = NO_MAX;
 
+  @Option(
+      names = {"--last", "--tail"},
+      paramLabel = "N",
+      description =
+          "Begins with the topic's last N events, oldest first; 10,000 at most. With --until-end"
+              + " it shows only these.")
+  @Nullable Integer last;
+
   @Option(names = "--until-end", description = "Stops at the current end of the topic.")
   boolean untilEnd;
 
@@ -107,7 +118,7 @@ public final class SubscribeCommand extends ClusterAction {
   }
 
   @Override
-  protected ExitCode run(FlotillaClient client, Printer printer) {
+  protected ExitCode run(FlotillaClient client, Printer printer) throws IOException {
     check();
     if (member.group.isEmpty()) {
       alone(client, printer);
@@ -126,20 +137,23 @@ public final class SubscribeCommand extends ClusterAction {
     new GroupReading(client, options, writer, printer.terminal(), most, member.quiet, latest).run();
   }
 
-  private void alone(FlotillaClient client, Printer printer) {
+  private void alone(FlotillaClient client, Printer printer) throws IOException {
     EventWriter writer = EventWriter.of(printer, utc(), false);
-    SubscribeOptions options = options();
+    SubscribeOptions.Builder options = options();
     String topic = topics.get(0);
     demand(client, topic);
+    List<ReceivedEvent> first = last == null ? List.of() : last(client, last, options);
     try (Interruption interruption = Interruption.install();
-        Subscriber subscriber = client.subscribe(options)) {
+        Subscriber subscriber = client.subscribe(options.build())) {
       if (printer.terminal().outIsTerminal() && !untilEnd && max == NO_MAX) {
         printer.terminal().note("following \"" + topic + "\"; Ctrl-C ends");
       }
       writer.begin();
       HealthNotes health = new HealthNotes(printer.terminal());
+      first.forEach(writer::write);
+      boolean onlyLast = last != null && untilEnd;
       long missed = 0;
-      while (!subscriber.atEnd() && !interruption.isSignalled()) {
+      while (!onlyLast && !subscriber.atEnd() && !interruption.isSignalled()) {
         for (ReceivedEvent event : subscriber.poll(POLL)) {
           writer.write(event);
         }
@@ -155,6 +169,18 @@ public final class SubscribeCommand extends ClusterAction {
     }
   }
 
+  /** Reads the last events, and lets the subscription continue after them. */
+  private List<ReceivedEvent> last(
+      FlotillaClient client, int count, SubscribeOptions.Builder options) throws IOException {
+    try {
+      LastEvents found = LastEvents.read(client, topics.get(0), partitions, count);
+      options.from(StartPosition.earliest()).resume(found.ends());
+      return found.events();
+    } catch (IllegalArgumentException e) {
+      throw cannot(String.valueOf(e.getMessage()), "leave out --partition for all");
+    }
+  }
+
   /** Checks the topic first, so that the command fails early and within --timeout. */
   private static void demand(FlotillaClient client, String topic) {
     try {
@@ -165,6 +191,16 @@ public final class SubscribeCommand extends ClusterAction {
   }
 
   private void check() {
+    if (last != null && (last < 1 || last > LastEvents.COUNT_MAX)) {
+      throw cannot(
+          "--last must be 1 to 10,000, found " + last, "for more, use a time: --from -15m");
+    }
+    if (last != null
+        && (!member.group.isEmpty() || max != NO_MAX || !from.equals(StartPosition.latest()))) {
+      throw cannot(
+          "--last cannot be used with --from, --max or --group",
+          "to show the last events and stop: --last " + last + " --until-end");
+    }
     if (max != NO_MAX && max < 1) {
       throw cannot("--max must be at least 1, found " + max, "leave it out for no limit");
     }
@@ -199,16 +235,18 @@ public final class SubscribeCommand extends ClusterAction {
     }
   }
 
-  private SubscribeOptions options() {
+  private SubscribeOptions.Builder options() {
     try {
-      return SubscribeOptions.builder()
-          .topic(topics.get(0))
-          .partitions(partitions)
-          .from(from)
-          .maxEvents(max == NO_MAX ? 0 : max)
-          .untilEnd(untilEnd)
-          .passOverRemoved(true)
-          .build();
+      SubscribeOptions.Builder options =
+          SubscribeOptions.builder()
+              .topic(topics.get(0))
+              .partitions(partitions)
+              .from(from)
+              .maxEvents(max == NO_MAX ? 0 : max)
+              .untilEnd(untilEnd)
+              .passOverRemoved(true);
+      var unused = options.build();
+      return options;
     } catch (IllegalArgumentException e) {
       throw cannot(String.valueOf(e.getMessage()), "flotilla subscribe --help");
     }

@@ -6,12 +6,15 @@ import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Doc;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
+import io.flotilla.cli.output.Terminal;
 import io.flotilla.cli.output.Text;
+import io.flotilla.client.Admin;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicResult;
 import io.flotilla.client.TopicSettings;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +27,7 @@ import picocli.CommandLine.Parameters;
     value = {
       "flotilla topic create orders --partitions 6 --replicas 3",
       "flotilla topic create orders --set retention.time=7d --set retention.bytes=1GiB",
-      "flotilla topic create invoices payments refunds"
+      "flotilla topic create invoices payments refunds --if-not-exists"
     },
     seeAlso = {"flotilla topic describe", "flotilla publish"})
 final class TopicCreateCommand extends ClusterAction {
@@ -36,7 +39,7 @@ final class TopicCreateCommand extends ClusterAction {
       @Doc("Its id; null when it was only validated, or rejected.") @Nullable Long topicId,
       @Doc("How many partitions.") int partitions,
       @Doc("How many replicas each has.") int replicas,
-      @Doc("False when it was only validated, or rejected.") boolean created,
+      @Doc("False when it existed, was only validated, or was rejected.") boolean created,
       @Doc("Every partition has a leader.") boolean ready,
       @Doc("The error reason, for `flotilla explain error`; null unless it was rejected.")
           @Nullable String refused) {}
@@ -72,6 +75,11 @@ final class TopicCreateCommand extends ClusterAction {
       description = "Validates the request without creating the topic.")
   boolean validateOnly;
 
+  @Option(
+      names = "--if-not-exists",
+      description = "Succeeds if a topic exists already, and leaves it unchanged.")
+  boolean ifNotExists;
+
   @Override
   public Shape shape() {
     return Shape.listOf(Answer.class);
@@ -100,11 +108,44 @@ final class TopicCreateCommand extends ClusterAction {
                         .withOwnRaftGroups(ownGroups)
                         .withValidateOnly(validateOnly))
             .toList();
-    List<TopicResult> results = client.admin().createTopics(wanted);
+    List<TopicResult> results = new ArrayList<>();
+    List<Answer> answers = new ArrayList<>();
+    for (TopicResult result : client.admin().createTopics(wanted)) {
+      if (ifNotExists && "TOPIC_EXISTS".equals(TopicRefusals.reason(result))) {
+        answers.add(existing(client.admin(), result.name(), printer.terminal()));
+      } else {
+        results.add(result);
+        answers.add(answer(result));
+      }
+    }
     TopicRefusals refusals = new TopicRefusals(results);
-    refusals.throwOnly();
-    printer.list(results.stream().map(this::answer).toList(), TopicCreateCommand::text);
+    if (names.size() == 1) {
+      refusals.throwOnly();
+    }
+    printer.list(answers, TopicCreateCommand::text);
     return refusals.report(printer.terminal(), "create") ? ExitCode.NO : ExitCode.DONE;
+  }
+
+  private Answer existing(Admin admin, String name, Terminal terminal) {
+    TopicDescription topic = admin.describeTopic(name);
+    if ((partitions != 0 && partitions != topic.partitionCount())
+        || (replicas != 0 && replicas != topic.replicationFactor())) {
+      terminal.note(
+          "note: topic %s has %s and %s; to change that: flotilla topic alter %s"
+              .formatted(
+                  name,
+                  Text.count(topic.partitionCount(), "partition"),
+                  Text.count(topic.replicationFactor(), "replica"),
+                  name));
+    }
+    return new Answer(
+        name,
+        topic.topicId(),
+        topic.partitionCount(),
+        topic.replicationFactor(),
+        false,
+        topic.ready(),
+        null);
   }
 
   private Answer answer(TopicResult result) {
@@ -123,7 +164,20 @@ final class TopicCreateCommand extends ClusterAction {
   }
 
   private static List<String> text(List<Answer> all) {
-    List<Answer> done = all.stream().filter(topic -> topic.refused() == null).toList();
+    List<String> lines = new ArrayList<>();
+    List<Answer> done = new ArrayList<>();
+    for (Answer topic : all) {
+      if (!topic.created() && topic.topicId() != null) {
+        lines.add("topic " + topic.name() + " exists already, and is unchanged.");
+      } else if (topic.refused() == null) {
+        done.add(topic);
+      }
+    }
+    lines.addAll(created(done));
+    return lines;
+  }
+
+  private static List<String> created(List<Answer> done) {
     if (done.isEmpty()) {
       return List.of();
     }

@@ -134,8 +134,12 @@ public final class SettingRules {
     if (grown && TopicInfo.compacts(altered(topic.settings(), change))) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_POLICY_VIOLATION,
-          "partitions cannot be added to a compacted topic: a key could then be in two partitions,"
-              + " and its older event would never be removed");
+          (wanted > now
+                  ? "partitions cannot be added to a compacted topic"
+                  : "the topic cannot be compacted, because it has grown from %d to %d partitions"
+                      .formatted(topic.growths().get(0).before(), now))
+              + ": a key could be in two partitions, and its older event would never be removed."
+              + " Create a new compacted topic, and copy the events");
     }
     return wanted - now;
   }

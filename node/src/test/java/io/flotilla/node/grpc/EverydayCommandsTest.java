@@ -1,0 +1,208 @@
+package io.flotilla.node.grpc;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.flotilla.client.Event;
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.Header;
+import io.flotilla.client.Producer;
+import io.flotilla.node.config.GrpcConfig;
+import io.flotilla.node.config.PartitionConfig;
+import io.flotilla.node.config.TopicConfig;
+import io.flotilla.node.config.TracingConfig;
+import io.flotilla.search.LastEvents;
+import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/** What a new user types, against one real node. */
+@Timeout(60)
+class EverydayCommandsTest {
+  @TempDir static Path dir;
+  private static LocalCluster cluster;
+  private static FlotillaClient client;
+  private static Producer producer;
+
+  @BeforeAll
+  static void start() throws Exception {
+    cluster =
+        LocalCluster.of(
+            1,
+            dir,
+            GrpcConfig.defaults(),
+            PartitionConfig.defaults(),
+            TracingConfig.defaults(),
+            new TopicConfig(Duration.ofDays(1), -1, Duration.ofMillis(100), false));
+    client = FlotillaClient.connect(cluster.servers().get(0));
+    producer = client.producer();
+  }
+
+  @AfterAll
+  static void stop() {
+    client.close();
+    cluster.close();
+  }
+
+  private static String run(int exitCode, String line) {
+    return cluster.flotilla(exitCode, line.split(" ", -1));
+  }
+
+  private static Path file(String text, Charset charset) throws IOException {
+    return Files.writeString(Files.createTempFile(dir, "events", ""), text, charset);
+  }
+
+  @Test
+  void creatingATopicCanBeRepeated() {
+    run(0, "topic create once");
+    run(1, "topic create once");
+    assertThat(run(0, "topic create once twice --partitions 2 --if-not-exists"))
+        .contains("once exists already", "once has 1 partition", "created topic twice");
+    run(1, "topic create once in/valid --if-not-exists");
+  }
+
+  @Test
+  void aMisspelledNameGetsASuggestion() {
+    run(0, "publish logs --create --value a");
+    run(0, "subscribe logs --group billing --from earliest --max 1");
+    for (String line :
+        List.of("subscribe lgos", "search log", "topic describe LOGS", "publish logz --value a")) {
+      assertThat(run(1, line)).contains("did you mean \"logs\"?");
+    }
+    assertThat(run(1, "group describe biling")).contains("did you mean \"billing\"?");
+    assertThat(run(1, "subscribe unlike-any")).doesNotContain("did you mean");
+  }
+
+  @Test
+  void theLastEventsAreThoseOfTheWholeTopic() {
+    run(0, "topic create recent --partitions 3");
+    assertThat(run(0, "subscribe recent --last 3 --until-end")).isEmpty();
+    for (int i = 0; i < 10; i++) {
+      producer.publish("recent", i / 8, Event.of("" + i)).join();
+    }
+
+    assertThat(run(0, "subscribe recent --last 3 --until-end")).isEqualTo("7\n8\n9\n");
+    assertThat(run(0, "subscribe recent --last 2 --until-end --partition 0")).isEqualTo("6\n7\n");
+    assertThat(run(0, "subscribe recent --last 99 --until-end")).hasLineCount(10);
+    assertThat(run(2, "subscribe recent --from -10")).contains("--last N");
+  }
+
+  @Test
+  void theLastEventsAreFoundAcrossCompactedOffsets() {
+    run(
+        0,
+        "topic create state --set cleanup=compact"
+            + " --set compaction.lag.min=0s --set compaction.lag.max=1s");
+    for (int i = 0; i < 100; i++) {
+      var unused = producer.publish("state", Event.of("key " + Math.min(i, 2), "" + i));
+    }
+    producer.flush();
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> LocalCluster.read(client, "state").size() == 3);
+
+    assertThat(run(0, "subscribe state --last 2 --until-end")).isEqualTo("1\n99\n");
+  }
+
+  @Test
+  void aCopyThroughNdjsonKeepsEveryByteAndTheOrderOfHeaders() throws IOException {
+    Header a = Header.of("a", "1");
+    Instant time = Instant.parse("2026-01-01T00:00:00Z");
+    List<Event> events =
+        List.of(
+            new Event(
+                new byte[0],
+                new byte[0],
+                List.of(a, Header.of("b", "2"), Header.of("a", "3")),
+                time),
+            new Event(null, null, List.of(new Header("id", new byte[] {-1}), a, a), time),
+            Event.of("\ufeff{\"a\":1}").withTimestamp(time),
+            Event.of("{\"price\":10.10}").withTimestamp(time));
+    run(0, "topic create original copy");
+    events.forEach(event -> producer.publish("original", event).join());
+
+    String lines = run(0, "subscribe original --from earliest --until-end -o ndjson");
+    assertThat(run(0, "publish copy --format ndjson " + file(lines, UTF_8)))
+        .doesNotContain("warning");
+
+    assertThat(LastEvents.read(client, "copy", List.of(), 10).events())
+        .map(e -> new Event(e.key(), e.value(), e.headers(), e.timestamp()))
+        .isEqualTo(events);
+  }
+
+  @Test
+  void aByteOrderMarkIsRemovedAndWideTextIsRejected() throws IOException {
+    run(0, "publish text --create " + file("\ufeffone\r\ntwo\r\n", UTF_8));
+    run(0, "publish text " + file("\ufeff", UTF_8));
+    for (String charset :
+        List.of("UTF-16", "x-UTF-16LE-BOM", "UTF-16LE", "UTF-16BE", "X-UTF-32BE-BOM")) {
+      assertThat(run(2, "publish text " + file("three\n", Charset.forName(charset))))
+          .contains("iconv");
+    }
+    assertThat(LocalCluster.read(client, "text")).containsExactly("one", "two");
+  }
+
+  @Test
+  void timestampsInSecondsGetOneWarning() throws IOException {
+    Path events = file("{\"value\":\"a\",\"timestamp\":1767225600}\n".repeat(2), UTF_8);
+    assertThat(run(0, "publish times --create --format ndjson " + events))
+        .containsOnlyOnce("warning")
+        .contains("line 1 is 1970-01-21", "2026-01-01");
+  }
+
+  @Test
+  void aGrownTopicSaysWhyItCannotBeCompacted() {
+    run(0, "topic create grown");
+    run(0, "topic alter grown --partitions 2 --yes");
+    assertThat(run(1, "topic alter grown --set cleanup=compact"))
+        .contains("has grown from 1 to 2 partitions");
+  }
+
+  @Test
+  @Tag("long")
+  void retentionLogsOneLineWithTheTopicsName() {
+    run(0, "topic create brief --partitions 8 --set retention.time=1h");
+    for (int i = 0; i < 8; i++) {
+      var unused = producer.publish("brief", i, Event.of("a"));
+    }
+    producer.flush();
+    Logger logger = (Logger) LoggerFactory.getLogger("io.flotilla.node.partition");
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.list = new CopyOnWriteArrayList<>();
+    log.start();
+    Level before = logger.getLevel();
+    logger.setLevel(Level.INFO);
+    logger.addAppender(log);
+    try {
+      run(0, "topic alter brief --set retention.time=1s");
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .untilAsserted(
+              () ->
+                  assertThat(log.list)
+                      .map(ILoggingEvent::getFormattedMessage)
+                      .filteredOn(line -> line.startsWith("retention"))
+                      .containsExactly("retention trimmed topics=brief partitions=8 removed=8"));
+    } finally {
+      logger.detachAppender(log);
+      logger.setLevel(before);
+    }
+  }
+}

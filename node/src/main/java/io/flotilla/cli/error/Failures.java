@@ -34,7 +34,7 @@ public final class Failures {
           group.isEmpty()
               ? remedy
               : remedy.replaceAll(
-                  "\\b(group \\w+) NAME\\b", "$1 " + Matcher.quoteReplacement(group));
+                  "\\b(group [\\w-]+) NAME\\b", "$1 " + Matcher.quoteReplacement(group));
       return topic.isEmpty()
           ? named
           : named.replaceAll("\\bNAME\\b", Matcher.quoteReplacement(topic));

@@ -99,7 +99,8 @@ final class FailuresTest {
   void theRemedyNamesTheGroupInQuestion() {
     FlotillaClientException busy =
         failure(Kind.REFUSED, ErrorReason.ERROR_REASON_GROUP_NOT_EMPTY, List.of());
-    assertThat(report(busy).hint()).endsWith("flotilla group describe billing");
+    assertThat(report(busy).hint())
+        .contains("flotilla group describe billing;", "group remove-member billing ");
   }
 
   @Test

@@ -12,12 +12,12 @@ const { ConsumerService } = grpc.loadPackageDefinition(definition).flotilla.v1;
 const client = new ConsumerService(server, credentials(server));
 const next = new Map();
 for (let left = count; ; await setTimeout(1000)) {
-  const resume = [...next].map(([partition, offset]) => ({ partition, offset }));
+  const resume = [...next.values()];
   try {
     for await (const { events } of client.Subscribe({ topic, from: { from: 'START_FROM_EARLIEST' }, resume })) {
-      for (const { partition, offset, event } of events) {
+      for (const { partition, offset, history, event } of events) {
         console.log(`${topic}-${partition}@${offset}: ${event.key} ${event.value}`);
-        next.set(partition, offset.add(1));
+        next.set(partition, { partition, offset: offset.add(1), history });
         if (--left == 0) process.exit();
       }
     }

@@ -15,12 +15,13 @@ left, after = int(count), {}
 
 def read(consumer):
     global left
-    resume = [PartitionOffset(partition=partition, offset=offset) for partition, offset in after.items()]
+    resume = list(after.values())
     for answer in consumer.Subscribe(SubscribeRequest(topic=topic, resume=resume, **start)):
         for received in answer.events:
             key, value = received.event.key.decode(), received.event.value.decode()
             print(f"{topic}-{received.partition}@{received.offset}: {key} {value}", flush=True)
-            after[received.partition] = received.offset + 1
+            after[received.partition] = PartitionOffset(
+                partition=received.partition, offset=received.offset + 1, history=received.history)
             left -= 1
             if left == 0:
                 sys.exit()

@@ -6,17 +6,22 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A subscriber's read positions, to resume from later: save both parts.
+ * A subscriber's read positions, to resume from later: save all three parts.
  *
  * @param topicId the topic's id: a topic that is deleted and recreated has a new id, and its
  *     offsets refer to other events
  * @param offsets for each partition the next offset to read; a partition is missing until its start
  *     offset is known
+ * @param histories for each partition a number that identifies the events before the offset. After
+ *     a forced recovery or a restore, other events may have their offsets. A partition without an
+ *     entry is not checked
  */
-public record Positions(long topicId, Map<Integer, Long> offsets) {
+public record Positions(long topicId, Map<Integer, Long> offsets, Map<Integer, Long> histories) {
 
   public Positions {
     Arguments.notNull("offsets", offsets);
     offsets = Collections.unmodifiableMap(new TreeMap<>(offsets));
+    Arguments.notNull("histories", histories);
+    histories = Collections.unmodifiableMap(new TreeMap<>(histories));
   }
 }

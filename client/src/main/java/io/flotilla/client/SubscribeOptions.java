@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  *     later are not read
  * @param from where to begin; required unless every partition has an entry in {@code resume}
  * @param resume the next offset of partitions that were read before
+ * @param histories see {@link Positions#histories}
  * @param topicId the id of the topic that the offsets belong to; 0: the topic that has this name
  *     now
  * @param untilEnd stop at each partition's end offset as of the start of the subscription
@@ -28,6 +29,7 @@ public record SubscribeOptions(
     List<Integer> partitions,
     @Nullable StartPosition from,
     Map<Integer, Long> resume,
+    Map<Integer, Long> histories,
     long topicId,
     boolean untilEnd,
     boolean passOverRemoved,
@@ -46,6 +48,8 @@ public record SubscribeOptions(
     }
     partitions = List.copyOf(new TreeSet<>(partitions));
     resume = Map.copyOf(resume);
+    Arguments.notNull("histories", histories);
+    histories = Map.copyOf(histories);
     for (Integer partition : partitions) {
       Arguments.range("a partition", partition, 0, Integer.MAX_VALUE);
     }
@@ -70,6 +74,7 @@ public record SubscribeOptions(
     private List<Integer> partitions = List.of();
     private @Nullable StartPosition from;
     private Map<Integer, Long> resume = Map.of();
+    private Map<Integer, Long> histories = Map.of();
     private long topicId;
     private boolean untilEnd;
     private boolean passOverRemoved;
@@ -98,19 +103,25 @@ public record SubscribeOptions(
     }
 
     /**
-     * Resumes from a subscriber's saved positions. If the topic has since been deleted and
-     * recreated, {@code poll} fails with WRONG_TOPIC_INCARNATION. In that case, start over with
-     * {@link #from}.
+     * Resumes from a subscriber's saved positions. If they belong to a deleted topic or another
+     * cluster, {@code poll} fails with WRONG_TOPIC_INCARNATION. If they follow events that were
+     * lost in a forced recovery or a restore, it fails with HISTORY_LOST. In both cases, start over
+     * with {@link #from}.
      */
     public Builder resume(Positions saved) {
       Arguments.notNull("saved", saved);
       this.topicId = saved.topicId();
-      return resume(saved.offsets());
+      this.resume = saved.offsets();
+      this.histories = saved.histories();
+      return this;
     }
 
-    /** Starts at the given offsets, which came from another source. */
+    /**
+     * Starts at the given offsets, which came from another source. Their history is not checked.
+     */
     public Builder resume(Map<Integer, Long> nextOffsets) {
       this.resume = nextOffsets;
+      this.histories = Map.of();
       return this;
     }
 
@@ -144,6 +155,7 @@ public record SubscribeOptions(
           partitions,
           from,
           resume,
+          histories,
           topicId,
           untilEnd,
           passOverRemoved,

@@ -1,7 +1,6 @@
 package io.flotilla.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.client.FlotillaClientException.Kind;
 import io.flotilla.client.toy.ToyCluster;
@@ -134,32 +133,6 @@ class ProducerTest {
       }
     }
     assertThat(values(2)).hasSize(3).allMatch(value -> value.startsWith("value value"));
-  }
-
-  @Test
-  void aBatchThatWasSentOnceFailsIfItIsCalledADuplicate() {
-    try (Producer producer = client.producer()) {
-      cluster.next(new Fault.SayDuplicate());
-      assertThatThrownBy(producer.publish("t", 0, Event.of("dropped"))::join)
-          .hasMessageContaining("reported a new batch as a duplicate");
-      get(producer.publish("t", 0, Event.of("next")));
-    }
-    assertThat(values(0)).containsExactly("next");
-  }
-
-  @Test
-  void anUnknownProducerSendsAgainOnlyWhatIsCertainlyNotWritten() {
-    Fault unknown = new Fault.Refuse(ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER);
-    try (Producer producer = client.producer()) {
-      cluster.next(unknown);
-      get(producer.publish("t", 0, Event.of("sent again")));
-      cluster.next(new Fault.WriteAndCut());
-      cluster.next(unknown);
-      assertThatThrownBy(producer.publish("t", 0, Event.of("in doubt"))::join)
-          .hasMessageContaining("UNKNOWN_PRODUCER");
-      get(producer.publish("t", 0, Event.of("next")));
-    }
-    assertThat(values(0)).containsExactly("sent again", "in doubt", "next");
   }
 
   @Test

@@ -192,8 +192,8 @@ final class RecoverCommand extends ClusterAction {
     lines.add("");
     lines.add("Later events that were only on the lost nodes are permanently lost.");
     if (answer.partitions().stream().anyMatch(row -> row.node() != null)) {
-      lines.add("New events get their offsets: a reader that is past END may skip them silently.");
-      lines.add("Stop readers first. Set positions kept outside the cluster back to END at most.");
+      lines.add("New events get their offsets. A reader that is past END gets HISTORY_LOST.");
+      lines.add("If a program saves only an offset, set that back to END at most.");
     }
     if (answer.consumerGroupsAffected()) {
       lines.add("Consumer groups may lose their members, and a deleted group may come back.");

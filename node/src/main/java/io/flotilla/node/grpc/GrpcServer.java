@@ -28,6 +28,7 @@ import io.flotilla.node.grpc.call.Deflate;
 import io.flotilla.node.grpc.call.FaultBarrier;
 import io.flotilla.node.grpc.call.IdentityGate;
 import io.flotilla.node.grpc.call.OpenStreams;
+import io.flotilla.node.grpc.call.PageToken;
 import io.flotilla.node.grpc.call.Parsing;
 import io.flotilla.node.grpc.call.RequestMemory;
 import io.flotilla.node.grpc.call.RuleLease;
@@ -201,8 +202,10 @@ public final class GrpcServer {
             callers.secured() && !security.observes());
     NettyServerBuilder builder = builder(config, security);
     socket.serve(builder);
+    PageToken pages = new PageToken(identity);
     AdminService admin =
-        new AdminService(router, controller, defaults, topicAutoCreate, self, threads, streams);
+        new AdminService(
+            router, pages, controller, defaults, topicAutoCreate, self, threads, streams);
     for (BindableService service :
         List.of(
             new ProducerService(
@@ -225,8 +228,8 @@ public final class GrpcServer {
                 streams),
             new GroupConsumerService(
                 context, new OffsetCalls(router, committedOffsets, groupCalls)),
-            new GroupAdminService(router, groupCalls, committedOffsets, threads),
-            new AccessService(router, report, threads, Time.SYSTEM),
+            new GroupAdminService(router, pages, groupCalls, committedOffsets, threads),
+            new AccessService(router, pages, report, threads, Time.SYSTEM),
             new CoordinatorService(groups.coordinators(), threads, streams),
             new PeerService(router, identity::self, self, threads, local, reports))) {
       var guarded =

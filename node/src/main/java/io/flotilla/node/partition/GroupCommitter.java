@@ -17,6 +17,7 @@ import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.state.v1.RaftGroupCommand;
 import io.flotilla.proto.state.v1.RaftGroupOutcome;
 import io.flotilla.proto.state.v1.Trim;
+import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -112,6 +113,9 @@ public final class GroupCommitter {
   private final int entriesInFlightMax;
   private final Supplier<@Nullable FlotillaException> refusal;
   private final TrafficMeters traffic;
+
+  /** See {@link io.flotilla.node.core.log.Histories}. JSON numbers hold 53 bits exactly. */
+  private final long history = new SecureRandom().nextLong(1L << 52, 1L << 53);
 
   private final Map<Long, Turn> queues = new HashMap<>(); // guarded by this; no empty queue
   private final ArrayDeque<Turn> turns = new ArrayDeque<>(); // guarded by this; the same queues
@@ -285,7 +289,8 @@ public final class GroupCommitter {
   }
 
   private void propose(Entry entry) {
-    RaftGroupCommand.Builder command = RaftGroupCommand.newBuilder().setTimeUnixMs(time.unixMs());
+    RaftGroupCommand.Builder command =
+        RaftGroupCommand.newBuilder().setTimeUnixMs(time.unixMs()).setHistory(history);
     if (!entry.batches.isEmpty()) {
       traffic.proposed(entry.batches.size());
     }

@@ -4,6 +4,7 @@ import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.core.log.CompactionPlan;
 import io.flotilla.node.core.log.CompactionRules;
+import io.flotilla.node.core.log.Histories;
 import io.flotilla.node.core.log.LogDigest;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.RetentionLimits;
@@ -223,10 +224,7 @@ public final class Partition {
     return reader.trimPoint(limits, nowMs);
   }
 
-  /**
-   * Runs a compaction step on every replica, and returns whether more steps are needed. Completes
-   * and fails like an append.
-   */
+  /** Runs a compaction step, like an append. Returns whether more steps are needed. */
   CompletableFuture<Boolean> compact(Compact step) {
     if (!leads()) {
       return notLeader();
@@ -273,10 +271,8 @@ public final class Partition {
     if (closed()) { // Its rows may have been deleted, so an empty result could be wrong.
       throw FlotillaException.notLeader("partition " + id + " is no longer on this node", null);
     }
-    long next =
-        batches.isEmpty()
-            ? Math.max(offset, end)
-            : BatchOffsets.next(batches.get(batches.size() - 1));
+    int last = batches.size() - 1;
+    long next = last < 0 ? Math.max(offset, end) : BatchOffsets.next(batches.get(last));
     if (next >= end) {
       tail.wanted();
     }
@@ -320,6 +316,10 @@ public final class Partition {
   /** A consistent snapshot of this replica's stored state. */
   public PartitionState state() {
     return reader.state();
+  }
+
+  public Histories histories() {
+    return reader.histories();
   }
 
   /** Signals once when an event at the offset can be read, or the partition is closed. */

@@ -67,6 +67,10 @@ public final class PartitionOffsets {
               command.hasReset() ? command.getReset().getOffset() : command.getCommit().getOffset(),
               command.hasReset() ? partition.logStartOffset() : 0,
               partition.highWatermark());
+      case ERROR_REASON_HISTORY_LOST ->
+          throw partition
+              .histories()
+              .lost(command.getCommit().getOffset(), command.getCommit().getHistory());
       case ERROR_REASON_MEMBER_FENCED ->
           throw new FlotillaException(
               outcome.getError(),

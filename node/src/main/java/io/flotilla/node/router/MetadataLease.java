@@ -3,6 +3,8 @@ package io.flotilla.node.router;
 import com.google.common.util.concurrent.Futures;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.internal.v1.AwaitRevisionRequest;
+import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.state.v1.ReportLeaders;
 import io.grpc.Context;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -23,8 +25,12 @@ public final class MetadataLease {
   /** Longer than the lease, since the clocks of nodes run at slightly different rates. */
   private static final Duration EXPIRED_AFTER = DURATION.plusMillis(50);
 
+  private static final MetadataCommand NO_CHANGE =
+      MetadataCommand.newBuilder().setReportLeaders(ReportLeaders.getDefaultInstance()).build();
+
   private final Router router;
   private volatile long beganNanos = System.nanoTime() - DURATION.toNanos();
+  private volatile long committedNanos = beganNanos;
   private CompletableFuture<Void> running =
       CompletableFuture.completedFuture(null); // guarded by this
   private @Nullable CompletableFuture<Void> queued; // guarded by this
@@ -73,8 +79,8 @@ public final class MetadataLease {
     }
     long began = System.nanoTime();
     var unused =
-        CompletableFuture.completedFuture(router)
-            .thenCompose(Router::catchUp)
+        CompletableFuture.completedFuture(began)
+            .thenCompose(this::catchUp)
             .orTimeout(DURATION.minus(RENEW_AFTER).toMillis(), TimeUnit.MILLISECONDS)
             .whenComplete(
                 (done, fault) -> {
@@ -85,6 +91,14 @@ public final class MetadataLease {
                     result.completeExceptionally(behind());
                   }
                 });
+  }
+
+  /** A leader that was paused and replaced can still pass a read barrier, but it cannot commit. */
+  private CompletableFuture<Void> catchUp(long nowNanos) {
+    boolean leads = router.metadataLeader() instanceof Route.Here;
+    return leads && nowNanos - committedNanos > RENEW_AFTER.toNanos()
+        ? router.proposeHere(NO_CHANGE).thenRun(() -> committedNanos = nowNanos)
+        : router.catchUp();
   }
 
   /** Completes when this node has the revision. */

@@ -138,7 +138,8 @@ public final class ProducerIds {
     return new FlotillaException(
         ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER,
         describe(producer)
-            + " was not opened by this user in this cluster, or was lost in a recovery or a restore: open a new producer");
+            + " was not opened by this user in this cluster, or was lost in a recovery"
+            + " or a restore: open a new producer");
   }
 
   private static String describe(ProducerIdentity producer) {

@@ -19,6 +19,8 @@ public enum Table {
   TIMES,
   /** Place (8), first offset of a batch about every MiB (8) → LogMark. */
   MARKS,
+  /** Place (8) → HistoryList (core.log.Histories). */
+  HISTORIES,
   /** Place (8), producer id (8) → ProducerState. */
   PRODUCERS,
   /** Place (8), event key → KeyState: the latest event of each key, as far as it was compacted. */

@@ -8,7 +8,9 @@ import io.flotilla.proto.internal.v1.DescribeRaftGroupsRequest;
 import io.flotilla.proto.internal.v1.DescribeRaftGroupsResponse;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.internal.v1.RaftGroupCopy;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
+import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.RecoverClusterRequest;
 import io.flotilla.proto.v1.RecoverClusterResponse;
 import io.flotilla.proto.v1.RecoveredPartition;
@@ -81,6 +83,9 @@ class RecoverClusterTest extends ClusterFixture {
     awaitWhole(topic, 1, SOON);
     cluster.stop(1);
     publish(2, topic, 0, "only on nodes 2 and 3", "as is this");
+    FetchRequest.Builder fetch =
+        FetchRequest.newBuilder().setTopic(topic.getName()).setOffset(1).setMaxWaitMs(10_000);
+    fetch.setHistory(consumer(2).fetch(fetch.build()).getEvents(0).getHistory()).setOffset(2);
     cluster.stop(2);
     cluster.stop(3);
     CompletableFuture<Void> first = cluster.begin(1);
@@ -91,6 +96,9 @@ class RecoverClusterTest extends ClusterFixture {
     recover(1, false, 2, 3);
     first.get(SOON.toSeconds(), TimeUnit.SECONDS);
     assertThat(publish(1, topic, 0, "two").getPositions(0).getOffset()).isOne();
+    assertThat(refusal(() -> consumer(1).fetch(fetch.build())).reason())
+        .as("a reader that saw the lost event at offset 1")
+        .isEqualTo(ErrorReason.ERROR_REASON_HISTORY_LOST);
 
     // Together they are a majority of the old membership.
     List<CompletableFuture<Void>> starting = List.of(cluster.begin(2), cluster.begin(3));

@@ -61,7 +61,7 @@ class RecoverPartitionsTest {
           .atMost(SOON)
           .until(() -> partitions(recover(cluster, left, true, List.of())).equals(halted));
       assertThat(cluster.flotilla(3, "cluster", "recover", "--dry-run"))
-          .contains("a reader that is past END may skip them silently");
+          .contains("A reader that is past END gets HISTORY_LOST");
       RecoverClusterResponse recovered = recover(cluster, left, false, lost);
 
       assertThat(recovered.getMetadataNode()).as("the metadata has its majority").isZero();

@@ -37,6 +37,7 @@ import io.flotilla.proto.v1.ListOffsetsRequest;
 import io.flotilla.proto.v1.ListOffsetsResponse;
 import io.flotilla.proto.v1.ListTopicsRequest;
 import io.flotilla.proto.v1.ListTopicsResponse;
+import io.flotilla.proto.v1.ListedOffset;
 import io.flotilla.proto.v1.MoveLeaderRequest;
 import io.flotilla.proto.v1.MoveLeaderResponse;
 import io.flotilla.proto.v1.Topic;
@@ -295,10 +296,10 @@ public final class AdminCalls implements Admin {
   public List<PartitionOffsetInfo> listOffsets(String topic, StartPosition position) {
     Arguments.notNull("topic", topic);
     Arguments.notNull("position", position);
-    return listOffsets(topic, 0, List.of(), position, timeout);
+    return listOffsets(topic, 0, List.of(), position, timeout).stream().map(Wire::offset).toList();
   }
 
-  public List<PartitionOffsetInfo> listOffsets(
+  public List<ListedOffset> listOffsets(
       String topic,
       long topicId,
       List<Integer> partitions,
@@ -317,7 +318,7 @@ public final class AdminCalls implements Admin {
             stub -> stub.listOffsets(request),
             UnaryCalls.Repeat.READ,
             within);
-    return answer.getOffsetsList().stream().map(Wire::offset).toList();
+    return answer.getOffsetsList();
   }
 
   @Override

@@ -113,7 +113,7 @@ final class GroupAdminCalls {
   void commit(String group, Map<TopicPartition, Long> offsets) {
     List<OffsetCommitClient.Item> items =
         offsets.entrySet().stream()
-            .map(each -> new OffsetCommitClient.Item(each.getKey(), 0, 0, each.getValue()))
+            .map(each -> new OffsetCommitClient.Item(each.getKey(), 0, 0, each.getValue(), 0))
             .toList();
     OffsetCommitClient commits = new OffsetCommitClient(group, cluster);
     OffsetCommitClient.await(commits.commit(items, timeout, (item, server, error) -> {}), timeout);

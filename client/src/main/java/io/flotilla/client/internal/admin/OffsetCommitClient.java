@@ -57,8 +57,10 @@ public final class OffsetCommitClient {
    * @param topicId the incarnation of its topic; 0: the topic that has the name now
    * @param generation the generation of the assignment; 0: the caller is not a member
    * @param offset the next event to process
+   * @param history the history of the event before it; 0: not checked
    */
-  public record Item(TopicPartition partition, long topicId, long generation, long offset) {}
+  public record Item(
+      TopicPartition partition, long topicId, long generation, long offset, long history) {}
 
   /** Receives the result of each attempt for each item. */
   public interface Results {
@@ -206,6 +208,7 @@ public final class OffsetCommitClient {
           .setTopicId(item.topicId())
           .setPartition(item.partition().partition())
           .setOffset(item.offset())
+          .setHistory(item.history())
           .setGeneration(item.generation())
           .build();
     }

@@ -74,6 +74,7 @@ public final class Channels implements AutoCloseable {
   private final ClientInterceptor proxied;
   private final ClientInterceptor direct;
   private final Credentials credentials;
+  private final ClusterPin pin;
   private final EventLoopGroup loops;
   private final Class<? extends io.grpc.netty.shaded.io.netty.channel.Channel> socketType;
   private final Map<Address, Pool> pools = new HashMap<>();
@@ -87,7 +88,8 @@ public final class Channels implements AutoCloseable {
   /**
    * @param credentials the client's trusted CAs and identity
    */
-  Channels(String clientHeader, Credentials credentials) {
+  Channels(String clientHeader, Credentials credentials, ClusterPin pin) {
+    this.pin = pin;
     this.credentials = credentials;
     Metadata headers = new Metadata();
     headers.put(CLIENT, clientHeader);
@@ -114,7 +116,8 @@ public final class Channels implements AutoCloseable {
 
   /** A channel for calls to this node. */
   public Channel to(ServerRoute route) {
-    return ClientInterceptors.intercept(pool(route.address()), route.direct() ? direct : proxied);
+    return ClientInterceptors.intercept(
+        pool(route.address()), pin, route.direct() ? direct : proxied);
   }
 
   // synchronized: guards pools

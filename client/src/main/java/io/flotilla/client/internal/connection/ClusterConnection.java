@@ -31,7 +31,7 @@ public record ClusterConnection(Channels channels, Topology topology, UnaryCalls
       Duration connectTimeout,
       boolean routeToLeaders) {
     Servers servers = new Servers(given);
-    Channels channels = new Channels(header(clientName), credentials);
+    Channels channels = new Channels(header(clientName), credentials, new ClusterPin(servers::all));
     Timer timer = new Timer();
     return new ClusterConnection(
         channels,

@@ -9,6 +9,7 @@ import io.flotilla.proto.v1.WatchTopologyRequest;
 import io.flotilla.proto.v1.WatchTopologyResponse;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -111,6 +112,18 @@ public final class Topology implements AutoCloseable {
     topics.merge(topic.getName(), next, Topology::newer);
   }
 
+  /**
+   * A new watch lists all topics. If the cluster was recovered or restored meanwhile, cached topics
+   * may be missing, or have lower ids.
+   */
+  private void discardOtherHistory(List<Topic> all) {
+    Map<String, Long> ids = new HashMap<>();
+    all.forEach(topic -> ids.put(topic.getName(), topic.getTopicId()));
+    topics
+        .entrySet()
+        .removeIf(known -> known.getValue().topicId() != ids.getOrDefault(known.getKey(), 0L));
+  }
+
   /** Merges two descriptions of a topic: the leaders with the higher terms, and all partitions. */
   private static Known newer(Known old, Known next) {
     if (old.topicId() == next.topicId()) {
@@ -142,6 +155,11 @@ public final class Topology implements AutoCloseable {
     }
     if (hint != null && !address(hint).equals(asked.address())) {
       Leader cached = known.leaders().get(partition);
+      if (cached != null
+          && hint.term() < cached.term()
+          && address(cached).equals(asked.address())) {
+        known.leaders().remove(partition, cached); // Terms go back in a recovery or a restore.
+      }
       learn(known.leaders(), partition, hint);
       return cached != null && hint.term() > cached.term();
     } else if (asked.direct()) {
@@ -229,6 +247,7 @@ public final class Topology implements AutoCloseable {
     private final long beganNanos = System.nanoTime();
     private volatile @Nullable ClientCallStreamObserver<WatchTopologyRequest> call;
     private volatile boolean cancelled;
+    private boolean first = true;
 
     Watcher(ServerRoute route) {
       this.route = route;
@@ -251,6 +270,10 @@ public final class Topology implements AutoCloseable {
     @Override
     public void onNext(WatchTopologyResponse change) {
       failures = 0;
+      if (first) {
+        first = false;
+        discardOtherHistory(change.getTopicsList());
+      }
       change.getTopicsList().forEach(Topology.this::learn);
       change.getDeletedTopicsList().forEach(Topology.this::forget);
       learn(change.getNodesList());

@@ -94,6 +94,11 @@ public final class FetchGroupConsumer extends FetchReader implements GroupConsum
       assignment.reset(reader.topicPartition(), next - removed, next);
       return true;
     }
+    if (error.is(ErrorReason.ERROR_REASON_HISTORY_LOST)) {
+      // The committed offset is in the partition's own log, so it went back with the events.
+      membership.suspend(reader + ": " + error.message());
+      return true;
+    }
     // If the topic was deleted or denied, the group takes the partition from this member.
     return error.is(ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND)
         || error.is(ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND)

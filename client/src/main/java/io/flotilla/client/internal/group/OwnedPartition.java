@@ -81,7 +81,8 @@ final class OwnedPartition {
   }
 
   OffsetCommitClient.Item commit(long offset) {
-    return new OffsetCommitClient.Item(partition, topicId, generation, offset);
+    return new OffsetCommitClient.Item(
+        partition, topicId, generation, offset, reader.history(offset));
   }
 
   io.flotilla.proto.v1.TopicPartition wire() {

@@ -87,6 +87,13 @@ final class Batch {
     }
   }
 
+  /** Records an attempt, which replaces the last response. */
+  void markSent() {
+    sent = true;
+    gap = false;
+    rejection = null;
+  }
+
   /** Records that the batch is certainly not written, and that no earlier attempt can write it. */
   void settleAsUnwritten() {
     gap = false;

@@ -9,12 +9,16 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Completes the futures of one partition's events. Results are collected under the lock of the
  * {@link PartitionQueue}; the futures are completed outside it, because users' callbacks run then.
  */
 final class Completions {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Completions.class);
 
   private final String topic;
   private final int partition;
@@ -87,8 +91,15 @@ final class Completions {
         topic
             + "-"
             + partition
-            + ": the cluster reported a new batch as a duplicate, so it may not be stored. Another client uses this producer's id, or a proxy repeats requests",
+            + ": the cluster reported a new batch as a duplicate, so it may not be stored."
+            + " Another client uses this producer's id, or a proxy repeats requests",
         Details.of("ABORTED"),
         null);
+  }
+
+  /** No future fails, but the cause may be that the cluster has lost acknowledged events. */
+  void warnNewSession(@Nullable CallError cause) {
+    String why = cause == null ? "" : cause.message();
+    LOG.warn("{}-{}: continuing with a new producer session: {}", topic, partition, why);
   }
 }

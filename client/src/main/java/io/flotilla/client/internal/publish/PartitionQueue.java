@@ -15,8 +15,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Writes one partition's batches in order, each exactly once, or fails their futures. Called by
@@ -34,8 +32,6 @@ import org.slf4j.LoggerFactory;
  * <p>The comment of {@link Unacked} has the rules for sequences and retries.
  */
 final class PartitionQueue {
-
-  private static final Logger LOG = LoggerFactory.getLogger(PartitionQueue.class);
 
   final String topic;
   final int partition;
@@ -229,9 +225,7 @@ final class PartitionQueue {
       unacked.sentFirst(batch);
     }
     context.counters().sent(batch.encoded().getPayload().size(), batch.sent);
-    batch.sent = true;
-    batch.gap = false;
-    batch.rejection = null;
+    batch.markSent();
   }
 
   /** The session to use; null while a new one is being requested. */
@@ -301,8 +295,7 @@ final class PartitionQueue {
       if (head != null && head.rejection != null && unacked.canRewind()) {
         pending.putBack(BatchParts.divide(unacked.rewind(), completions));
       } else if (head != null && (head.rejection != null || (head.gap && !renumbered))) {
-        String why = lastError == null ? "" : lastError.message();
-        LOG.warn("{}-{}: continuing with a new producer session: {}", topic, partition, why);
+        completions.warnNewSession(lastError);
         requeue(unacked.clear());
       }
     }
@@ -313,9 +306,8 @@ final class PartitionQueue {
   private void requeue(List<Batch> unwritten) {
     unwritten.forEach(Batch::settleAsUnwritten);
     pending.putBack(BatchParts.divide(unwritten, completions));
-    PublishSession old = session;
-    if (old != null) {
-      generationLeast = Math.max(generationLeast, old.generation() + 1);
+    if (session != null) {
+      generationLeast = Math.max(generationLeast, session.generation() + 1);
     }
     session = null;
     draining = false;

@@ -180,19 +180,22 @@ public final class FetchSubscriber extends FetchReader implements Subscriber {
   @Override
   public Positions positions() {
     Map<Integer, Long> offsets = new TreeMap<>();
+    Map<Integer, Long> histories = new TreeMap<>();
     long topicId = options.topicId();
     synchronized (fetcher) {
       if (readers.isEmpty()) { // Not started yet: the saved positions still hold.
         offsets.putAll(options.resume());
+        histories.putAll(options.histories());
       }
       for (PartitionReader reader : readers.values()) {
         topicId = reader.topicId;
         if (reader.handedOut >= 0) {
           offsets.put(reader.partition, progress.position(reader));
+          histories.put(reader.partition, reader.history(progress.position(reader)));
         }
       }
     }
-    return new Positions(topicId, offsets);
+    return new Positions(topicId, offsets, histories);
   }
 
   @Override

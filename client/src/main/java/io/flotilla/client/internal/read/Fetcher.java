@@ -231,6 +231,7 @@ public final class Fetcher {
   }
 
   private void progress(PartitionReader reader, FetchStreamResponse response) {
+    reader.saw(response);
     reader.failures = 0;
     problems.succeeded(reader);
     if (response.getCaughtUp()) {
@@ -274,7 +275,7 @@ public final class Fetcher {
       List<PartitionReader> some, FetchStream stream, CallError error, ErrorClass errorClass) {
     int fewest = Integer.MAX_VALUE;
     for (PartitionReader reader : some) {
-      if (reader.wanted()) { // Skipping deleted events may have completed it.
+      if (reader.wanted() && readers.contains(reader)) { // The owner may have ended it.
         problems.failed(reader, stream.route(), error, errorClass);
       }
       fewest = Math.min(fewest, ++reader.failures);

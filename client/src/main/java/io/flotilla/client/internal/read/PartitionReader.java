@@ -10,6 +10,7 @@ import io.flotilla.client.internal.connection.CallError;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.types.v1.StoredBatch;
+import io.flotilla.proto.v1.FetchStreamResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +28,10 @@ public final class PartitionReader {
   final int partition;
   final StartPosition start;
   final long end;
+  final SeenHistories histories = new SeenHistories();
+
+  /** A saved position must be checked by the cluster, even if there is nothing to read. */
+  boolean unchecked;
 
   /** The next offset to deliver. */
   long handedOut = -1;
@@ -62,7 +67,27 @@ public final class PartitionReader {
 
   /** The position at which a new stream must start. */
   Position position() {
-    return Wire.position(received < 0 ? start : StartPosition.offset(received));
+    return received < 0
+        ? Wire.position(start)
+        : Wire.position(StartPosition.offset(received)).toBuilder()
+            .setHistory(history(received))
+            .build();
+  }
+
+  /** The history to pass with an offset of this partition; 0 if it is not known. */
+  public long history(long offset) {
+    return histories.before(offset);
+  }
+
+  /** Records the histories that a response names. */
+  void saw(FetchStreamResponse response) {
+    unchecked = false;
+    boolean empty = response.getBatchesCount() == 0;
+    histories.saw(
+        empty ? response.getHighWatermark() : response.getStartedAt(), response.getHistory());
+    for (StoredBatch batch : response.getBatchesList()) {
+      histories.saw(BatchOffsets.next(batch), batch.getHistory());
+    }
   }
 
   public TopicPartition topicPartition() {
@@ -121,7 +146,7 @@ public final class PartitionReader {
 
   /** Whether all requested events have been received. */
   boolean complete() {
-    return received >= end;
+    return received >= end && !unchecked;
   }
 
   /** Whether all requested events have been delivered. */

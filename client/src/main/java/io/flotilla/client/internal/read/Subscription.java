@@ -1,11 +1,11 @@
 package io.flotilla.client.internal.read;
 
-import io.flotilla.client.PartitionOffsetInfo;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.internal.admin.AdminCalls;
 import io.flotilla.client.internal.connection.CallError;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.v1.ListedOffset;
 import io.flotilla.proto.v1.Topic;
 import io.grpc.Status;
 import java.time.Duration;
@@ -33,7 +33,8 @@ final class Subscription {
           Status.Code.FAILED_PRECONDITION,
           "topic "
               + options.topic()
-              + " was deleted and recreated since these positions were saved (its id was "
+              + " was deleted and recreated since these positions were saved,"
+              + " or they are from another cluster (its id was "
               + options.topicId()
               + " and is "
               + topic.getTopicId()
@@ -51,36 +52,47 @@ final class Subscription {
             "topic " + options.topic() + " has no partition " + partition);
       }
     }
-    Map<Integer, Long> ends = ends(options, topic, partitions, admin, within);
+    Map<Integer, ListedOffset> ends = ends(options, topic, partitions, admin, within);
     return partitions.stream()
-        .map(p -> reader(options, topic, p, ends.getOrDefault(p, 0L)))
+        .map(
+            p -> reader(options, topic, p, ends.getOrDefault(p, ListedOffset.getDefaultInstance())))
         .toList();
   }
 
-  private static Map<Integer, Long> ends(
+  private static Map<Integer, ListedOffset> ends(
       SubscribeOptions options,
       Topic topic,
       List<Integer> partitions,
       AdminCalls admin,
       Duration within) {
-    Map<Integer, Long> ends = new HashMap<>();
+    Map<Integer, ListedOffset> ends = new HashMap<>();
     if (options.untilEnd() || options.from() instanceof StartPosition.Latest) {
-      List<PartitionOffsetInfo> latest =
+      List<ListedOffset> latest =
           admin.listOffsets(
               options.topic(), topic.getTopicId(), partitions, StartPosition.latest(), within);
-      latest.forEach(end -> ends.put(end.partition(), end.offset() == null ? 0L : end.offset()));
+      latest.forEach(end -> ends.put(end.getPartition(), end));
     }
     return ends;
   }
 
   private static PartitionReader reader(
-      SubscribeOptions options, Topic topic, int partition, long end) {
-    return new PartitionReader(
-        topic.getName(),
-        topic.getTopicId(),
-        partition,
-        start(options, topic, partition, end),
-        options.untilEnd() ? end : PartitionReader.NO_END);
+      SubscribeOptions options, Topic topic, int partition, ListedOffset latest) {
+    long end = latest.getOffset();
+    PartitionReader reader =
+        new PartitionReader(
+            topic.getName(),
+            topic.getTopicId(),
+            partition,
+            start(options, topic, partition, end),
+            options.untilEnd() ? end : PartitionReader.NO_END);
+    Long resumed = options.resume().get(partition);
+    if (resumed != null) {
+      reader.histories.saw(resumed, options.histories().getOrDefault(partition, 0L));
+      reader.unchecked = reader.history(resumed) != 0;
+    } else if (reader.received == end) {
+      reader.histories.saw(end, latest.getHistory());
+    }
+    return reader;
   }
 
   /**

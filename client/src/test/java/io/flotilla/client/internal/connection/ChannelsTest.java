@@ -29,7 +29,8 @@ class ChannelsTest {
   private static final Duration SOON = Duration.ofSeconds(20);
 
   private final ToyCluster cluster = new ToyCluster(1);
-  private final Channels channels = new Channels("test", new Credentials(null, null, null, null));
+  private final Channels channels =
+      new Channels("test", new Credentials(null, null, null, null), new ClusterPin(List::of));
   private final Channel node =
       channels.to(ServerRoute.proxied(Address.parseAll(cluster.servers()).get(0)));
 

@@ -9,6 +9,7 @@ import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.CommitOffset;
 import io.flotilla.proto.state.v1.Compact;
 import io.flotilla.proto.state.v1.LogMark;
 import io.flotilla.proto.state.v1.OffsetCommand;
@@ -36,6 +37,7 @@ final class EventLog {
   private final CommittedOffsets committedOffsets;
   private final TimeBlocks times;
   private PartitionState state;
+  private long history; // of the last batch
   // Not replicated: deleted bytes that may still be on this disk, and the compacted range's end.
   private long bytesToReclaim;
   private long reclaimTo;
@@ -56,11 +58,18 @@ final class EventLog {
 
   static EventLog open(View view, PartitionId partition) {
     LogPlace place = LogPlace.of(view, partition);
-    return new EventLog(
-        place,
-        new LogReader(view, partition).state(),
-        Producers.open(view, place),
-        CommittedOffsets.open(view, place));
+    EventLog log =
+        new EventLog(
+            place,
+            new LogReader(view, partition).state(),
+            Producers.open(view, place),
+            CommittedOffsets.open(view, place));
+    log.history = log.histories(view).before(log.state.getNextOffset());
+    return log;
+  }
+
+  private Histories histories(View view) {
+    return Histories.read(view, place, state.getNextOffset());
   }
 
   PartitionState state() {
@@ -72,7 +81,8 @@ final class EventLog {
    * leaders' clocks do. The only exception is when a majority of clocks shows that it was ahead;
    * see {@link #trim}.
    */
-  AppendOutcome append(long commandTimeMs, AppendBatch append, WriteBatch batch) {
+  AppendOutcome append(
+      long commandTimeMs, long leaderHistory, AppendBatch append, WriteBatch batch) {
     if (!isWellFormed(append)) {
       return AppendOutcome.newBuilder().setError(ErrorReason.ERROR_REASON_INVALID_ARGUMENT).build();
     }
@@ -85,6 +95,10 @@ final class EventLog {
       return answer;
     }
     long firstOffset = state.getNextOffset();
+    if (leaderHistory != history) {
+      histories(batch).begin(leaderHistory, place, batch);
+      history = leaderHistory;
+    }
     write(append, timeMs, logTimeMs, batch);
     if (append.getProducerId() != 0 && append.getFirstSequence() != Sequences.NONE) {
       ProducerState now = Sequences.after(known, append, firstOffset, timeMs, logTimeMs);
@@ -99,6 +113,11 @@ final class EventLog {
 
   /** Applies a command for a consumer group's committed offset. */
   AppendOutcome offsetCommand(long commandTimeMs, OffsetCommand command, WriteBatch batch) {
+    CommitOffset commit = command.getCommit();
+    if (commit.getHistory() != 0
+        && !histories(batch).contain(commit.getOffset(), commit.getHistory())) {
+      return AppendOutcome.newBuilder().setError(ErrorReason.ERROR_REASON_HISTORY_LOST).build();
+    }
     long timeMs = Math.max(commandTimeMs, state.getLastAppendTimeUnixMs());
     AppendOutcome outcome = committedOffsets.apply(command, timeMs, state, batch);
     if (outcome.getError() == ErrorReason.ERROR_REASON_UNSPECIFIED) {
@@ -153,6 +172,7 @@ final class EventLog {
             place.partition(),
             StoredBatch.newBuilder()
                 .setBaseOffset(firstOffset)
+                .setHistory(history)
                 .setAppendTimeUnixMs(timeMs)
                 .setBatch(append.getBatch())
                 .setProducerId(append.getProducerId())

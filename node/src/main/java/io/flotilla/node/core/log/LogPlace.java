@@ -26,6 +26,7 @@ public record LogPlace(long number) {
           Table.EVENTS,
           Table.TIMES,
           Table.MARKS,
+          Table.HISTORIES,
           Table.PRODUCERS,
           Table.KEYS,
           Table.SUPERSEDED,

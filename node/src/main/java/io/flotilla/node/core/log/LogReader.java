@@ -122,6 +122,11 @@ public final class LogReader {
     return new TrimPoint(view, place, state(), limits).find(nowMs);
   }
 
+  /** Which leader appended which offsets. */
+  public Histories histories() {
+    return Histories.read(view, place, state().getNextOffset());
+  }
+
   /** Whether the log is to be compacted, and how far. */
   public CompactionPlan compactionPlan(CompactionRules rules, long nowMs) {
     return CompactionPlan.of(view, place, state(), rules, nowMs);

@@ -80,7 +80,7 @@ public final class PartitionRaftGroupMachine implements StateMachine {
     RaftGroupCommand entry = decode(at, command);
     RaftGroupOutcome.Builder outcome = RaftGroupOutcome.newBuilder();
     for (PartitionCommand partitionCommand : entry.getCommandsList()) {
-      outcome.addOutcomes(apply(at, entry.getTimeUnixMs(), partitionCommand, batch));
+      outcome.addOutcomes(apply(at, entry, partitionCommand, batch));
     }
     coordinators.forEach((id, machine) -> coordinate(id, machine, at, entry, outcome, batch));
     return outcome.build().toByteString();
@@ -112,7 +112,9 @@ public final class PartitionRaftGroupMachine implements StateMachine {
     }
   }
 
-  private AppendOutcome apply(Applied at, long timeMs, PartitionCommand command, WriteBatch batch) {
+  private AppendOutcome apply(
+      Applied at, RaftGroupCommand entry, PartitionCommand command, WriteBatch batch) {
+    long timeMs = entry.getTimeUnixMs();
     PartitionId partition = PartitionId.of(command.getPartitionId());
     if (command.hasDrop()) {
       drop(partition, batch);
@@ -122,7 +124,7 @@ public final class PartitionRaftGroupMachine implements StateMachine {
     PartitionState before = log.state();
     AppendOutcome answer =
         switch (command.getCommandCase()) {
-          case APPEND -> log.append(timeMs, command.getAppend(), batch);
+          case APPEND -> log.append(timeMs, entry.getHistory(), command.getAppend(), batch);
           case TRIM -> log.trim(command.getTrim(), batch);
           case COMPACT -> {
             compacted.add(partition);

@@ -48,13 +48,16 @@ import java.util.function.Supplier;
  */
 public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase {
 
+  private final PageToken pages;
   private final Router router;
   private final SecurityReport report;
   private final Executor executor;
   private final Time time;
   private final SecureRandom random = new SecureRandom();
 
-  public AccessService(Router router, SecurityReport report, Executor executor, Time time) {
+  public AccessService(
+      Router router, PageToken pages, SecurityReport report, Executor executor, Time time) {
+    this.pages = pages;
     this.router = router;
     this.report = report;
     this.executor = executor;
@@ -199,10 +202,10 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
     MetadataImage image = router.wholeImage();
     ListUsersResponse.Builder page = ListUsersResponse.newBuilder();
     // The smallest name that sorts after a given name is that name followed by a NUL.
-    String from = PageToken.name(request.getPageToken()) + "\0";
+    String from = pages.name(request.getPageToken()) + "\0";
     for (AccessState row : image.access().rows().tailMap(from).values()) {
       if (page.getUsersCount() == size) {
-        page.setNextPageToken(PageToken.behind(page.getUsers(size - 1).getName()));
+        page.setNextPageToken(pages.behind(page.getUsers(size - 1).getName()));
         break;
       }
       page.addUsers(user(row));

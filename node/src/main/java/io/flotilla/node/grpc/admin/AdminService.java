@@ -7,6 +7,7 @@ import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.OpenStreams;
+import io.flotilla.node.grpc.call.PageToken;
 import io.flotilla.node.grpc.call.UnaryAnswer;
 import io.flotilla.node.grpc.verify.VerifyCall;
 import io.flotilla.node.model.TopicName;
@@ -49,6 +50,7 @@ import java.util.concurrent.Executor;
  */
 public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
+  private final PageToken pages;
   private final Router router;
   private final Controller controller;
   private final StoredTopicSettings defaults;
@@ -67,12 +69,14 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
    */
   public AdminService(
       Router router,
+      PageToken pages,
       Controller controller,
       StoredTopicSettings defaults,
       boolean autoCreate,
       SelfDescription self,
       CallThreads threads,
       OpenStreams streams) {
+    this.pages = pages;
     this.defaults = defaults;
     this.router = router;
     this.controller = controller;
@@ -207,7 +211,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   public void listTopics(ListTopicsRequest request, StreamObserver<ListTopicsResponse> observer) {
     CallScope scope = CallScope.current();
     ListTopicsResponse page =
-        TopicPages.page(router.wholeImage(), request, defaults, scope.caller());
+        TopicPages.page(router.wholeImage(), pages, request, defaults, scope.caller());
     var response =
         sizedIf(request.getIncludeSizes(), page.getTopicsList(), scope)
             .thenApply(sized -> page.toBuilder().clearTopics().addAllTopics(sized).build());

@@ -24,10 +24,14 @@ final class TopicPages {
    * @param caller sees only the topics that it may describe
    */
   static ListTopicsResponse page(
-      MetadataImage image, ListTopicsRequest request, StoredTopicSettings defaults, Caller caller) {
+      MetadataImage image,
+      PageToken pages,
+      ListTopicsRequest request,
+      StoredTopicSettings defaults,
+      Caller caller) {
     int size = PageToken.size(request.getPageSize());
     String prefix = request.getPrefix();
-    String after = PageToken.name(request.getPageToken());
+    String after = pages.name(request.getPageToken());
     // The smallest name that sorts after a given name is that name followed by a NUL.
     String from = after.isEmpty() ? prefix : Comparators.max(prefix, after + "\0");
     SortedMap<String, TopicInfo> rest = image.topics().tailMap(from);
@@ -40,7 +44,7 @@ final class TopicPages {
         continue;
       }
       if (page.getTopicsCount() == size) {
-        page.setNextPageToken(PageToken.behind(page.getTopics(size - 1).getName()));
+        page.setNextPageToken(pages.behind(page.getTopics(size - 1).getName()));
         break;
       }
       page.addTopics(Descriptions.brief(topic, defaults));

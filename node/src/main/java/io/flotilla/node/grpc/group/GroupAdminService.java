@@ -42,6 +42,7 @@ public final class GroupAdminService extends GroupAdminServiceGrpc.GroupAdminSer
 
   private static final Logger LOG = LoggerFactory.getLogger(GroupAdminService.class);
 
+  private final PageToken pages;
   private final GroupCalls calls;
   private final GroupDescriber describer;
   private final GroupResetCall reset;
@@ -50,7 +51,12 @@ public final class GroupAdminService extends GroupAdminServiceGrpc.GroupAdminSer
   private final CallThreads threads;
 
   public GroupAdminService(
-      Router router, GroupCalls calls, GroupOffsets committedOffsets, CallThreads threads) {
+      Router router,
+      PageToken pages,
+      GroupCalls calls,
+      GroupOffsets committedOffsets,
+      CallThreads threads) {
+    this.pages = pages;
     this.calls = calls;
     this.describer = new GroupDescriber(router, calls, committedOffsets);
     this.reset = new GroupResetCall(router, calls, committedOffsets, threads);
@@ -62,7 +68,7 @@ public final class GroupAdminService extends GroupAdminServiceGrpc.GroupAdminSer
   @Override
   public void listGroups(ListGroupsRequest request, StreamObserver<ListGroupsResponse> observer) {
     int size = PageToken.size(request.getPageSize());
-    String after = PageToken.name(request.getPageToken());
+    String after = pages.name(request.getPageToken());
     CallScope scope = CallScope.current();
     var visible = visible(request.getPrefix(), after, size + 1, new ArrayList<>(), scope);
     UnaryAnswer.answer(observer, visible.thenApply(all -> page(all, size)), scope, threads);
@@ -109,11 +115,11 @@ public final class GroupAdminService extends GroupAdminServiceGrpc.GroupAdminSer
                     .toList());
   }
 
-  private static ListGroupsResponse page(List<ConsumerGroup> found, int size) {
+  private ListGroupsResponse page(List<ConsumerGroup> found, int size) {
     List<ConsumerGroup> page = found.subList(0, Math.min(size, found.size()));
     ListGroupsResponse.Builder response = ListGroupsResponse.newBuilder().addAllGroups(page);
     if (found.size() > size) {
-      response.setNextPageToken(PageToken.behind(page.get(size - 1).getName()));
+      response.setNextPageToken(pages.behind(page.get(size - 1).getName()));
     }
     return response.build();
   }

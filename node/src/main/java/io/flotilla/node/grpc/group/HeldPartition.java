@@ -8,6 +8,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.SessionPartition;
 import io.flotilla.proto.types.v1.ReceivedEvent;
+import io.flotilla.proto.v1.Skipped;
 import io.flotilla.proto.v1.TopicPartition;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -28,6 +29,7 @@ final class HeldPartition {
   private @Nullable EventSource source;
   private @Nullable Alarm deadline;
   private long delivered;
+  private long history;
   private long toCommit = NOTHING;
   private boolean claimed;
   private boolean revoking;
@@ -93,6 +95,11 @@ final class HeldPartition {
     return delivered;
   }
 
+  /** The history of the delivered events; 0 if it is not known. */
+  long history() {
+    return history;
+  }
+
   boolean revoking() {
     return revoking;
   }
@@ -129,8 +136,14 @@ final class HeldPartition {
     for (ReceivedEvent event : chunk.events()) {
       unacked.add(event.getOffset());
       delivered = event.getOffset() + 1;
+      history = event.getHistory();
     }
-    chunk.skipped().forEach(gap -> delivered = Math.max(delivered, gap.getNextOffset()));
+    for (Skipped gap : chunk.skipped()) {
+      if (gap.getNextOffset() > delivered) {
+        delivered = gap.getNextOffset();
+        history = 0;
+      }
+    }
     return chunk;
   }
 

@@ -6,6 +6,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.SessionAssignment;
 import io.flotilla.proto.internal.v1.SessionPartition;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Retry;
 import io.flotilla.proto.v1.AssignedPartition;
 import io.flotilla.proto.v1.CommitResult;
@@ -224,7 +225,10 @@ final class MemberPartitions {
     if (closed || !held.has(one) || one.revoking()) {
       return;
     }
-    if (ErrorCatalogue.retry(why.reason()) == Retry.RETRY_NEVER) {
+    if (why.reason() == ErrorReason.ERROR_REASON_HISTORY_LOST) {
+      lose(List.of(one), why);
+      again(this::reconcile); // Continues at the committed offset, which went back with the log.
+    } else if (ErrorCatalogue.retry(why.reason()) == Retry.RETRY_NEVER) {
       dead.put(one.id(), one.generation());
       lose(List.of(one), why);
     } else {

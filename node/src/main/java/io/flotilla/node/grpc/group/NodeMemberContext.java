@@ -66,6 +66,7 @@ record NodeMemberContext(
             serial,
             pump,
             why -> onEnd.accept(StatusMapper.refusal(why)));
+    reader.expect(partition.id().partition(), partition.history());
     reader.open(Map.of(partition.id().partition(), partition.position()), Map.of());
     return reader;
   }

@@ -170,7 +170,10 @@ public final class OffsetCalls {
       CommitOffsetsRequest request, OffsetCommit one, ConsumerGroupOutcome generations) {
     boolean member = one.getGeneration() > 0;
     CommitOffset.Builder commit =
-        CommitOffset.newBuilder().setOffset(one.getOffset()).setClaimed(member);
+        CommitOffset.newBuilder()
+            .setOffset(one.getOffset())
+            .setHistory(one.getHistory())
+            .setClaimed(member);
     if (request.getSequence() > 0) {
       commit
           .getOrderBuilder()

@@ -50,7 +50,11 @@ final class OffsetCommands {
         one.id(),
         command(one)
             .setCommit(
-                CommitOffset.newBuilder().setOffset(offset).setClaimed(true).setForwardOnly(true))
+                CommitOffset.newBuilder()
+                    .setOffset(offset)
+                    .setHistory(one.history())
+                    .setClaimed(true)
+                    .setForwardOnly(true))
             .build(),
         null);
   }

@@ -137,6 +137,7 @@ final class BatchReader {
         ReceivedEvent.newBuilder()
             .setPartition(partition)
             .setOffset(position)
+            .setHistory(batch.getHistory())
             .setEvent(events.get(index - first))
             .setAppendTimeUnixMs(batch.getAppendTimeUnixMs())
             .build();

@@ -61,7 +61,11 @@ record FetchCall(
       Partition local, TopicInfo topic, FetchRequest request) {
     return positions
         .resolve(
-            topic, Map.of(local.id().partition(), StartPositions.at(request.getOffset())), scope)
+            topic,
+            Map.of(
+                local.id().partition(),
+                StartPositions.at(request.getOffset(), request.getHistory())),
+            scope)
         .thenCompose(valid -> awaitData(local, request))
         .thenApplyAsync(ready -> read(local, request), executor);
   }
@@ -100,7 +104,7 @@ record FetchCall(
     Delivery delivery = new Delivery(local.traffic());
     if (request.getEncoded()) {
       delivery.batches(read.batches());
-      return response.addAllBatches(read.batches()).setNextOffset(read.nextOffset()).build();
+      return endingAt(read.nextOffset(), response.addAllBatches(read.batches()), local, request);
     }
     BatchReader batches =
         new BatchReader(
@@ -108,10 +112,17 @@ record FetchCall(
     EventChunk chunk = batches.next(bytesMax, Long.MAX_VALUE);
     delivery.events(chunk.events());
     EventTraces.delivered(traces, request.getTopic(), "", chunk.events());
+    response.addAllEvents(chunk.events()).addAllSkipped(chunk.skipped());
+    return endingAt(
+        batches.hasNext() ? batches.position() : read.nextOffset(), response, local, request);
+  }
+
+  private static FetchResponse endingAt(
+      long next, FetchResponse.Builder response, Partition local, FetchRequest request) {
+    long history = local.histories().before(next); // 0 if this replica is behind the reader
     return response
-        .addAllEvents(chunk.events())
-        .addAllSkipped(chunk.skipped())
-        .setNextOffset(batches.hasNext() ? batches.position() : read.nextOffset())
+        .setNextOffset(next)
+        .setHistory(history == 0 ? request.getHistory() : history)
         .build();
   }
 }

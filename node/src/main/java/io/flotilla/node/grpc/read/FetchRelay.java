@@ -5,6 +5,7 @@ import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.types.v1.StoredBatch;
 import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.FetchPartition;
@@ -56,7 +57,7 @@ final class FetchRelay implements FetchSource {
     send(FetchStreamRequest.newBuilder().setCreditBytes(creditBytes).build());
   }
 
-  void add(int fetchId, TopicInfo topic, int partition, long offset) {
+  void add(int fetchId, TopicInfo topic, int partition, Position from) {
     fetchIds.add(fetchId);
     send(
         FetchStreamRequest.newBuilder()
@@ -66,7 +67,7 @@ final class FetchRelay implements FetchSource {
                     .setTopic(topic.name())
                     .setTopicId(topic.topicId())
                     .setPartition(partition)
-                    .setFrom(StartPositions.at(offset)))
+                    .setFrom(from))
             .build());
   }
 

@@ -39,12 +39,14 @@ final class Fetches {
     private final int fetchId;
     private final TopicInfo topic;
     private final PartitionId id;
+    private final long history;
     private @Nullable FetchSource source;
 
-    Fetch(int fetchId, TopicInfo topic, PartitionId id) {
+    Fetch(int fetchId, TopicInfo topic, PartitionId id, long history) {
       this.fetchId = fetchId;
       this.topic = topic;
       this.id = id;
+      this.history = history;
     }
   }
 
@@ -88,9 +90,14 @@ final class Fetches {
     return fetches.containsKey(fetchId);
   }
 
-  /** Reads a partition from an offset, as soon as that is known. */
-  void add(int fetchId, TopicInfo topic, PartitionId id, CompletableFuture<Long> offset) {
-    Fetch fetch = new Fetch(fetchId, topic, id);
+  /**
+   * Reads a partition from an offset, as soon as that is known.
+   *
+   * @param history for another node to check, if it serves the fetch; 0 = none
+   */
+  void add(
+      int fetchId, TopicInfo topic, PartitionId id, long history, CompletableFuture<Long> offset) {
+    Fetch fetch = new Fetch(fetchId, topic, id, history);
     fetches.put(fetchId, fetch);
     var unused =
         offset.whenComplete(
@@ -168,7 +175,11 @@ final class Fetches {
                   },
                   node -> {
                     FetchRelay relay = relay(node);
-                    relay.add(fetchId, fetch.topic, fetch.id.partition(), offset);
+                    relay.add(
+                        fetchId,
+                        fetch.topic,
+                        fetch.id.partition(),
+                        StartPositions.at(offset, fetch.history));
                     return relay;
                   });
     } catch (FlotillaException why) {

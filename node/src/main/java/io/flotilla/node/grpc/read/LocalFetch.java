@@ -59,6 +59,10 @@ final class LocalFetch implements FetchSource {
             .setHighWatermark(read.highWatermark())
             .setLogStartOffset(read.logStartOffset())
             .setCaughtUp(caughtUp);
+    if (first || read.batches().isEmpty()) {
+      long offset = read.batches().isEmpty() ? read.highWatermark() : position;
+      response.setHistory(partition.histories().before(offset));
+    }
     if (first) {
       response.setStartedAt(position);
       first = false;

@@ -1,5 +1,6 @@
 package io.flotilla.node.grpc.read;
 
+import io.flotilla.node.core.log.Histories;
 import io.flotilla.node.core.log.TimeHit;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
@@ -68,11 +69,15 @@ final class Offsets {
 
   private static ListedOffset answer(Partition local, Position position, long end) {
     ListedOffset.Builder answer = ListedOffset.newBuilder().setPartition(local.id().partition());
+    Histories histories = local.histories();
     switch (position.getFrom()) {
       case START_FROM_EARLIEST -> answer.setOffset(local.logStartOffset());
       case START_FROM_LATEST -> answer.setOffset(end);
       case START_FROM_OFFSET -> {
         long offset = position.getOffset();
+        if (!histories.contain(offset, position.getHistory())) {
+          throw histories.lost(offset, position.getHistory());
+        }
         if (offset < local.logStartOffset() || offset > end) {
           throw FlotillaException.outOfRange(offset, local.logStartOffset(), end);
         }
@@ -86,7 +91,7 @@ final class Offsets {
       }
       case START_FROM_UNSPECIFIED, UNRECOGNIZED -> ReadChecks.position(position);
     }
-    return answer.build();
+    return answer.setHistory(histories.before(answer.getOffset())).build();
   }
 
   private CompletableFuture<List<ListedOffset>> there(

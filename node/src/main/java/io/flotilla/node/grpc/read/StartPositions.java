@@ -40,6 +40,11 @@ public final class StartPositions {
     return Position.newBuilder().setFrom(StartFrom.START_FROM_OFFSET).setOffset(offset).build();
   }
 
+  /** The position of an offset in a history. It is checked when it is resolved. */
+  static Position at(long offset, long history) {
+    return at(offset).toBuilder().setHistory(history).build();
+  }
+
   /** The ends of partitions, linearizable. */
   CompletableFuture<Map<Integer, Long>> ends(
       TopicInfo topic, List<Integer> partitions, CallScope scope) {
@@ -100,7 +105,9 @@ public final class StartPositions {
   private static boolean reached(Partition local, Position position) {
     return position.getFrom() == StartFrom.START_FROM_OFFSET
         && position.getOffset() >= local.logStartOffset()
-        && position.getOffset() <= local.highWatermark();
+        && position.getOffset() <= local.highWatermark()
+        && (position.getHistory() == 0
+            || local.histories().contain(position.getOffset(), position.getHistory()));
   }
 
   private static Map<Integer, Long> numbers(Map<Integer, ListedOffset> listed) {

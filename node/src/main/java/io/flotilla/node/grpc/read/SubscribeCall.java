@@ -117,7 +117,10 @@ final class SubscribeCall extends StreamCall<SubscribeResponse> {
   /** A resume offset below the log start is not rejected. The source skips the deleted events. */
   private CompletableFuture<PartitionOffset> resumed(StartPositions positions, PartitionOffset at) {
     return positions
-        .resolve(topic, Map.of(at.getPartition(), StartPositions.at(at.getOffset())), scope)
+        .resolve(
+            topic,
+            Map.of(at.getPartition(), StartPositions.at(at.getOffset(), at.getHistory())),
+            scope)
         .thenApply(found -> at)
         .exceptionally(
             thrown -> {
@@ -142,6 +145,7 @@ final class SubscribeCall extends StreamCall<SubscribeResponse> {
     } else if (start != null && !writer.ended()) {
       started = true;
       reader.open(start.positions(), start.ends());
+      request.getResumeList().forEach(at -> reader.expect(at.getPartition(), at.getHistory()));
       pump();
     }
   }

@@ -3,6 +3,7 @@ package io.flotilla.node.grpc.read;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
@@ -14,6 +15,7 @@ import io.flotilla.proto.v1.FetchStreamResponse;
 import io.flotilla.proto.v1.Skipped;
 import io.flotilla.retry.ErrorCatalogue;
 import io.flotilla.retry.GrowingPause;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -38,6 +40,7 @@ public final class TopicReader implements EventSource {
   public static final int READ_BYTES = 128 << 10;
 
   private static final int FAILURES_MAX = 50;
+  private static final Duration CHECK_MAX = Duration.ofSeconds(2);
   private static final GrowingPause RETRY = new GrowingPause(50, 300);
   private static final EventChunk NOTHING = new EventChunk(List.of(), List.of());
 
@@ -45,8 +48,13 @@ public final class TopicReader implements EventSource {
   private final boolean direct;
   private final BatchLimits limits;
   private final int readBytes;
+  private final Executor serial;
   private final Consumer<Throwable> fail;
   private final Fetches fetches;
+  private final Router router;
+
+  /** The history of each position, if it is known. Checked whenever a fetch starts again. */
+  private final Map<Integer, Long> histories = new HashMap<>();
 
   /** Where the next read of each partition begins; a partition that reached its end has none. */
   private final Map<Integer, Long> positions = new HashMap<>();
@@ -79,7 +87,14 @@ public final class TopicReader implements EventSource {
     this.limits = limits;
     this.readBytes = readBytes;
     this.fail = fail;
+    this.router = router;
+    this.serial = serial;
     this.fetches = new Fetches(router, direct, readBytes, serial, pump, this::failed);
+  }
+
+  /** Sets the history of a partition's position. Fetches that start from now on require it. */
+  public void expect(int partition, long history) {
+    histories.put(partition, history);
   }
 
   /**
@@ -167,6 +182,11 @@ public final class TopicReader implements EventSource {
     } else {
       behind.add(partition);
     }
+    if (!read.isEmpty()) {
+      expect(partition, read.get(read.size() - 1).getHistory());
+    } else if (next == response.getHighWatermark()) {
+      expect(partition, response.getHistory());
+    }
     if (read.isEmpty()) {
       failures.remove(partition);
     } else {
@@ -192,7 +212,24 @@ public final class TopicReader implements EventSource {
     long position = positions.getOrDefault(partition, 0L);
     CompletableFuture<Long> later =
         new CompletableFuture<Long>().completeOnTimeout(position, delayMs, TimeUnit.MILLISECONDS);
-    fetches.add(partition, topic, new PartitionId(topic.topicId(), partition), later);
+    PartitionId id = new PartitionId(topic.topicId(), partition);
+    long history = histories.getOrDefault(partition, 0L);
+    fetches.add(
+        partition,
+        topic,
+        id,
+        history,
+        history == 0 ? later : later.thenComposeAsync(due -> check(id, position, history), serial));
+  }
+
+  /** Without a replica here, the node that serves the fetch checks the position. */
+  private CompletableFuture<Long> check(PartitionId id, long offset, long history) {
+    if (router.readable(id) == null) {
+      return CompletableFuture.completedFuture(offset);
+    }
+    CallScope scope = CallScope.ofNode(CHECK_MAX);
+    return new StartPositions(router, serial)
+        .resolve(topic, id, StartPositions.at(offset, history), scope);
   }
 
   /**
@@ -209,6 +246,7 @@ public final class TopicReader implements EventSource {
               .setNextOffset(kept)
               .setFailure(StatusMapper.toFailure(why))
               .build());
+      histories.remove(partition);
       if (advance(partition, kept)) {
         behind.add(partition);
         fetch(partition, 0);

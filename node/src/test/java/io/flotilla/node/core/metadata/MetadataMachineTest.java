@@ -352,6 +352,22 @@ class MetadataMachineTest {
   }
 
   @Test
+  void oneUserCannotTakeAllProducerNames() {
+    WriteBatch batch = metadata.store.newBatch();
+    for (int i = 0; i < MetadataLimits.PRODUCER_NAMES_MAX / 2; i++) {
+      var row = NamedProducerState.newBuilder().setOwner(7).setSerial(i + 2);
+      batch.put(Table.METADATA, MetadataKeys.producerName("n" + i), row.build().toByteArray());
+    }
+    metadata.store.commit(batch);
+    metadata.reopen();
+    MetadataCommand.Builder open = openProducer("next");
+    open.getOpenNamedProducerBuilder().setOwner(7);
+    refused(ErrorReason.ERROR_REASON_STREAM_LIMIT, open);
+    open.getOpenNamedProducerBuilder().setOwner(8);
+    done(open);
+  }
+
+  @Test
   void imagesNeverChange() {
     done(newTopic("a", 1, ""));
     MetadataImage before = metadata.image();

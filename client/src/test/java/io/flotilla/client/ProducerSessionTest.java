@@ -1,0 +1,73 @@
+package io.flotilla.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.client.toy.ToyCluster;
+import io.flotilla.client.toy.ToyCluster.Fault;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** What a producer does when the cluster contradicts what it remembers. */
+@Timeout(60)
+class ProducerSessionTest {
+
+  private final ToyCluster cluster = new ToyCluster(1);
+  private final FlotillaClient client = FlotillaClient.connect(cluster.servers());
+
+  @BeforeEach
+  void topic() {
+    cluster.create("t", 1);
+  }
+
+  @AfterEach
+  void close() {
+    client.close();
+    cluster.close();
+  }
+
+  @Test
+  void aBatchThatWasSentOnceFailsIfItIsCalledADuplicate() {
+    try (Producer producer = client.producer()) {
+      cluster.next(new Fault.SayDuplicate());
+      assertThatThrownBy(producer.publish("t", 0, Event.of("dropped"))::join)
+          .hasMessageContaining("reported a new batch as a duplicate");
+      producer.publish("t", 0, Event.of("next")).join();
+    }
+    assertThat(values()).containsExactly("next");
+  }
+
+  @Test
+  void anUnknownProducerSendsAgainOnlyWhatIsCertainlyNotWritten() {
+    Fault unknown = new Fault.Refuse(ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER);
+    try (Producer producer = client.producer()) {
+      cluster.next(unknown);
+      producer.publish("t", 0, Event.of("sent again")).join();
+      cluster.next(new Fault.WriteAndCut());
+      cluster.next(unknown);
+      assertThatThrownBy(producer.publish("t", 0, Event.of("in doubt"))::join)
+          .hasMessageContaining("UNKNOWN_PRODUCER");
+      producer.publish("t", 0, Event.of("next")).join();
+    }
+    assertThat(values()).containsExactly("sent again", "in doubt", "next");
+  }
+
+  private List<String> values() {
+    List<String> values = new ArrayList<>();
+    try (Subscriber subscriber =
+        client.subscribe(
+            SubscribeOptions.builder()
+                .topic("t")
+                .from(StartPosition.earliest())
+                .untilEnd(true)
+                .build())) {
+      subscriber.forEach(event -> values.add(event.valueText()));
+    }
+    return values;
+  }
+}

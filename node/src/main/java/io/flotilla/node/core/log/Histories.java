@@ -1,0 +1,97 @@
+package io.flotilla.node.core.log;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.store.Table;
+import io.flotilla.node.store.View;
+import io.flotilla.node.store.WriteBatch;
+import io.flotilla.proto.state.v1.HistoryList;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Which leader appended which offsets of a partition. Immutable.
+ *
+ * <p>A replica chooses a random number, its history, each time it is opened. It puts that into the
+ * batches that it appends as the leader. A log can only lose committed events while it is closed.
+ * So an offset and a history identify an event and all events before it, even after a restore that
+ * the cluster knows nothing of. Retention and compaction do not affect this list.
+ *
+ * @param end the offset after the last event
+ */
+public record Histories(PartitionId partition, HistoryList list, long end) {
+
+  /** Positions from before this many changes of the leader are not checked. */
+  static final int COUNT_MAX = 1_000;
+
+  static Histories read(View view, LogPlace place, long end) {
+    byte[] row = view.get(Table.HISTORIES, place.from());
+    try {
+      return new Histories(
+          place.partition(),
+          row == null ? HistoryList.getDefaultInstance() : HistoryList.parseFrom(row),
+          end);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException(
+          "the histories of " + place.partition() + " cannot be read", e);
+    }
+  }
+
+  /** Stores the list with another history, which begins at the end. */
+  void begin(long history, LogPlace place, WriteBatch batch) {
+    int count = list.getHistoriesCount();
+    int first = Math.max(0, count + 1 - COUNT_MAX);
+    HistoryList.Builder next =
+        HistoryList.newBuilder()
+            .addAllHistories(list.getHistoriesList().subList(first, count))
+            .addAllFirstOffsets(list.getFirstOffsetsList().subList(first, count));
+    batch.put(
+        Table.HISTORIES,
+        place.from(),
+        next.addHistories(history).addFirstOffsets(end).build().toByteArray());
+  }
+
+  /** The history of the event before an offset; 0 if there is no such event, or it is too old. */
+  public long before(long offset) {
+    for (int i = list.getHistoriesCount() - 1; i >= 0 && offset <= end; i--) {
+      if (list.getFirstOffsets(i) < offset) {
+        return list.getHistories(i);
+      }
+    }
+    return 0;
+  }
+
+  /** Whether the events before an offset are those of a history. History 0 matches all. */
+  public boolean contain(long offset, long history) {
+    long checkedFrom = list.getFirstOffsetsCount() == 0 ? 0 : list.getFirstOffsets(0);
+    return history == 0 || offset <= Math.max(checkedFrom, endOf(history));
+  }
+
+  /** The offset after the last event of a history; -1 if the log has none. */
+  private long endOf(long history) {
+    int next = list.getHistoriesList().lastIndexOf(history) + 1;
+    return next == 0 ? -1 : next == list.getHistoriesCount() ? end : list.getFirstOffsets(next);
+  }
+
+  /** The error for a position that the log does not {@link #contain}. */
+  public FlotillaException lost(long offset, long history) {
+    Map<String, String> details =
+        new TreeMap<>(Map.of("partition", "" + partition.partition(), "offset", "" + offset));
+    String text =
+        "offset "
+            + offset
+            + " of partition "
+            + partition.partition()
+            + " follows events that were lost in a recovery or a restore";
+    long lostFrom = endOf(history);
+    if (lostFrom < 0) {
+      text += ", or belongs to another topic or cluster: choose a new position";
+    } else {
+      details.put("lost_from_offset", "" + lostFrom);
+      text += ": continue at offset " + lostFrom + ", where other events replace them";
+    }
+    return new FlotillaException(ErrorReason.ERROR_REASON_HISTORY_LOST, text, details, null, null);
+  }
+}

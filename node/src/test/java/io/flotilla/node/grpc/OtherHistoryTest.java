@@ -1,0 +1,294 @@
+package io.flotilla.node.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.flotilla.client.Event;
+import io.flotilla.client.EventReader;
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.FlotillaClientException;
+import io.flotilla.client.GroupConsumer;
+import io.flotilla.client.GroupOptions;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.Positions;
+import io.flotilla.client.Producer;
+import io.flotilla.client.StartPosition;
+import io.flotilla.client.SubscribeOptions;
+import io.flotilla.client.Subscriber;
+import io.flotilla.client.TopicPartition;
+import io.flotilla.node.config.GrpcConfig;
+import io.flotilla.node.config.PartitionConfig;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.v1.AdminServiceGrpc;
+import io.flotilla.proto.v1.CommitOffsetsRequest;
+import io.flotilla.proto.v1.ConsumerServiceGrpc;
+import io.flotilla.proto.v1.FetchRequest;
+import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
+import io.flotilla.proto.v1.ListTopicsRequest;
+import io.flotilla.proto.v1.ProducerServiceGrpc;
+import io.flotilla.proto.v1.SubscribeRequest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Clients bring back what they remember to a new cluster, or to one restored from a snapshot. */
+@Tag("long")
+class OtherHistoryTest {
+
+  private static final Duration SOON = Duration.ofSeconds(60);
+
+  @TempDir Path folder;
+  private LocalCluster cluster;
+  private FlotillaClient client;
+
+  @BeforeEach
+  void start() throws Exception {
+    cluster = LocalCluster.of(1, folder, GrpcConfig.defaults(), PartitionConfig.defaults());
+    client = connect();
+    client.admin().createTopic(NewTopic.of("orders", 1));
+  }
+
+  @AfterEach
+  void stop() {
+    client.close();
+    cluster.close();
+  }
+
+  @Test
+  void aNewClusterAtTheSameAddressRejectsOldProducersAndPositions() throws Exception {
+    StubProducer old = open("");
+    old.publish("orders", 0, 0);
+    Positions saved = readToEnd();
+    client.admin().createTopic(NewTopic.of("second-page", 1));
+    var admin = AdminServiceGrpc.newBlockingStub(cluster.channel(1));
+    ListTopicsRequest.Builder list = ListTopicsRequest.newBuilder().setPageSize(1);
+    list.setPageToken(admin.listTopics(list.build()).getNextPageToken());
+    Producer running = client.producer();
+    running.publish("orders", Event.of("first")).join();
+
+    cluster.kill(1);
+    cluster.wipe(1);
+    cluster.restart(1);
+
+    try (FlotillaClient other = connect()) {
+      other.admin().createTopic(NewTopic.of("orders", 1));
+      StubProducer fresh = open("");
+      fresh.publish("orders", 0, 0);
+      fresh.publish("orders", 0, 1);
+
+      assertThat(old.rejection("orders", 0, 1)).isEqualTo("UNKNOWN_PRODUCER");
+      assertFails("WRONG_TOPIC_INCARNATION", () -> resume(other, saved));
+      assertFails(
+          "HISTORY_LOST",
+          () -> resume(other, new Positions(0, saved.offsets(), saved.histories())));
+      assertThatThrownBy(running.publish("orders", Event.of("for the old cluster"))::join)
+          .hasMessageContaining("the call is for cluster");
+      assertThat(ClusterFixture.refusal(() -> admin.listTopics(list.build())).reason())
+          .isEqualTo(ErrorReason.ERROR_REASON_WRONG_CLUSTER);
+      assertFails("WRONG_CLUSTER", () -> client.admin().deleteTopic("orders"));
+    }
+  }
+
+  @Test
+  void aRestoredClusterGivesOutNoIdTwice() throws Exception {
+    StubProducer kept = open("");
+    kept.publish("orders", 0, 0);
+    open("billing");
+    takeSnapshot();
+    List<StubProducer> lost = List.of(open(""), open("billing"));
+    long lostTopic = client.admin().createTopic(NewTopic.of("later", 1)).topicId();
+    try (Producer running = client.producer()) {
+      running.publish("orders", Event.of("lost")).join();
+
+      restoreSnapshot();
+
+      List.of(open(""), open("billing")).forEach(fresh -> fresh.publish("orders", 0, 0));
+      assertThat(lost)
+          .extracting(one -> one.rejection("orders", 0, 0))
+          .containsOnly("UNKNOWN_PRODUCER");
+      assertThat(kept.publish("orders", 0, 0).getDuplicate()).isTrue();
+      assertThat(client.admin().createTopic(NewTopic.of("later", 1)).topicId())
+          .isNotEqualTo(lostTopic);
+      running.publish("orders", Event.of("stored")).join();
+      assertThat(LocalCluster.read(client, "orders")).containsExactly("e0", "e0", "e0", "stored");
+    }
+  }
+
+  @Test
+  void onlyPositionsInTheLostPartOfARestoredLogAreRejected() throws Exception {
+    publish("kept");
+    Positions kept = readToEnd();
+    takeSnapshot();
+    publish("lost");
+    Positions lost = readToEnd();
+
+    restoreSnapshot();
+    assertFails("HISTORY_LOST", () -> resume(client, lost));
+    publish("new 1", "new 2");
+
+    assertFails("HISTORY_LOST", () -> resume(client, lost));
+    assertThat(resume(client, kept)).containsExactly("new 1", "new 2");
+    assertStubsAreRejected(2, lost.histories().getOrDefault(0, 0L));
+  }
+
+  private void assertStubsAreRejected(long offset, long history) {
+    var reader = ConsumerServiceGrpc.newBlockingStub(cluster.channel(1));
+    FetchRequest fetch =
+        FetchRequest.newBuilder().setTopic("orders").setOffset(offset).setHistory(history).build();
+    SubscribeRequest.Builder subscribe = SubscribeRequest.newBuilder().setTopic("orders");
+    subscribe.addResumeBuilder().setOffset(offset).setHistory(history);
+    CommitOffsetsRequest.Builder commit = CommitOffsetsRequest.newBuilder().setGroup("billing");
+    commit.addOffsetsBuilder().setTopic("orders").setOffset(offset).setHistory(history);
+
+    assertThat(
+            List.of(
+                ClusterFixture.refusal(() -> reader.fetch(fetch)).reason(),
+                ClusterFixture.refusal(() -> reader.subscribe(subscribe.build()).next()).reason(),
+                GroupConsumerServiceGrpc.newBlockingStub(cluster.channel(1))
+                    .commitOffsets(commit.build())
+                    .getResults(0)
+                    .getFailure()
+                    .getReason()))
+        .containsOnly(ErrorReason.ERROR_REASON_HISTORY_LOST);
+  }
+
+  @Test
+  void aRunningSubscriberFailsAndAGroupMemberSkipsNothing() throws Exception {
+    publish("kept");
+    List<TopicPartition> partition = List.of(new TopicPartition("orders", 0));
+    try (Subscriber subscriber = client.subscribe(orders().build());
+        GroupConsumer member =
+            client.join(
+                GroupOptions.builder()
+                    .group("billing")
+                    .topics("orders")
+                    .from(StartPosition.earliest())
+                    .sessionTimeout(SOON)
+                    .build())) {
+      assertThat(poll(member, 1)).containsExactly("kept");
+      member.commit();
+      takeSnapshot();
+      publish("lost");
+      assertThat(poll(subscriber, 2)).containsExactly("kept", "lost");
+      assertThat(poll(member, 1)).containsExactly("lost");
+      member.pause(partition);
+
+      restoreSnapshot();
+      publish("new 1", "new 2");
+
+      assertFails("HISTORY_LOST", () -> subscriber.poll(SOON));
+      assertFails("HISTORY_LOST", member::commit);
+      member.resume(partition);
+      assertThat(poll(member, 2)).containsExactly("new 1", "new 2");
+    }
+  }
+
+  @Test
+  void aServerOfAnotherClusterIsPassedOver() throws Exception {
+    try (LocalCluster other =
+            LocalCluster.of(
+                1, folder.resolve("other"), GrpcConfig.defaults(), PartitionConfig.defaults());
+        FlotillaClient mixed =
+            FlotillaClient.connect(cluster.servers().get(0) + "," + other.servers().get(0));
+        Producer producer = mixed.producer()) {
+      other.flotilla(0, "topic", "create", "orders");
+      producer.publish("orders", Event.of("before")).join();
+
+      cluster.kill(1);
+      var meanwhile = producer.publish("orders", Event.of("meanwhile"));
+      await().atMost(SOON).until(() -> producer.stats().reconnects() >= 4);
+      cluster.restart(1);
+
+      assertThat(meanwhile).succeedsWithin(SOON);
+      assertThat(LocalCluster.read(client, "orders")).containsExactly("before", "meanwhile");
+    }
+  }
+
+  private static List<String> poll(EventReader reader, int count) {
+    List<String> read = new ArrayList<>();
+    await()
+        .atMost(SOON)
+        .until(
+            () -> {
+              reader.poll(Duration.ofMillis(100)).forEach(event -> read.add(event.valueText()));
+              return read.size() >= count;
+            });
+    return read;
+  }
+
+  private FlotillaClient connect() {
+    return FlotillaClient.builder(cluster.servers().get(0)).build();
+  }
+
+  private StubProducer open(String name) {
+    cluster.channel(1).resetConnectBackoff();
+    return StubProducer.open(
+        ProducerServiceGrpc.newBlockingStub(cluster.channel(1))
+            .withWaitForReady()
+            .withDeadlineAfter(SOON),
+        name);
+  }
+
+  private void publish(String... values) {
+    try (Producer producer = client.producer()) {
+      Stream.of(values).forEach(value -> producer.publish("orders", Event.of(value)).join());
+    }
+  }
+
+  private static SubscribeOptions.Builder orders() {
+    return SubscribeOptions.builder().topic("orders").from(StartPosition.earliest());
+  }
+
+  private Positions readToEnd() {
+    try (Subscriber subscriber = client.subscribe(orders().untilEnd(true).build())) {
+      subscriber.forEach(event -> {});
+      return subscriber.positions();
+    }
+  }
+
+  private static List<String> resume(FlotillaClient client, Positions saved) {
+    List<String> read = new ArrayList<>();
+    try (Subscriber subscriber = client.subscribe(orders().resume(saved).untilEnd(true).build())) {
+      subscriber.forEach(event -> read.add(event.valueText()));
+    }
+    return read;
+  }
+
+  private static void assertFails(String reason, Runnable call) {
+    assertThatThrownBy(call::run)
+        .isInstanceOfSatisfying(
+            FlotillaClientException.class,
+            e -> assertThat(e.reason()).hasToString("ERROR_REASON_" + reason));
+  }
+
+  private void takeSnapshot() throws IOException {
+    cluster.kill(1);
+    copy(folder, "n1", "snapshot");
+    cluster.restart(1);
+  }
+
+  private void restoreSnapshot() throws IOException {
+    cluster.kill(1);
+    cluster.wipe(1);
+    copy(folder, "snapshot", "n1");
+    cluster.restart(1);
+  }
+
+  static void copy(Path folder, String from, String to) throws IOException {
+    try (Stream<Path> paths = Files.walk(folder.resolve(from))) {
+      for (Path path : paths.toList()) {
+        Files.copy(path, folder.resolve(to).resolve(folder.resolve(from).relativize(path)));
+      }
+    }
+  }
+}

@@ -195,7 +195,7 @@ public final class Console implements HttpHandler, AutoCloseable {
     String path = exchange.getRequestURI().getPath();
     String action = path.startsWith(ACTIONS) ? path.substring(ACTIONS.length()) : "";
     return everybody != null
-        ? new Sessions.Visitor(everybody, Rights.ALL)
+        ? new Sessions.Visitor("", everybody, Rights.ALL)
         : sessions.of(exchange, action.substring(0, Math.min(action.length(), ACTION_CHARS_MAX)));
   }
 
@@ -212,7 +212,9 @@ public final class Console implements HttpHandler, AutoCloseable {
       page(exchange, path.substring(PAGES.length()), Params.of(exchange), visitor);
     } else if (path.equals("/api/events")) {
       streams.open(
-          exchange, visitor.session().events.stream(Params.of(exchange), visitor.rights()));
+          exchange,
+          visitor.user(),
+          visitor.session().events.stream(Params.of(exchange), visitor.rights()));
       return true;
     } else if (path.equals("/api/event")) {
       Answers.send(exchange, visitor.session().events.one(Params.of(exchange), visitor.rights()));

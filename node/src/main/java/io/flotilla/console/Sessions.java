@@ -9,7 +9,10 @@ import io.flotilla.console.web.Refusal;
 import io.flotilla.console.web.Rights;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -23,11 +26,14 @@ import org.jspecify.annotations.Nullable;
 final class Sessions implements AutoCloseable {
 
   /**
-   * The maximum number of sessions, each with its own client. The least recently used is closed.
+   * The maximum number of sessions, each with its own client. Beyond it, the user with the most
+   * sessions loses its least recently used one.
    */
   private static final int OPEN_MAX = 20;
 
   private static final String BASIC = "Basic ";
+
+  private record Login(String user, String token) {}
 
   /** The session of one user. */
   static final class Session {
@@ -45,7 +51,7 @@ final class Sessions implements AutoCloseable {
   private final ConsoleOptions.LoginCheck logins;
   private final Function<String, FlotillaClient> clients;
   private final ClusterMonitor monitor;
-  private final Map<String, Session> open = new LinkedHashMap<>(16, 0.75f, true); // lock: this
+  private final Map<Login, Session> open = new LinkedHashMap<>(16, 0.75f, true); // lock: this
 
   /**
    * @param clients creates a client for a token
@@ -59,8 +65,8 @@ final class Sessions implements AutoCloseable {
     this.monitor = monitor;
   }
 
-  /** The sender of a request. */
-  record Visitor(Session session, Rights rights) {}
+  /** The sender of a request. The user is empty if the cluster is not secured. */
+  record Visitor(String user, Session session, Rights rights) {}
 
   /** The caller's session. Rejects a request without a name and token, so the browser prompts. */
   Visitor of(HttpExchange exchange, String action) {
@@ -73,10 +79,10 @@ final class Sessions implements AutoCloseable {
       // Not the host name, which the caller's own DNS server may have chosen.
       String address = exchange.getRemoteAddress().getAddress().getHostAddress();
       Rights rights = logins.check(login[0], login[1], address, action);
-      return new Visitor(session(login[1]), rights);
+      return new Visitor(login[0], session(new Login(login[0], login[1])), rights);
     } catch (Refusal e) {
       if (e.status() == Refusal.UNAUTHORIZED) {
-        end(login[1]);
+        end(new Login(login[0], login[1]));
       }
       throw e;
     }
@@ -98,13 +104,18 @@ final class Sessions implements AutoCloseable {
     }
   }
 
-  private Session session(String token) {
+  private Session session(Login login) {
     Session session;
     Session oldest = null;
     synchronized (this) { // guards open
-      session = open.computeIfAbsent(token, this::begin);
+      session = open.computeIfAbsent(login, any -> begin(login.token()));
       if (open.size() > OPEN_MAX) {
-        oldest = open.remove(open.keySet().iterator().next());
+        List<String> users = open.keySet().stream().map(Login::user).toList();
+        oldest =
+            open.remove(
+                Collections.max(
+                    open.keySet(),
+                    Comparator.comparingInt(each -> Collections.frequency(users, each.user()))));
       }
     }
     if (oldest != null) {
@@ -119,10 +130,10 @@ final class Sessions implements AutoCloseable {
     return new Session(() -> client, monitor);
   }
 
-  private void end(String token) {
+  private void end(Login login) {
     Session gone;
     synchronized (this) { // guards open
-      gone = open.remove(token);
+      gone = open.remove(login);
     }
     if (gone != null) {
       gone.client.get().close();

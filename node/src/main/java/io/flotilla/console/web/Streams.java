@@ -4,9 +4,11 @@ import com.sun.net.httpserver.HttpExchange;
 import io.flotilla.work.TaskThread;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,7 +29,8 @@ public final class Streams implements AutoCloseable {
     void write(EventStream stream) throws IOException, InterruptedException;
   }
 
-  private final Semaphore permits = new Semaphore(OPEN_MAX);
+  private final List<String> users = new ArrayList<>(); // one for each stream; guarded by this
+
   private final Set<EventStream> open = ConcurrentHashMap.newKeySet();
   private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
   private final TaskThread watch =
@@ -45,22 +48,37 @@ public final class Streams implements AutoCloseable {
     }
   }
 
-  /** Takes over the exchange, or rejects it if too many streams are open. */
-  public void open(HttpExchange exchange, Writer writer) {
-    if (!permits.tryAcquire()) {
+  /** A user gets a stream only while it has fewer than are free, so it cannot take all. */
+  private synchronized void acquire(String user) { // guards users
+    int own = user.isEmpty() ? 0 : Collections.frequency(users, user);
+    if (own >= OPEN_MAX - users.size()) {
       throw new Refusal(
           Refusal.BUSY,
-          OPEN_MAX
+          users.size()
               + " searches and live views are open on this node already: close one, or use"
               + " another node");
     }
+    users.add(user);
+  }
+
+  private synchronized void release(String user) { // guards users
+    users.remove(user);
+  }
+
+  /**
+   * Takes over the exchange, or rejects it if too many streams are open.
+   *
+   * @param user empty if the cluster is not secured
+   */
+  public void open(HttpExchange exchange, String user, Writer writer) {
+    acquire(user);
     Thread thread =
-        TaskThread.daemons("flotilla-console-stream").newThread(() -> run(exchange, writer));
+        TaskThread.daemons("flotilla-console-stream").newThread(() -> run(exchange, user, writer));
     threads.add(thread);
     thread.start();
   }
 
-  private void run(HttpExchange exchange, Writer writer) {
+  private void run(HttpExchange exchange, String user, Writer writer) {
     try (exchange;
         EventStream stream = new EventStream(exchange)) {
       open.add(stream);
@@ -77,7 +95,7 @@ public final class Streams implements AutoCloseable {
       LOG.warn("a stream of the console failed", e);
     } finally {
       threads.remove(Thread.currentThread());
-      permits.release();
+      release(user);
     }
   }
 

@@ -24,6 +24,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -296,5 +297,30 @@ class ConsoleLoginTest {
     nodes.flotilla("acl", "deny", "lena", "read", "topic:news");
     assertThat(ended).succeedsWithin(Duration.ofSeconds(30));
     assertThat(seen).anyMatch(line -> line.contains("lena may not read"));
+  }
+
+  @Test
+  void oneUserTakesNeitherAllLiveViewsNorTheSessionsOfOthers() throws Exception {
+    String token = user("greedy", "admin");
+    String live = "events?topic=ticker&live=true";
+    nodes.flotilla("topic", "create", "ticker", "--partitions", "1");
+    List<HttpResponse<Stream<String>>> views = new ArrayList<>();
+    for (int i = 0; i < 5; i++) {
+      views.add(send("greedy:" + token, live, ""));
+    }
+    assertThat(views).map(HttpResponse::statusCode).startsWith(200).endsWith(503);
+    Queue<String> seen = new ConcurrentLinkedQueue<>();
+    try (var view = send("modest:" + user("modest", "admin"), live, "").body()) {
+      var unused = CompletableFuture.runAsync(() -> view.forEach(seen::add));
+      await().atMost(Duration.ofSeconds(30)).until(() -> seen.contains("event: flow"));
+
+      for (int i = 1; i <= 21; i++) {
+        assertThat(logIn("greedy", token + " ".repeat(i))).isEqualTo(200);
+      }
+
+      nodes.flotilla("publish", "ticker", "--value", "still-here");
+      await().atMost(Duration.ofSeconds(30)).until(() -> seen.toString().contains("still-here"));
+      nodes.flotilla("topic", "delete", "ticker", "--yes"); // Ends all views.
+    }
   }
 }

@@ -206,6 +206,9 @@ public final class GrpcServer {
     AdminService admin =
         new AdminService(
             router, pages, controller, defaults, topicAutoCreate, self, threads, streams);
+    if (secured) {
+      admin.onDemand().whenCreated(audit::topicCreated);
+    }
     for (BindableService service :
         List.of(
             new ProducerService(

@@ -12,10 +12,13 @@ import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.AlterUserRequest;
 import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.proto.v1.DeleteTopicsRequest;
+import io.flotilla.proto.v1.ProducerServiceGrpc;
+import io.flotilla.proto.v1.PublishRequest;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -35,7 +38,7 @@ class AuditedChangesTest {
 
   @BeforeAll
   static void start() throws Exception {
-    nodes = SecuredNodes.of(1, folder);
+    nodes = SecuredNodes.of(1, folder, id -> Map.of("topics.auto-create", "true"));
     root = nodes.admin();
     String mallory = root.access().createUser("mallory", List.of("admin"), List.of());
     topics = SecuredNodes.with(mallory, AdminServiceGrpc.newBlockingStub(nodes.channel(1)));
@@ -103,6 +106,16 @@ class AuditedChangesTest {
             .setUnknownFields(UnknownFieldSet.newBuilder().addField(999, junk.build()).build())
             .build());
     assertThat(lines("CreateTopic")).singleElement().asString().contains("plain");
+  }
+
+  @Test
+  void aTopicThatPublishingCreatesIsLogged() {
+    PublishRequest.Builder request = PublishRequest.newBuilder().setTopic("implicit");
+    request.addEventsBuilder().setValue(ByteString.copyFromUtf8("x"));
+
+    ProducerServiceGrpc.newBlockingStub(topics.getChannel()).publish(request.build());
+
+    assertThat(lines("AutoCreateTopic")).singleElement().asString().contains("implicit");
   }
 
   @Test

@@ -181,6 +181,11 @@ public final class Audit {
     }
   }
 
+  /** Records that publishing has created a topic. */
+  public void topicCreated(String user, String topic) {
+    changed(user, "", "AutoCreateTopic", "topic: \"" + topic + "\"", "OK");
+  }
+
   /** Records a login. */
   void loggedIn(String user, String address, String method) {
     log(line("login", user, address, method));

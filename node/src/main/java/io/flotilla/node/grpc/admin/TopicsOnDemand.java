@@ -14,6 +14,7 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 
 /**
  * Creates a missing topic when a client publishes to it, on nodes with {@code topics.auto-create}.
@@ -29,6 +30,7 @@ public final class TopicsOnDemand {
   private final Router router;
   private final TopicCalls topics;
   private final boolean on;
+  private volatile BiConsumer<String, String> listener = (user, topic) -> {};
   private final Set<String> deleted = new LinkedHashSet<>();
   private Set<String> known = Set.of();
   private MetadataImage checkedImage = MetadataImage.EMPTY;
@@ -73,8 +75,16 @@ public final class TopicsOnDemand {
               if (refusal != null && refusal.reason() != ErrorReason.ERROR_REASON_TOPIC_EXISTS) {
                 throw refusal;
               }
+              if (refusal == null) {
+                listener.accept(scope.caller().name(), topic);
+              }
               return null;
             });
+  }
+
+  /** Sets the listener that gets the user and the name of each topic created here. */
+  public void whenCreated(BiConsumer<String, String> created) {
+    listener = created;
   }
 
   private synchronized boolean wasDeleted(String topic) { // guards known and deleted

@@ -143,7 +143,7 @@ final class Coordinator {
 
   private void enter(Session session, JoinMember wanted, boolean fresh) {
     GroupImage image = groups().get(session.group());
-    MemberState known = image == null ? null : image.memberByToken(wanted.getSessionToken());
+    MemberState known = image == null ? null : image.resumedBy(wanted);
     if (known != null && Subscriptions.same(known, wanted)) {
       attach(session, known, !fresh);
     } else if (known != null) {
@@ -212,7 +212,7 @@ final class Coordinator {
             .setBornGeneration(image.state().getBornGeneration())
             .setSessionTimeoutMs(member.getSessionTimeoutMs())
             .build(),
-        member.getInstanceId());
+        member);
     session.assign(Assignments.of(image, member));
   }
 
@@ -323,7 +323,7 @@ final class Coordinator {
       return;
     }
     sessions.remove(session.memberId(), session);
-    MemberState successor = image == null ? null : image.memberByInstance(session.instanceId());
+    MemberState successor = image == null ? null : session.successorIn(image);
     session.end(
         successor == null
             ? FlotillaException.fenced("the member was removed from the group")

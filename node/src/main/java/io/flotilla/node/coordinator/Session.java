@@ -1,9 +1,11 @@
 package io.flotilla.node.coordinator;
 
+import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.internal.v1.OpenSessionResponse;
 import io.flotilla.proto.internal.v1.SessionAssignment;
 import io.flotilla.proto.internal.v1.SessionJoined;
+import io.flotilla.proto.state.v1.MemberState;
 import org.jspecify.annotations.Nullable;
 
 /** A member's session, as long as its stream lasts. Confined to flotilla-coordinator. */
@@ -14,6 +16,7 @@ final class Session {
   private final MemberLink link;
   private String memberId = "";
   private String instanceId = "";
+  private long owner;
   private @Nullable SessionAssignment lastSent;
   private boolean over;
   private boolean leaves;
@@ -38,9 +41,9 @@ final class Session {
     return memberId;
   }
 
-  /** Empty if the member has none. */
-  String instanceId() {
-    return instanceId;
+  /** The member that has taken over the instance id; null if there is none. */
+  @Nullable MemberState successorIn(GroupImage image) {
+    return image.memberByInstance(instanceId, owner);
   }
 
   /** Whether the stream was ended, by either side. */
@@ -57,9 +60,10 @@ final class Session {
     leaves = true;
   }
 
-  void joined(SessionJoined as, String itsInstanceId) {
+  void joined(SessionJoined as, MemberState member) {
     memberId = as.getMemberId();
-    instanceId = itsInstanceId;
+    instanceId = member.getInstanceId();
+    owner = member.getOwner();
     link.send(OpenSessionResponse.newBuilder().setJoined(as).build());
   }
 

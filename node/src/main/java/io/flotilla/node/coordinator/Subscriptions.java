@@ -30,6 +30,7 @@ final class Subscriptions {
         && known.getRack().equals(wanted.getRack())
         && known.getSessionTimeoutMs() == wanted.getSessionTimeoutMs()
         && known.getAssignor() == wanted.getAssignor()
+        && known.getOwner() == wanted.getOwner()
         && known.getInstanceId().equals(wanted.getInstanceId());
   }
 

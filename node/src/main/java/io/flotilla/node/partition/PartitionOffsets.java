@@ -4,6 +4,7 @@ import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.core.log.ArrivalTime;
 import io.flotilla.node.core.log.OffsetRows;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Owners;
 import io.flotilla.node.store.View;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.OffsetCommand;
@@ -74,12 +75,19 @@ public final class PartitionOffsets {
       case ERROR_REASON_MEMBER_FENCED ->
           throw new FlotillaException(
               outcome.getError(),
-              "%s has partition %s in generation %d, not %d"
-                  .formatted(
-                      group,
-                      partition.id(),
-                      outcome.getCommittedOffset().getGeneration(),
-                      command.getGeneration()));
+              outcome.getCommittedOffset().getGeneration() == command.getGeneration()
+                  ? "another user's member of " + group + " has partition " + partition.id()
+                  : "%s has partition %s in generation %d, not %d"
+                      .formatted(
+                          group,
+                          partition.id(),
+                          outcome.getCommittedOffset().getGeneration(),
+                          command.getGeneration()));
+      case ERROR_REASON_GROUP_LIMIT ->
+          throw new FlotillaException(
+              outcome.getError(),
+              "partition %s has no room for an offset of %s (%s): delete unused groups"
+                  .formatted(partition.id(), group, Owners.SHARE));
       default ->
           throw new FlotillaException(
               outcome.getError(), group + " in partition " + partition.id());

@@ -48,10 +48,11 @@ final class ConsumerGroup {
     row.getLeftList().forEach(topic -> left.put(topic.getTopicId(), topic));
   }
 
-  static ConsumerGroup create(String name, long generation, long timeMs) {
+  static ConsumerGroup create(String name, long owner, long generation, long timeMs) {
     return new ConsumerGroup(
         ConsumerGroupState.newBuilder()
             .setName(name)
+            .setOwner(owner)
             .setBornGeneration(generation)
             .setGeneration(generation)
             .setAssignor(PartitionAssignor.STICKY)
@@ -79,10 +80,8 @@ final class ConsumerGroup {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_MEMBER_FENCED, "another member has this id");
     }
-    Member instance = before == null ? holder(join.getInstanceId()) : null;
-    if (before == null && instance == null && members.size() >= GroupLimits.MEMBERS_MAX) {
-      throw limit((members.size() + 1) + " members; the limit is " + GroupLimits.MEMBERS_MAX);
-    }
+    Member instance = before == null ? holder(join) : null;
+
     addTopics(join);
     Member member = Member.of(row(join, before, timeMs));
     if (before != null) {
@@ -99,9 +98,10 @@ final class ConsumerGroup {
     }
   }
 
-  private @Nullable Member holder(String instanceId) {
+  /** The member that this one would replace. */
+  @Nullable Member holder(JoinMember join) {
     for (Member member : members.values()) {
-      if (!instanceId.isEmpty() && member.row().getInstanceId().equals(instanceId)) {
+      if (Member.isInstance(member.row(), join.getInstanceId(), join.getOwner())) {
         return member;
       }
     }
@@ -175,6 +175,7 @@ final class ConsumerGroup {
         .setRack(join.getRack())
         .setClientId(join.getClientId())
         .setHost(join.getHost())
+        .setOwner(join.getOwner())
         .setSessionTimeoutMs(join.getSessionTimeoutMs())
         .setAssignor(join.getAssignor())
         .setJoinedUnixMs(before == null ? timeMs : before.row().getJoinedUnixMs())

@@ -6,6 +6,7 @@ import com.google.protobuf.Parser;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Owners;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.Table;
@@ -17,6 +18,7 @@ import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.CoordinatorCommand;
 import io.flotilla.proto.state.v1.CoordinatorCounters;
 import io.flotilla.proto.state.v1.CoordinatorOutcome;
+import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.state.v1.MemberState;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
@@ -32,6 +34,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -173,6 +176,7 @@ public final class ConsumerGroupMachine implements StateMachine {
     switch (command.getCommandCase()) {
       case JOIN -> {
         ConsumerGroup group = existingOrNew(command, timeMs);
+        requireRoom(group, command.getJoin());
         group.join(command.getJoin(), timeMs);
         groups.put(name, group);
       }
@@ -208,6 +212,42 @@ public final class ConsumerGroupMachine implements StateMachine {
     }
   }
 
+  /** Rejects a further member if its group or this coordinator has no room for it. */
+  private void requireRoom(ConsumerGroup group, JoinMember join) {
+    if (group.members.containsKey(join.getMemberId()) || group.holder(join) != null) {
+      return;
+    }
+    long owner = join.getOwner();
+    if (!hasRoom(owner, List.of(group), GroupLimits.MEMBERS_MAX)) {
+      throw ConsumerGroup.limit(
+          (group.members.size() + 1)
+              + " members; the limit is "
+              + GroupLimits.MEMBERS_MAX
+              + share(owner));
+    }
+    if (!hasRoom(owner, groups.values(), GroupLimits.COORDINATOR_MEMBERS_MAX)) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_GROUP_LIMIT,
+          "the groups of its coordinator have too many members; the limit is "
+              + GroupLimits.COORDINATOR_MEMBERS_MAX
+              + share(owner));
+    }
+  }
+
+  private static boolean hasRoom(long owner, Collection<ConsumerGroup> in, int membersMax) {
+    return Owners.hasRoom(
+        owner,
+        in.stream().mapToInt(group -> group.members.size()).sum(),
+        membersMax,
+        in.stream()
+            .flatMap(group -> group.members.values().stream())
+            .mapToLong(member -> member.row().getOwner()));
+  }
+
+  private static String share(long owner) {
+    return owner == 0 ? "" : ", and " + Owners.SHARE;
+  }
+
   private ConsumerGroup existing(String name) {
     ConsumerGroup group = groups.get(name);
     if (group == null) {
@@ -223,16 +263,19 @@ public final class ConsumerGroupMachine implements StateMachine {
     if (group != null) {
       return group;
     }
-    if (groups.size() >= GroupLimits.GROUPS_MAX) {
+    long owner = command.hasJoin() ? command.getJoin().getOwner() : command.getOpen().getOwner();
+    LongStream owners = groups.values().stream().mapToLong(each -> each.row().getOwner());
+    if (!Owners.hasRoom(owner, groups.size(), GroupLimits.GROUPS_MAX, owners)) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_GROUP_LIMIT,
           "its coordinator has "
               + groups.size()
               + " consumer groups; the limit is "
-              + GroupLimits.GROUPS_MAX);
+              + GroupLimits.GROUPS_MAX
+              + share(owner));
     }
     // It is born below the minimum, so the committed offsets of a lost group belong to it.
-    ConsumerGroup created = ConsumerGroup.create(name, generationFloor + 1, timeMs);
+    ConsumerGroup created = ConsumerGroup.create(name, owner, generationFloor + 1, timeMs);
     created.skipTo(command.getGenerationMin(), timeMs);
     return created;
   }

@@ -1,6 +1,8 @@
 package io.flotilla.node.core.group;
 
+import io.flotilla.node.model.Owners;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
+import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.state.v1.MemberState;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
@@ -14,20 +16,21 @@ import org.jspecify.annotations.Nullable;
 public record GroupImage(
     ConsumerGroupState state, SortedMap<String, MemberState> members, boolean isRebalancing) {
 
-  /** The member that holds a session token; null when none does. */
-  public @Nullable MemberState memberByToken(String token) {
+  /** The member that a request resumes; null if the caller has none with this session token. */
+  public @Nullable MemberState resumedBy(JoinMember join) {
     for (MemberState member : members.values()) {
-      if (member.getSessionToken().equals(token)) {
+      if (member.getSessionToken().equals(join.getSessionToken())
+          && Owners.mayUse(join.getOwner(), member.getOwner())) {
         return member;
       }
     }
     return null;
   }
 
-  /** The member that holds an instance id; null when none does, or the id is empty. */
-  public @Nullable MemberState memberByInstance(String instanceId) {
+  /** The user's member that holds an instance id; null when none does, or the id is empty. */
+  public @Nullable MemberState memberByInstance(String instanceId, long owner) {
     return members.values().stream()
-        .filter(member -> !instanceId.isEmpty() && member.getInstanceId().equals(instanceId))
+        .filter(member -> Member.isInstance(member, instanceId, owner))
         .findFirst()
         .orElse(null);
   }

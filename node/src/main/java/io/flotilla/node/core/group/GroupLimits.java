@@ -8,6 +8,9 @@ public final class GroupLimits {
 
   public static final int MEMBERS_MAX = 2_000;
 
+  /** Maximum members of all consumer groups of a coordinator. */
+  public static final int COORDINATOR_MEMBERS_MAX = 20_000;
+
   /** Maximum consumer groups per coordinator. */
   public static final int GROUPS_MAX = 20_000;
 

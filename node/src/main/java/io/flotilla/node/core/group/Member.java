@@ -1,5 +1,6 @@
 package io.flotilla.node.core.group;
 
+import io.flotilla.node.model.Owners;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.MemberState;
 import io.flotilla.proto.state.v1.OwnedPartition;
@@ -44,6 +45,13 @@ final class Member {
   /** Creates a member from its join request, without partitions. */
   static Member of(MemberState row) {
     return new Member(row, true);
+  }
+
+  /** Each user has its own instance ids, so nobody can replace or block another user's member. */
+  static boolean isInstance(MemberState row, String instanceId, long owner) {
+    return !instanceId.isEmpty()
+        && row.getInstanceId().equals(instanceId)
+        && Owners.mayUse(owner, row.getOwner());
   }
 
   String id() {

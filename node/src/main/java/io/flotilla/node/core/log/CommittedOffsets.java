@@ -1,5 +1,6 @@
 package io.flotilla.node.core.log;
 
+import io.flotilla.node.model.Owners;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
@@ -33,7 +34,7 @@ final class CommittedOffsets {
   private static final int NAME_BYTES_MAX = 200;
 
   private final LogPlace place;
-  // Only looked up by name, never iterated: its order would differ between two processes.
+  // Only looked up by name, or counted: its order would differ between two processes.
   private final Map<String, OffsetState> committedOffsets = new HashMap<>();
 
   private CommittedOffsets(LogPlace place) {
@@ -58,10 +59,10 @@ final class CommittedOffsets {
     OffsetState stored = committedOffsets.get(command.getGroup());
     OffsetState now =
         stored == null || stored.getGeneration() < command.getBornGeneration() ? null : stored;
-    if (now != null && now.getGeneration() > command.getGeneration()) {
+    if (now != null && isFenced(command, now)) {
       return refused(ErrorReason.ERROR_REASON_MEMBER_FENCED, now);
     }
-    if (stored == null && committedOffsets.size() >= COUNT_MAX && !command.hasDelete()) {
+    if (stored == null && !command.hasDelete() && !hasRoom(command.getOwner())) {
       return refused(ErrorReason.ERROR_REASON_GROUP_LIMIT, null);
     }
     return switch (command.getActionCase()) {
@@ -72,6 +73,22 @@ final class CommittedOffsets {
       case ACTION_NOT_SET ->
           throw new IllegalStateException("a committed offset's command is of a newer version");
     };
+  }
+
+  /** A higher generation from a client would fence all later members. */
+  private static boolean isFenced(OffsetCommand command, OffsetState now) {
+    return command.getCommit().getClientGeneration()
+        ? now.getGeneration() != command.getGeneration()
+            || !Owners.mayUse(command.getOwner(), now.getOwner())
+        : now.getGeneration() > command.getGeneration();
+  }
+
+  private boolean hasRoom(long owner) {
+    return Owners.hasRoom(
+        owner,
+        committedOffsets.size(),
+        COUNT_MAX,
+        committedOffsets.values().stream().mapToLong(OffsetState::getOwner));
   }
 
   private static AppendOutcome refused(ErrorReason why, @Nullable OffsetState now) {
@@ -104,7 +121,7 @@ final class CommittedOffsets {
       }
     }
     next.setGeneration(command.getGeneration());
-    return outcome.setCommittedOffset(put(command.getGroup(), next.build(), batch)).build();
+    return outcome.setCommittedOffset(put(command, next.build(), batch)).build();
   }
 
   private AppendOutcome commit(
@@ -139,7 +156,7 @@ final class CommittedOffsets {
         .setCommittedUnixMs(Math.max(timeMs, next.getCommittedUnixMs()))
         .clearUncommitted();
     mark(next, log);
-    OffsetState written = put(command.getGroup(), next.build(), batch);
+    OffsetState written = put(command, next.build(), batch);
     return AppendOutcome.newBuilder().setCommittedOffset(written).build();
   }
 
@@ -186,9 +203,7 @@ final class CommittedOffsets {
             .setResetUnixMs(timeMs)
             .setResetFromOffset(now == null ? 0 : now.getOffset())
             .build();
-    return AppendOutcome.newBuilder()
-        .setCommittedOffset(put(command.getGroup(), next, batch))
-        .build();
+    return AppendOutcome.newBuilder().setCommittedOffset(put(command, next, batch)).build();
   }
 
   /** Deletes a committed offset, even one of an earlier group with the same name. */
@@ -204,7 +219,9 @@ final class CommittedOffsets {
     return AppendOutcome.getDefaultInstance();
   }
 
-  private OffsetState put(String group, OffsetState next, WriteBatch batch) {
+  private OffsetState put(OffsetCommand command, OffsetState state, WriteBatch batch) {
+    String group = command.getGroup();
+    OffsetState next = state.toBuilder().setOwner(command.getOwner()).build();
     OffsetState before = committedOffsets.put(group, next);
     if (!next.equals(before)) {
       batch.put(Table.COMMITTED_OFFSETS, OffsetRows.key(place, group), next.toByteArray());

@@ -1,6 +1,7 @@
 package io.flotilla.node.core.metadata;
 
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Owners;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AllocateProducerIds;
@@ -63,8 +64,11 @@ record ProducerCommands(MetadataState state) {
 
   private void requireRoom(long owner) {
     List<NamedProducerState> all = state.producers().named();
-    long own = all.stream().filter(one -> one.getOwner() == owner).count();
-    if ((owner == 0 ? 0 : own) >= MetadataLimits.PRODUCER_NAMES_MAX - all.size()) {
+    if (!Owners.hasRoom(
+        owner,
+        all.size(),
+        MetadataLimits.PRODUCER_NAMES_MAX,
+        all.stream().mapToLong(NamedProducerState::getOwner))) {
       // Not THROTTLED, which clients retry: waiting frees no name.
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_STREAM_LIMIT,
@@ -73,7 +77,7 @@ record ProducerCommands(MetadataState state) {
               + " of at most "
               + MetadataLimits.PRODUCER_NAMES_MAX
               + " producer names, and the caller has its share of "
-              + own
+              + all.stream().filter(one -> one.getOwner() == owner).count()
               + ": use an existing name, or no name");
     }
   }

@@ -157,7 +157,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
   private void enter(JoinGroup wanted) {
     join = wanted;
     unackedMax = JoinChecks.unackedEventsMax(wanted);
-    JoinMember member = JoinChecks.member(wanted, host);
+    JoinMember member = JoinChecks.member(wanted, host, scope.caller().owner());
     boolean fresh = wanted.getSessionToken().isEmpty();
     MemberSession opened =
         new MemberSession(

@@ -64,7 +64,7 @@ public final class GroupCalls {
     ConsumerGroupCommand command =
         ConsumerGroupCommand.newBuilder()
             .setGroup(group)
-            .setOpen(OpenGroup.getDefaultInstance())
+            .setOpen(OpenGroup.newBuilder().setOwner(scope.caller().owner()))
             .build();
     return createAndPropose(command, scope);
   }

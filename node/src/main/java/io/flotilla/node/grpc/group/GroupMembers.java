@@ -75,6 +75,10 @@ final class GroupMembers {
 
   private static GroupMember find(RemoveGroupMemberRequest request, List<GroupMember> members) {
     String id = request.getMember();
+    if (members.stream().filter(one -> one.getInstanceId().equals(id)).count() > 1) {
+      throw FlotillaException.invalid(
+          "members of several users have this instance id: give the member id");
+    }
     return Stream.concat(
             members.stream().filter(one -> one.getMemberId().equals(id)),
             members.stream().filter(one -> one.getInstanceId().equals(id)))

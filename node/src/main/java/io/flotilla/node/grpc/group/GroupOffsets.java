@@ -49,7 +49,11 @@ public final class GroupOffsets {
    *
    * @param initial for a claim, the start position if there is no committed offset; otherwise null
    */
-  record OffsetUpdate(PartitionId id, OffsetCommand command, @Nullable Position initial) {}
+  record OffsetUpdate(PartitionId id, OffsetCommand command, @Nullable Position initial) {
+    OffsetUpdate by(long owner) {
+      return new OffsetUpdate(id, command.toBuilder().setOwner(owner).build(), initial);
+    }
+  }
 
   /** The result of a command: an outcome or a failure. */
   record Result(@Nullable AppendOutcome outcome, @Nullable FlotillaException failure) {
@@ -90,7 +94,7 @@ public final class GroupOffsets {
   CompletableFuture<Map<PartitionId, Result>> updateAll(
       Collection<OffsetUpdate> updates, CallScope scope) {
     Map<PartitionId, OffsetUpdate> byId = new HashMap<>();
-    updates.forEach(update -> byId.put(update.id(), update));
+    updates.forEach(update -> byId.put(update.id(), update.by(scope.caller().owner())));
     return ask(
         byId.keySet(),
         scope,

@@ -89,7 +89,7 @@ final class JoinChecks {
   }
 
   /** Builds the member from a validated join request. */
-  static JoinMember member(JoinGroup join, String host) {
+  static JoinMember member(JoinGroup join, String host, long owner) {
     boolean fresh = join.getSessionToken().isEmpty();
     int timeout = join.getInstanceId().isEmpty() ? SESSION_MS_DEFAULT : STATIC_SESSION_MS_DEFAULT;
     return JoinMember.newBuilder()
@@ -99,6 +99,7 @@ final class JoinChecks {
         .setRack(join.getRack())
         .setClientId(join.getClientId())
         .setHost(host)
+        .setOwner(owner)
         .setSessionTimeoutMs(join.getSessionTimeoutMs() == 0 ? timeout : join.getSessionTimeoutMs())
         .setAssignor(join.getAssignorValue())
         .build();

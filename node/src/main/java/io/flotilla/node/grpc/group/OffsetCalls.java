@@ -173,7 +173,8 @@ public final class OffsetCalls {
         CommitOffset.newBuilder()
             .setOffset(one.getOffset())
             .setHistory(one.getHistory())
-            .setClaimed(member);
+            .setClaimed(member)
+            .setClientGeneration(member);
     if (request.getSequence() > 0) {
       commit
           .getOrderBuilder()

@@ -248,4 +248,14 @@ class CommittedOffsetsTest {
     }
     assertThat(StoreRows.of(machine.store)).isEmpty();
   }
+
+  @Test
+  void oneUserGetsHalfOfTheOffsetsOfAPartition() {
+    for (int i = 0; i < CommittedOffsets.COUNT_MAX / 2; i++) {
+      assertThat(apply(commit(1, 0).setGroup("g" + i).setOwner(7)).getError()).isEqualTo(DONE);
+    }
+
+    refused(commit(1, 0).setOwner(7), ErrorReason.ERROR_REASON_GROUP_LIMIT);
+    assertThat(apply(commit(1, 0).setOwner(9)).getError()).isEqualTo(DONE);
+  }
 }

@@ -1,0 +1,31 @@
+package io.flotilla.node.model;
+
+import java.util.stream.LongStream;
+
+/**
+ * The rules for rows that belong to a user, such as members and committed offsets. An owner is a
+ * number that the serving node derives from the caller's login. It is 0 without a login. Stateless.
+ */
+public final class Owners {
+  /** Explains {@link #hasRoom} in an error. */
+  public static final String SHARE = "one user gets half of what the other users leave";
+
+  private Owners() {}
+
+  /** Whether a caller may use a row. Logins may begin or end while a cluster is being secured. */
+  public static boolean mayUse(long caller, long owner) {
+    return caller == owner || caller == 0 || owner == 0;
+  }
+
+  /**
+   * Whether a caller may add a row to a shared table: only while it has fewer rows than are free.
+   * So one user cannot fill the table.
+   *
+   * @param owners the owner of each row; read only if the table is at least half full
+   */
+  public static boolean hasRoom(long caller, int rows, int rowsMax, LongStream owners) {
+    int free = rowsMax - rows;
+    return free > 0
+        && (caller == 0 || rows < free || owners.filter(owner -> owner == caller).count() < free);
+  }
+}

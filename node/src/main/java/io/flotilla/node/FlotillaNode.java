@@ -25,7 +25,6 @@ import io.flotilla.node.grpc.ServiceHealth;
 import io.flotilla.node.grpc.group.GroupDependencies;
 import io.flotilla.node.grpc.verify.Scrubber;
 import io.flotilla.node.metrics.NodeMeters;
-import io.flotilla.node.metrics.RequestMeters;
 import io.flotilla.node.metrics.TrafficMeters;
 import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.IdentityCheck;
@@ -216,7 +215,7 @@ public final class FlotillaNode implements AutoCloseable {
             Consoles.facts(config, leaderChanges),
             peers::silence,
             limits,
-            new RequestMeters(meters),
+            meters,
             traces,
             health,
             security);

@@ -41,9 +41,12 @@ final class Web implements AutoCloseable {
             metrics,
             config.metrics().partitions() ? partitions : null,
             tls == null ? console : null,
-            security);
+            security,
+            grpc.budget());
     secured =
-        tls == null || console == null ? null : new ConsoleEndpoint(config.http(), console, tls);
+        tls == null || console == null
+            ? null
+            : new ConsoleEndpoint(config.http(), console, tls, grpc.budget());
   }
 
   void start() {

@@ -31,7 +31,7 @@ import java.util.concurrent.ScheduledExecutorService;
  * 2  raft                                 → .election, .disk → .ratis → .interceptor → .group
  * 2  raft and the packages in it          → core, store
  * 1  core.log | core.metadata | core.group → store, batch, model
- * 0  store, model, config, disk, metrics, security, trace
+ * 0  store, model, config, disk, metrics, security, trace, budget, net
  * 0  io.flotilla.work; of the client: batch, certs, retry
  *
  * The Java client: internal → group → read | publish → admin → connection → common
@@ -67,9 +67,8 @@ class HouseTest {
   private static final String STORE = NODE + ".store..";
   private static final String BATCH = "io.flotilla.batch..";
   private static final String MODEL = NODE + ".model..";
-  private static final String CONFIG = NODE + ".config..";
-  private static final String DISK = NODE + ".disk..";
   private static final String METRICS = NODE + ".metrics..";
+  private static final String BASICS = NODE + ".[budget|config|disk|net]..";
   private static final String HTTP = NODE + ".http..";
   private static final String TRACE = NODE + ".trace..";
   private static final String SECURITY = NODE + ".security..";
@@ -81,8 +80,7 @@ class HouseTest {
   @ArchTest
   static final ArchRule nobodyLooksUpFromTheLowestLayer =
       noClasses()
-          .that(
-              resideInAnyPackage(STORE, BATCH, MODEL, CONFIG, DISK, METRICS, SECURITY, TRACE, WORK))
+          .that(resideInAnyPackage(STORE, BATCH, MODEL, METRICS, SECURITY, TRACE, WORK, BASICS))
           .should()
           .dependOnClassesThat(
               resideInAnyPackage(

@@ -57,7 +57,11 @@ public record SecuredNode(String server, Path clusterFile, Path ca, Typed proces
     environment.putAll(
         Map.of(
             "FLOTILLA_BASE_PORT", "0", // Any free ports.
-            "FLOTILLA_JAVA_OPTS", System.getProperty("flotilla.node.java-opts", ""),
+            "FLOTILLA_JAVA_OPTS",
+                (System.getProperty("flotilla.node.java-opts", "")
+                        + " "
+                        + variables.getOrDefault("FLOTILLA_JAVA_OPTS", ""))
+                    .strip(),
             "XDG_CONFIG_HOME", settings.toString()));
     return start(settings, environment, options);
   }

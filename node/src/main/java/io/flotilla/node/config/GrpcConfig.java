@@ -13,17 +13,17 @@ import java.util.List;
  * @param port Port to listen on; 0 = any free one. Default: the gRPC port in {@code cluster.nodes};
  *     for a node that joins, {@code node.grpc-port} or else 9095. Set it if the port that clients
  *     connect to is mapped to another one, as with containers.
- * @param messageBytesMax Largest message that is received, after decompression. Default 16 MiB.
- *     Raise it for larger unary publishes; one caller may then take more memory.
+ * @param messageBytesMax Largest message with events that is received, after decompression. Default
+ *     16 MiB. Raise it for larger unary publishes; one caller may then take more memory.
  * @param headerBytesMax Maximum size of a call's metadata (headers). A call that far exceeds it
  *     closes its connection. Default 64 KiB. Raise it if a proxy or service mesh adds long tokens
  *     or certificates.
  * @param callThreads Threads that run calls; they block on disk reads only. Default: two for each
  *     processor, at least 4. Raise it if reads from disk delay other calls.
  * @param connectionsMax Maximum number of open connections from clients and nodes. Further ones are
- *     refused with UNAVAILABLE, so that the store and the Raft logs never lack file descriptors.
- *     Default: 0, which means: as many as {@code ulimit -n} allows after the store and the logs, at
- *     most one for each 32 KiB of heap. Lower it to reserve memory for other work.
+ *     rejected with CONNECTION_LIMIT, so that the store and the Raft logs never lack file
+ *     descriptors. Default: 0, which means: as many as {@code ulimit -n} allows after the store and
+ *     the logs, at most one for each 32 KiB of heap. Lower it to reserve memory for other work.
  * @param connectionAgeMax Age at which clients are asked to reconnect, so that they spread over new
  *     nodes. Default 60 min. Lower it to spread load sooner behind a load balancer.
  * @param firstMessageMax a stream whose client has sent nothing for this long after opening it is
@@ -32,8 +32,8 @@ import java.util.List;
  * @param publishBytesMax Maximum bytes of the batches in flight on all PublishStreams of this node,
  *     forwarded ones included. If there are too many streams for full windows, each window is
  *     halved as often as needed, down to 64 KiB. Default: 0, which means: a quarter of the heap, at
- *     most 256 MiB, at least 8 MiB. The requests of open unary calls may take as much again. Raise
- *     it for many producers on a node with a large heap.
+ *     most 256 MiB, at least 8 MiB. All calls together may hold twice as much. Raise it for many
+ *     producers on a node with a large heap.
  * @param streamSilenceMax Idle time after which the node sends an empty keepalive message on a
  *     stream, so that proxies do not close it. Default 8 s. Raise it to send fewer; it must stay
  *     below the idle timeout of every proxy (nginx: 60 s).

@@ -1,6 +1,7 @@
 package io.flotilla.node.grpc;
 
 import io.flotilla.batch.BatchLimits;
+import io.flotilla.node.budget.Budget;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.controller.Controller;
 import io.flotilla.node.controller.ReplicaBalancer;
@@ -21,6 +22,7 @@ import io.flotilla.node.grpc.admin.SelfDescription;
 import io.flotilla.node.grpc.call.CallGate;
 import io.flotilla.node.grpc.call.CallMeter;
 import io.flotilla.node.grpc.call.CallThreads;
+import io.flotilla.node.grpc.call.Charging;
 import io.flotilla.node.grpc.call.ClientSocket;
 import io.flotilla.node.grpc.call.ClusterConnectivity;
 import io.flotilla.node.grpc.call.ConnectionAge;
@@ -30,7 +32,6 @@ import io.flotilla.node.grpc.call.IdentityGate;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.PageToken;
 import io.flotilla.node.grpc.call.Parsing;
-import io.flotilla.node.grpc.call.RequestMemory;
 import io.flotilla.node.grpc.call.RuleLease;
 import io.flotilla.node.grpc.group.CoordinatorService;
 import io.flotilla.node.grpc.group.GroupAdminService;
@@ -46,6 +47,7 @@ import io.flotilla.node.grpc.group.UnclaimedLag;
 import io.flotilla.node.grpc.publish.ProducerService;
 import io.flotilla.node.grpc.quota.Quotas;
 import io.flotilla.node.grpc.read.ConsumerService;
+import io.flotilla.node.metrics.NodeMeters;
 import io.flotilla.node.metrics.RequestMeters;
 import io.flotilla.node.model.IdentityCheck;
 import io.flotilla.node.model.Time;
@@ -115,6 +117,7 @@ public final class GrpcServer {
 
   private final ServiceHealth health;
   private final OpenStreams streams;
+  private final Budget budget;
   private final CallThreads threads;
   private final CallMeter meter;
   private final ClientSocket socket;
@@ -142,12 +145,14 @@ public final class GrpcServer {
       NodeFacts facts,
       IntFunction<@Nullable Duration> silence,
       BatchLimits limits,
-      RequestMeters requests,
+      NodeMeters meters,
       Traces traces,
       ServiceHealth health,
       NodeSecurity security) {
     this.health = health;
-    this.threads = new CallThreads(config);
+    RequestMeters requests = new RequestMeters(meters);
+    this.budget = new Budget(Budget.Limits.of(config), meters, Time.SYSTEM);
+    this.threads = new CallThreads(budget.ownWork());
     this.streams =
         new OpenStreams(
             threads,
@@ -173,7 +178,7 @@ public final class GrpcServer {
       var unused = router.onImage(() -> threads.execute(streams::checkCallers));
     }
     Quotas quotas = new Quotas(() -> router.image().access(), requests, Time.SYSTEM);
-    RequestMemory requestMemory = new RequestMemory(config.publishBytesMax());
+
     this.meter = new CallMeter(requests);
     GroupCalls groupCalls = new GroupCalls(router, threads);
     LocalOffsets local = new LocalOffsets(router, threads, Time.SYSTEM);
@@ -195,11 +200,7 @@ public final class GrpcServer {
             report,
             Time.SYSTEM);
     this.socket =
-        new ClientSocket(
-            config.connectionsMax(),
-            SILENCE_MAX,
-            requests,
-            callers.secured() && !security.observes());
+        new ClientSocket(budget, SILENCE_MAX, requests, callers.secured() && !security.observes());
     NettyServerBuilder builder = builder(config, security);
     socket.serve(builder);
     PageToken pages = new PageToken(identity);
@@ -240,13 +241,13 @@ public final class GrpcServer {
               ServerInterceptors.interceptForward(
                   service,
                   meter,
+                  new Charging(true),
                   gate,
-                  socket.logins(),
+                  Charging.LOGIN,
                   new IdentityGate(identity),
                   new FaultBarrier(),
                   quotas,
-                  authorization),
-              requestMemory);
+                  authorization));
       health.add(guarded.getServiceDescriptor().getName());
       builder.addService(guarded);
     }
@@ -254,13 +255,14 @@ public final class GrpcServer {
         List.of(ProtoReflectionServiceV1.newInstance(), olderReflection())) {
       List<ServerInterceptor> checks =
           callers.secured()
-              ? List.of(gate, socket.logins(), new FaultBarrier(), quotas)
-              : List.of(new FaultBarrier());
+              ? List.of(new Charging(true), gate, Charging.LOGIN, new FaultBarrier(), quotas)
+              : List.of(new Charging(false), new FaultBarrier());
       builder.addService(
           Parsing.guarded(
               ServerInterceptors.interceptForward(reflection, checks), REFLECTION_BYTES_MAX));
     }
-    this.server = builder.addService(health.service()).build();
+    var checks = ServerInterceptors.intercept(health.service(), new Charging(false));
+    server = builder.addService(Parsing.guarded(checks, ServiceHealth.REQUEST_BYTES_MAX)).build();
   }
 
   /** Postman, grpcui and other tools still use the reflection service's name from before v1. */
@@ -270,7 +272,7 @@ public final class GrpcServer {
   }
 
   private NettyServerBuilder builder(GrpcConfig config, NodeSecurity security) {
-    // The event loop only chooses the executor, or rejects the call if the queue is full.
+    // The event loop only chooses the executor, or rejects the call if its caller has no room.
     Executor eventLoop = Runnable::run;
     return ClientPortTls.server(new InetSocketAddress(config.host(), config.port()), security)
         .addTransportFilter(new ConnectionAge())
@@ -309,6 +311,11 @@ public final class GrpcServer {
       rules.start(streams::checkCallers);
     }
     LOG.info("listening for clients port={}", port());
+  }
+
+  /** The budget of this node's callers. Its threads end with this server. */
+  public Budget budget() {
+    return budget;
   }
 
   /** The port it listens on. */
@@ -350,7 +357,7 @@ public final class GrpcServer {
       server.shutdownNow();
       Thread.currentThread().interrupt();
     }
-    threads.close();
+    budget.close();
     socket.close();
   }
 
@@ -362,7 +369,7 @@ public final class GrpcServer {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    threads.close();
+    budget.close();
     socket.close();
   }
 

@@ -3,7 +3,6 @@ package io.flotilla.node.grpc;
 import com.google.common.collect.ConcurrentHashMultiset;
 import com.google.common.collect.Multiset;
 import io.flotilla.node.grpc.call.FaultBarrier;
-import io.flotilla.node.grpc.call.Parsing;
 import io.grpc.BindableService;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -35,7 +34,7 @@ public final class ServiceHealth {
   public static final String READY = "flotilla.ready";
 
   // Health checks need no token, so their size is limited.
-  private static final int REQUEST_BYTES_MAX = 1 << 10;
+  static final int REQUEST_BYTES_MAX = 1 << 10;
   private static final int WATCHES_PER_CONNECTION_MAX = 10;
 
   private final HealthStatusManager health = new HealthStatusManager();
@@ -54,12 +53,10 @@ public final class ServiceHealth {
     health.setStatus(service, ServingStatus.NOT_SERVING);
   }
 
-  /** The gRPC health service. */
+  /** The gRPC health service. Its requests must be limited to {@link #REQUEST_BYTES_MAX}. */
   ServerServiceDefinition service() {
     BindableService answers = health.getHealthService();
-    return Parsing.guarded(
-        ServerInterceptors.interceptForward(answers, new Watches(), new FaultBarrier()),
-        REQUEST_BYTES_MAX);
+    return ServerInterceptors.interceptForward(answers, new Watches(), new FaultBarrier());
   }
 
   /** Sets whether the node accepts calls. Has no effect after {@link #end}. */

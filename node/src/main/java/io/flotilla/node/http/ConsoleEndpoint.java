@@ -1,10 +1,8 @@
 package io.flotilla.node.http;
 
 import com.sun.net.httpserver.HttpHandler;
-import com.sun.net.httpserver.HttpsConfigurator;
-import com.sun.net.httpserver.HttpsParameters;
-import com.sun.net.httpserver.HttpsServer;
 import io.flotilla.certs.NodeTls;
+import io.flotilla.node.budget.Budget;
 import io.flotilla.node.config.HttpConfig;
 import io.flotilla.words.DisplayFormat;
 import java.io.IOException;
@@ -12,10 +10,11 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.security.GeneralSecurityException;
 import java.util.Arrays;
+import java.util.Set;
 import java.util.regex.Pattern;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLEngine;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,14 +26,16 @@ import org.slf4j.LoggerFactory;
 public final class ConsoleEndpoint implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ConsoleEndpoint.class);
-  private static final int BACKLOG = 16;
+  private static final Pattern STRONG =
+      Pattern.compile("TLS_(ECDHE_\\w+_WITH_)?(AES_\\d+_GCM|CHACHA20)_\\w+");
 
   private final HttpConfig config;
   private final HttpHandler console;
   private final NodeTls tls;
-  private final HttpPort server = new HttpPort("flotilla-https");
+  private final HttpPort server;
 
-  public ConsoleEndpoint(HttpConfig config, HttpHandler console, NodeTls tls) {
+  public ConsoleEndpoint(HttpConfig config, HttpHandler console, NodeTls tls, Budget budget) {
+    this.server = new HttpPort("https", budget);
     this.config = config;
     this.console = console;
     this.tls = tls;
@@ -45,9 +46,9 @@ public final class ConsoleEndpoint implements AutoCloseable {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(new KeyManager[] {tls.keys()}, null, null);
-      HttpsServer open = HttpsServer.create(new InetSocketAddress(config.host(), port), BACKLOG);
-      open.setHttpsConfigurator(new StrongCiphers(context));
-      server.serve(open, console);
+      server.serve(
+          new InetSocketAddress(config.host(), port),
+          new HttpPort.Service(console, Set.of(), () -> engine(context)));
     } catch (IOException e) {
       throw new UncheckedIOException(
           "cannot listen on http.host " + config.host() + ", http.console.port " + port, e);
@@ -67,22 +68,13 @@ public final class ConsoleEndpoint implements AutoCloseable {
    * Allows only strong ciphers, as on the other ports. Java's default also has CBC, and RSA without
    * forward secrecy.
    */
-  private static final class StrongCiphers extends HttpsConfigurator {
-    private static final Pattern STRONG =
-        Pattern.compile("TLS_(ECDHE_\\w+_WITH_)?(AES_\\d+_GCM|CHACHA20)_\\w+");
-
-    StrongCiphers(SSLContext context) {
-      super(context);
-    }
-
-    @Override
-    public void configure(HttpsParameters connection) {
-      SSLParameters parameters = getSSLContext().getDefaultSSLParameters();
-      parameters.setCipherSuites(
-          Arrays.stream(parameters.getCipherSuites())
-              .filter(STRONG.asMatchPredicate())
-              .toArray(String[]::new));
-      connection.setSSLParameters(parameters);
-    }
+  private static SSLEngine engine(SSLContext context) {
+    SSLEngine engine = context.createSSLEngine();
+    engine.setUseClientMode(false);
+    engine.setEnabledCipherSuites(
+        Arrays.stream(engine.getEnabledCipherSuites())
+            .filter(STRONG.asMatchPredicate())
+            .toArray(String[]::new));
+    return engine;
   }
 }

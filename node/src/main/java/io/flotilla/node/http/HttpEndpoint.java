@@ -2,7 +2,7 @@ package io.flotilla.node.http;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
-import com.sun.net.httpserver.HttpServer;
+import io.flotilla.node.budget.Budget;
 import io.flotilla.node.config.HttpConfig;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.words.DisplayFormat;
@@ -29,8 +29,9 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code /metrics/partitions}, if enabled. {@code ?topic=} limits it to one topic.
  * </ul>
  *
- * <p>All other paths go to the console, which has its own threads. Runs on the threads {@code
- * flotilla-http}, of which metrics use at most two. Does nothing if no port is set. Thread-safe.
+ * <p>All other paths go to the console, which has its own threads. Probes run on the event loop,
+ * and must not block. The rest runs on the threads {@code flotilla-http}, of which metrics use at
+ * most two. Does nothing if no port is set. Thread-safe.
  */
 public final class HttpEndpoint implements AutoCloseable {
 
@@ -41,7 +42,7 @@ public final class HttpEndpoint implements AutoCloseable {
   /** Limits concurrent scrapes, so that a slow disk cannot block liveness checks. */
   private static final int SCRAPES_MAX = 2;
 
-  private static final int BACKLOG = 16;
+  private static final Set<String> PROBES = Set.of("/live", "/ready");
   private static final Set<String> OURS =
       Set.of("/live", "/ready", "/metrics", "/metrics/partitions");
   private static final String TOPIC = "topic=";
@@ -55,7 +56,7 @@ public final class HttpEndpoint implements AutoCloseable {
   private final @Nullable HttpHandler console;
   private final NodeSecurity security;
   private final Semaphore scrapes = new Semaphore(SCRAPES_MAX);
-  private final HttpPort server = new HttpPort("flotilla-http");
+  private final HttpPort server;
 
   /**
    * @param notReady why the node is not ready; empty if it is ready
@@ -70,7 +71,9 @@ public final class HttpEndpoint implements AutoCloseable {
       Supplier<String> metrics,
       @Nullable UnaryOperator<String> partitions,
       @Nullable HttpHandler console,
-      NodeSecurity security) {
+      NodeSecurity security,
+      Budget budget) {
+    this.server = new HttpPort("http", budget);
     this.config = config;
     this.notReady = notReady;
     this.metrics = metrics;
@@ -85,9 +88,9 @@ public final class HttpEndpoint implements AutoCloseable {
       return;
     }
     try {
-      HttpServer open =
-          HttpServer.create(new InetSocketAddress(config.host(), config.port()), BACKLOG);
-      server.serve(open, this::answer);
+      server.serve(
+          new InetSocketAddress(config.host(), config.port()),
+          new HttpPort.Service(this::answer, PROBES, null));
     } catch (IOException e) {
       throw new UncheckedIOException(
           "cannot listen on http.host " + config.host() + ", http.port " + config.port(), e);

@@ -40,10 +40,7 @@ public final class RequestMeters {
       Metric.gauge(
           "flotilla_connections_active",
           "Open connections to the client port, including those from other nodes.");
-  static final Metric EVICTED =
-      Metric.counter(
-          "flotilla_connections_evicted_total",
-          "Unauthenticated connections that were closed to admit new ones or to free memory.");
+
   static final Metric QUOTAS =
       Metric.counter(
           "flotilla_quota_exceeded_total",
@@ -53,7 +50,7 @@ public final class RequestMeters {
 
   /** All metrics that this class registers. */
   public static final List<Metric> METRICS =
-      List.of(REQUESTS, SECONDS, STREAMS, CONNECTIONS, EVICTED, QUOTAS);
+      List.of(REQUESTS, SECONDS, STREAMS, CONNECTIONS, QUOTAS);
 
   private static final int PAIRS_MAX = 500;
 
@@ -61,13 +58,13 @@ public final class RequestMeters {
   private final Map<String, Rpc> rpcs = new ConcurrentHashMap<>();
   private final AtomicInteger pairs = new AtomicInteger();
   private final LongAdder connections = new LongAdder();
-  private final LongAdder evicted;
+
   private final LongAdder beyond;
   private final Rpc batches;
 
   public RequestMeters(NodeMeters meters) {
     this.meters = meters;
-    this.evicted = meters.counter(EVICTED);
+
     this.beyond = meters.counter(REQUESTS, TrafficMeters.OTHER, TrafficMeters.OTHER);
     this.batches = new Rpc(BATCH);
     meters.gauge(CONNECTIONS, connections::sum);
@@ -92,17 +89,8 @@ public final class RequestMeters {
     return meters.counter(QUOTAS, quota);
   }
 
-  /** The number of open connections. */
-  public long connections() {
-    return connections.sum();
-  }
-
   public void connected() {
     connections.increment();
-  }
-
-  public void evicted() {
-    evicted.increment();
   }
 
   public void disconnected() {

@@ -1,5 +1,6 @@
 package io.flotilla.node.observe;
 
+import io.flotilla.node.budget.Budget;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.metrics.Latency;
 import io.flotilla.node.metrics.Metric;
@@ -24,6 +25,7 @@ public final class MetricsSetup implements AutoCloseable {
               ReplicaMetrics.METRICS,
               TrafficMeters.METRICS,
               RequestMeters.METRICS,
+              Budget.METRICS,
               GroupMetrics.METRICS,
               RaftMetrics.METRICS,
               StoreMetrics.METRICS,

@@ -189,6 +189,7 @@ class BoundsTest {
         refused = hello(channels.get(channels.size() - 1));
       }
       assertThat(refused.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+      assertThat(refused.getDescription()).contains("20 connections (grpc.connections-max)");
 
       ManagedChannel last = channels.get(channels.size() - 1);
       channels.remove(0).shutdownNow();

@@ -188,7 +188,7 @@ class HostileUserTest {
     large.setUnknownFields(UnknownFieldSet.newBuilder().addField(99, padding.build()).build());
     var reader = SecuredNodes.with(powerful, ConsumerServiceGrpc.newFutureStub(nodes.channel(1)));
     List<Future<?>> waiting = new ArrayList<>();
-    for (int i = 0; i < 10; i++) { // The limit of 8 MiB admits nine.
+    for (int i = 0; i < 55; i++) { // Three quarters of 64 MiB admit about fifty.
       waiting.add(reader.fetch(large.clone().setMaxWaitMs(30_000).build()));
     }
 

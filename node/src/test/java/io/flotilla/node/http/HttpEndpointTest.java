@@ -4,20 +4,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.flotilla.node.budget.Budget;
 import io.flotilla.node.config.ConsoleConfig;
 import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.HttpConfig;
 import io.flotilla.node.metrics.Metric;
 import io.flotilla.node.metrics.NodeMeters;
+import io.flotilla.node.model.Time;
 import io.flotilla.node.security.NodeSecurity;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -26,6 +32,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the HTTP endpoints that an orchestrator and Prometheus call. */
 class HttpEndpointTest {
@@ -35,6 +44,8 @@ class HttpEndpointTest {
   private final AtomicReference<String> notReady = new AtomicReference<>("starting");
   private final NodeMeters meters = new NodeMeters();
   private final HttpClient client = HttpClient.newHttpClient();
+  private final Budget budget =
+      new Budget(new Budget.Limits(64 << 20, 9, 2, 2), meters, Time.SYSTEM);
   private int port;
   private HttpEndpoint endpoint;
 
@@ -48,13 +59,15 @@ class HttpEndpointTest {
             meters::scrape,
             null,
             null,
-            NodeSecurity.none());
+            NodeSecurity.none(),
+            budget);
     endpoint.start();
   }
 
   @AfterEach
   void close() {
     endpoint.close();
+    budget.close();
     meters.close();
   }
 
@@ -65,6 +78,50 @@ class HttpEndpointTest {
             .timeout(SOON)
             .build();
     return client.send(request, BodyHandlers.ofString());
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "",
+        "GET /li",
+        "GET /live HTTP/1.1\r\n\r\n",
+        "POST / HTTP/1.1\r\nContent-Length: 9\r\n\r\n"
+      })
+  void probesGetThroughAnyNumberOfOpenConnections(String sent) throws Exception {
+    List<Socket> open = new ArrayList<>();
+    try {
+      for (int i = 0; i < 150; i++) {
+        open.add(send(sent));
+      }
+
+      assertThat(call("GET", "/live").statusCode()).isEqualTo(200);
+    } finally {
+      for (Socket socket : open) {
+        socket.close();
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "GET /live HTTP/1.0, 200 OK",
+    "GET /% HTTP/1.1, 400 Bad",
+    "GET a:b HTTP/1.1, 400 Bad",
+    "hello, 400 Bad"
+  })
+  void oldAndMalformedRequestsGetAResponseAndAreClosed(String line, String status)
+      throws Exception {
+    try (Socket socket = send(line + "\r\n\r\n")) {
+      assertThat(socket.getInputStream()).asString(StandardCharsets.UTF_8).contains(status);
+    }
+  }
+
+  private Socket send(String text) throws IOException {
+    Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
+    socket.setSoTimeout((int) SOON.toMillis());
+    socket.getOutputStream().write(text.getBytes(StandardCharsets.UTF_8));
+    return socket;
   }
 
   @Test
@@ -129,7 +186,8 @@ class HttpEndpointTest {
             meters::scrape,
             topic -> topic + "!",
             null,
-            NodeSecurity.none());
+            NodeSecurity.none(),
+            budget);
     endpoint.start();
 
     assertThat(call("GET", "/metrics/partitions").body()).isEqualTo("!");
@@ -152,7 +210,8 @@ class HttpEndpointTest {
             },
             null,
             null,
-            NodeSecurity.none());
+            NodeSecurity.none(),
+            budget);
     endpoint.start();
     List<CompletableFuture<HttpResponse<String>>> hanging = List.of(scrape(), scrape());
     begun.await();
@@ -181,7 +240,8 @@ class HttpEndpointTest {
             meters::scrape,
             null,
             null,
-            NodeSecurity.none())) {
+            NodeSecurity.none(),
+            budget)) {
       assertThatThrownBy(second::start)
           .isInstanceOf(UncheckedIOException.class)
           .hasMessageContaining("http.port " + port);
@@ -197,7 +257,8 @@ class HttpEndpointTest {
             meters::scrape,
             null,
             null,
-            NodeSecurity.none())) {
+            NodeSecurity.none(),
+            budget)) {
       none.start();
     }
     assertThat(new HttpConfig("", 70_000, ConsoleConfig.defaults()).validate()).hasSize(2);

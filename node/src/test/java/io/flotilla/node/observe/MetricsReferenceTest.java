@@ -64,7 +64,7 @@ class MetricsReferenceTest {
         .allSatisfy(
             metric -> {
               assertThat(metric.help()).as(metric.name()).endsWith(".").doesNotContain("|");
-              assertThat(metric.labels()).isSubsetOf("topic", "group", "rpc", "reason");
+              assertThat(metric.labels()).isSubsetOf("topic", "group", "rpc", "reason", "kind");
               assertThat(metric.bounds()).hasSizeLessThanOrEqualTo(12).isSorted();
             });
     assertThat(MetricsSetup.PARTITION_METRICS).hasSize(7);

@@ -18,16 +18,14 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 
 /**
- * Admission control: rejects a call before its request is read. The reasons are too many calls, a
- * node that is starting or stopping, an expired deadline, and a failed authentication. Puts the
- * {@link CallScope} into the gRPC context of each accepted call. Runs on flotilla-call, or on an
- * event loop when the task queue is full. Thread-safe.
+ * Admission control: rejects a call before its request is read. The reasons are a node that is
+ * starting or stopping, an expired deadline, and a failed authentication. Puts the {@link
+ * CallScope} into the gRPC context of each accepted call. Runs on flotilla-call. Thread-safe.
  */
 public final class CallGate implements ServerInterceptor {
 
   // Calls between nodes. They must work before the cluster is formed, and during a shutdown.
   private static final String PEERS = "flotilla.internal.v1.PeerService";
-  private static final Duration TURNED_AWAY_WAIT = Duration.ofMillis(200);
 
   private final Duration deadlineDefault;
   private final BooleanSupplier started;
@@ -61,10 +59,7 @@ public final class CallGate implements ServerInterceptor {
     try {
       scope = admit(call, headers);
     } catch (FlotillaException refusal) {
-      var status = StatusMapper.toStatus(refusal);
-      Metadata trailers = status.getTrailers();
-      call.close(status.getStatus(), trailers != null ? trailers : new Metadata());
-      return new ServerCall.Listener<>() {};
+      return reject(call, refusal);
     }
     return Contexts.interceptCall(
         Context.current()
@@ -80,6 +75,14 @@ public final class CallGate implements ServerInterceptor {
         next);
   }
 
+  /** Ends a call that has not started. */
+  static <Q> ServerCall.Listener<Q> reject(ServerCall<Q, ?> call, FlotillaException rejection) {
+    var status = StatusMapper.toStatus(rejection);
+    Metadata trailers = status.getTrailers();
+    call.close(status.getStatus(), trailers != null ? trailers : new Metadata());
+    return new ServerCall.Listener<>() {};
+  }
+
   /** The remote address of a call, as this node sees it. */
   public static String host(ServerCall<?, ?> call) {
     return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR) instanceof InetSocketAddress at
@@ -88,14 +91,7 @@ public final class CallGate implements ServerInterceptor {
   }
 
   private CallScope admit(ServerCall<?, ?> call, Metadata headers) {
-    if (CallThreads.hasTooMany(headers)) {
-      throw FlotillaException.invalid(
-          "a call may have at most " + CallThreads.HEADERS_MAX + " headers");
-    }
-    if (headers.containsKey(CallThreads.TURNED_AWAY)) {
-      throw FlotillaException.throttled(
-          "too many calls wait for a thread of this node", TURNED_AWAY_WAIT);
-    }
+
     boolean peer = PEERS.equals(call.getMethodDescriptor().getServiceName());
     if (leaving.getAsBoolean() && !peer) {
       throw new FlotillaException(

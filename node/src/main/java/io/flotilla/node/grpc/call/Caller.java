@@ -217,6 +217,16 @@ public final class Caller {
     return rights().stream().limit(1).flatMap(own -> own.getRolesList().stream()).toList();
   }
 
+  /** Whether this stands for many clients: another node, or callers that need no login. */
+  boolean standsForMany() {
+    return isNode() || isAnonymous() || equals(ANYBODY);
+  }
+
+  /** Whether a rule has allowed something in this call, or the caller needs no rules. */
+  boolean usesPermission() {
+    return kind != Kind.USER || !enforced || !known.allowed.isEmpty();
+  }
+
   public boolean isNode() {
     return kind == Kind.NODE;
   }

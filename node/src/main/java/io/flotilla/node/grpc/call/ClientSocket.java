@@ -1,7 +1,11 @@
 package io.flotilla.node.grpc.call;
 
+import io.flotilla.node.budget.Budget;
+import io.flotilla.node.budget.Pool;
 import io.flotilla.node.metrics.RequestMeters;
-import io.grpc.ServerInterceptor;
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.grpc.ServerTransportFilter;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
@@ -18,58 +22,74 @@ import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.handler.timeout.IdleStateEvent;
 import io.grpc.netty.shaded.io.netty.handler.timeout.IdleStateHandler;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
+import java.net.SocketAddress;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The socket of the client port. Counts its connections, and closes those beyond the limit as soon
- * as they are accepted. So clients never use up the file descriptors that the store and the Raft
- * log need. A rejected client gets UNAVAILABLE, and retries on another node or later.
- * Unauthenticated connections are evicted first. Also closes connections that have sent nothing for
- * too long, not even a response to a ping. Thread-safe.
+ * The socket of the client port. Gives each connection its accounts. A new connection is always
+ * accepted, and replaces the oldest one without an admitted call if there are too many. So clients
+ * never use up the file descriptors that the store and the Raft log need. Also closes connections
+ * that have sent nothing for too long, not even a response to a ping. Thread-safe.
  */
 @ChannelHandler.Sharable
 public final class ClientSocket extends ChannelInboundHandlerAdapter implements AutoCloseable {
 
-  private static final Logger LOG = LoggerFactory.getLogger(ClientSocket.class);
+  /** The limit on connections that have not logged in. */
+  private static final int ANONYMOUS_MAX = 1_000;
+
+  /**
+   * Connections beyond the limit. They can replace those of a larger holder, or learn the limit.
+   */
+  private static final int SPARE = 32;
+
   private static final long END_SECONDS_MAX = 1;
 
-  private final int max;
+  /** The two addresses of a connection, by which gRPC identifies it. */
+  private record Ends(@Nullable SocketAddress local, @Nullable SocketAddress remote) {}
+
+  private final Budget budget;
   private final Duration silenceMax;
   private final RequestMeters meters;
   private final boolean encrypted;
-  private final AnonymousConnections anonymous;
+  private final Map<Ends, ClientConnection> connections = new ConcurrentHashMap<>();
   private final EventLoopGroup loops =
       new MultiThreadIoEventLoopGroup(
           new DefaultThreadFactory("flotilla-grpc-io", true),
           Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
 
-  /** Whether connections are being rejected. Logged once, and reset below 90 % of the limit. */
-  private volatile boolean full;
-
   /**
-   * @param max the limit on open connections
    * @param silenceMax a connection that receives nothing for this long is closed
    * @param encrypted whether TLS is required; plaintext clients then get an error
    */
-  public ClientSocket(int max, Duration silenceMax, RequestMeters meters, boolean encrypted) {
+  public ClientSocket(Budget budget, Duration silenceMax, RequestMeters meters, boolean encrypted) {
     this.encrypted = encrypted;
-    this.max = max;
+    this.budget = budget;
     this.silenceMax = silenceMax;
     this.meters = meters;
-    this.anonymous = new AnonymousConnections(meters);
-  }
-
-  /** Marks a call's connection as authenticated. Must run after the {@link CallGate}. */
-  public ServerInterceptor logins() {
-    return anonymous;
   }
 
   /** Makes the server listen on this socket. */
   public void serve(NettyServerBuilder server) {
     server.bossEventLoopGroup(loops).workerEventLoopGroup(loops).channelFactory(this::open);
+    server.addStreamTracerFactory(ChargedFrames.TRACERS);
+    server.addTransportFilter(
+        new ServerTransportFilter() {
+          @Override
+          public Attributes transportReady(Attributes known) {
+            Ends ends =
+                new Ends(
+                    known.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR),
+                    known.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+            ChargedFrames.install(
+                Objects.requireNonNull(connections.get(ends), "the connection is closed"));
+            return known;
+          }
+        });
   }
 
   private ServerChannel open() {
@@ -82,22 +102,26 @@ public final class ClientSocket extends ChannelInboundHandlerAdapter implements 
   /** Handles an accepted connection. Always runs on the same event loop. */
   @Override
   public void channelRead(ChannelHandlerContext context, Object accepted) {
-    Channel connection = (Channel) accepted;
-    if (meters.connections() >= max && !anonymous.evictOldest()) {
-      connection.unsafe().closeForcibly();
-      if (!full) {
-        full = true;
-        LOG.warn(
-            "rejecting new connections, {} are open; see grpc.connections-max, ulimit -n", max);
-      }
-      return;
-    }
+    Channel channel = (Channel) accepted;
+    long room = budget.limit(Pool.CONNECTIONS) - budget.held(Pool.CONNECTIONS) + SPARE;
+    ClientConnection connection =
+        new ClientConnection(
+            channel, budget, encrypted, encrypted ? Math.min(room, ANONYMOUS_MAX) : room);
+    Ends ends = new Ends(channel.localAddress(), channel.remoteAddress());
+    connections.put(ends, connection);
     meters.connected();
-    var unused = connection.closeFuture().addListener(closed -> gone());
-    connection.pipeline().addLast(new IdleCloser(silenceMax)); // Runs before gRPC's handlers.
+    var unused =
+        channel
+            .closeFuture()
+            .addListener(
+                closed -> {
+                  connections.remove(ends, connection);
+                  connection.closed();
+                  meters.disconnected();
+                });
+    channel.pipeline().addLast(connection.socket(), new IdleCloser(silenceMax)); // Before gRPC's.
     if (encrypted) {
-      anonymous.watch(connection);
-      connection.pipeline().addLast(new EncryptionNotice());
+      channel.pipeline().addLast(new EncryptionNotice());
     }
     context.fireChannelRead(accepted);
   }
@@ -116,14 +140,6 @@ public final class ClientSocket extends ChannelInboundHandlerAdapter implements 
     @Override
     protected void channelIdle(ChannelHandlerContext context, IdleStateEvent event) {
       var unused = context.close();
-    }
-  }
-
-  private void gone() {
-    meters.disconnected();
-    if (full && meters.connections() < max - max / 10) {
-      full = false;
-      LOG.info("connections are accepted again");
     }
   }
 

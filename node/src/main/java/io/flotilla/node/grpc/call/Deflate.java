@@ -13,9 +13,11 @@ public final class Deflate implements Decompressor {
 
   private Deflate() {}
 
-  /** The decompressors of grpc-java, plus deflate. */
+  /** The decompressors for gzip and deflate. */
   public static DecompressorRegistry known() {
-    return DecompressorRegistry.getDefaultInstance().with(new Deflate(), true);
+    return DecompressorRegistry.getDefaultInstance()
+        .with(new Gzip(), true)
+        .with(new Deflate(), true);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.flotilla.node.grpc.call;
 
 import com.google.common.io.ByteStreams;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
@@ -24,15 +25,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Parses requests within the limits of {@link RequestMemory}. Passes a rejected request to the
- * {@link FaultBarrier} as null, which then ends the call with the reason. By default gRPC would end
- * such a call as UNKNOWN, as if the node had failed. Stateless.
+ * Decompresses and parses requests, and charges the memory for each step before it. Passes a
+ * rejected request to the {@link FaultBarrier} as null, which then ends the call with the reason.
+ * By default gRPC would end such a call as UNKNOWN, as if the node had failed. Stateless.
  */
 public final class Parsing {
 
   private static final Logger LOG = LoggerFactory.getLogger(Parsing.class);
 
-  /** The services that only nodes call. Clients' requests must not throttle them. */
+  /** The limit for a request without events, before and after decompression. */
+  private static final int REQUEST_BYTES_MAX = 1 << 20;
+
+  /** The same for requests that may list thousands of topics, partitions or rules. */
+  private static final int LIST_BYTES_MAX = 4 << 20;
+
+  private static final int FIRST_CHUNK_BYTES = 4 << 10;
+  private static final int CHUNK_BYTES_MAX = 256 << 10;
+
   private static final String BETWEEN_NODES = "flotilla.internal.";
 
   /** Why this thread's last message was not parsed. Read immediately afterwards. */
@@ -56,26 +65,33 @@ public final class Parsing {
         : FlotillaException.invalid("the request is not a message of the protocol");
   }
 
-  /** Wraps the service's request parsing. Its handlers must be behind a {@link FaultBarrier}. */
-  public static ServerServiceDefinition guarded(
-      ServerServiceDefinition service, RequestMemory memory) {
-    boolean internal = service.getServiceDescriptor().getName().startsWith(BETWEEN_NODES);
-    return guarded(service, Integer.MAX_VALUE, internal ? null : memory);
+  /** Whether only nodes call the method. */
+  static boolean isBetweenNodes(MethodDescriptor<?, ?> method) {
+    return method.getFullMethodName().startsWith(BETWEEN_NODES);
   }
 
-  /** For services with small requests: decompresses and parses at most {@code bytesMax} of each. */
+  /** For events and for calls between nodes, only gRPC's limit applies. */
+  private static int bytesMax(MethodDescriptor<?, ?> method) {
+    return switch (String.valueOf(method.getBareMethodName())) {
+      case "Publish", "PublishStream" -> Integer.MAX_VALUE;
+      case "CreateTopics", "DeleteTopics", "CreateUser", "AlterUser", "Consume" -> LIST_BYTES_MAX;
+      default -> isBetweenNodes(method) ? Integer.MAX_VALUE : REQUEST_BYTES_MAX;
+    };
+  }
+
+  /** Wraps the service's request parsing. It needs {@link Charging} and a {@link FaultBarrier}. */
+  public static ServerServiceDefinition guarded(ServerServiceDefinition service) {
+    return guarded(service, Integer.MAX_VALUE);
+  }
+
+  /** The same, with a lower limit for the size of a request. */
   public static ServerServiceDefinition guarded(ServerServiceDefinition service, int bytesMax) {
-    return guarded(service, bytesMax, null);
-  }
-
-  private static ServerServiceDefinition guarded(
-      ServerServiceDefinition service, int bytesMax, @Nullable RequestMemory memory) {
     List<ServerMethodDefinition<?, ?>> methods = new ArrayList<>();
     ServiceDescriptor.Builder descriptor =
         ServiceDescriptor.newBuilder(service.getServiceDescriptor().getName())
             .setSchemaDescriptor(service.getServiceDescriptor().getSchemaDescriptor());
     for (ServerMethodDefinition<?, ?> method : service.getMethods()) {
-      ServerMethodDefinition<?, ?> guarded = guarded(method, bytesMax, memory);
+      ServerMethodDefinition<?, ?> guarded = guarded(method, bytesMax);
       methods.add(guarded);
       descriptor.addMethod(guarded.getMethodDescriptor());
     }
@@ -85,23 +101,18 @@ public final class Parsing {
   }
 
   private static <Q, A> ServerMethodDefinition<Q, A> guarded(
-      ServerMethodDefinition<Q, A> method, int bytesMax, @Nullable RequestMemory memory) {
+      ServerMethodDefinition<Q, A> method, int bytesMax) {
     MethodDescriptor<Q, A> before = method.getMethodDescriptor();
     Requests<Q> requests =
         new Requests<>(
             (PrototypeMarshaller<Q>) before.getRequestMarshaller(),
-            bytesMax,
-            before.getType().clientSendsOneMessage() ? memory : null);
+            Math.min(bytesMax, bytesMax(before)));
     return ServerMethodDefinition.create(
         before.toBuilder(requests, before.getResponseMarshaller()).build(),
         method.getServerCallHandler());
   }
 
-  /**
-   * @param memory counts each request until its call ends; null if requests are not counted
-   */
-  private record Requests<Q>(
-      PrototypeMarshaller<Q> marshaller, int bytesMax, @Nullable RequestMemory memory)
+  private record Requests<Q>(PrototypeMarshaller<Q> marshaller, int bytesMax)
       implements Marshaller<@Nullable Q> {
 
     @Override
@@ -115,29 +126,61 @@ public final class Parsing {
     @Override
     public @Nullable Q parse(InputStream stream) {
       Message type = (Message) Objects.requireNonNull(marshaller.getMessagePrototype());
+      ChargedCall call = ChargedCall.current();
       try {
-        byte[] bytes = read(stream);
+        requireSize(call.unparsed().nextBytes(), call);
+        byte[] bytes = stream instanceof KnownLength ? read(stream, call) : inflate(stream, call);
         long heapBytes = RequestMemory.estimate(bytes, type.getDescriptorForType());
-        if (memory != null) {
-          memory.holdUntilCallEnds(heapBytes);
-        }
+        call.reserveForRequest(heapBytes - bytes.length);
         CodedInputStream in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
         in.enableAliasing(true); // Payloads are not copied again.
         return marshaller.getMessageClass().cast(type.getParserForType().parseFrom(in));
       } catch (IOException | StatusRuntimeException | FlotillaException e) {
         LOG.debug("could not parse a request", e);
         FAULT.set(e);
+        call.release(call.keepRequest());
         return null;
+      } finally {
+        call.unparsed().parsed();
       }
     }
 
-    private byte[] read(InputStream stream) throws IOException {
-      if (!(stream instanceof KnownLength)) {
-        return stream.readNBytes(bytesMax);
-      }
-      byte[] bytes = new byte[Math.min(stream.available(), bytesMax)];
+    private static byte[] read(InputStream stream, ChargedCall call) throws IOException {
+      call.reserveForRequest(stream.available());
+      byte[] bytes = new byte[stream.available()];
       ByteStreams.readFully(stream, bytes);
       return bytes;
+    }
+
+    /** Reads in chunks, since the size is not known before. */
+    private byte[] inflate(InputStream stream, ChargedCall call) throws IOException {
+      List<ByteString> chunks = new ArrayList<>();
+      long reserved = 0;
+      long size = 0;
+      try {
+        while (size == reserved) {
+          int next = (int) Math.min(CHUNK_BYTES_MAX, FIRST_CHUNK_BYTES + size);
+          call.reserve(next);
+          reserved += next;
+          byte[] chunk = new byte[next];
+          int read = stream.readNBytes(chunk, 0, next);
+          size += read;
+          requireSize(size, call);
+          chunks.add(UnsafeByteOperations.unsafeWrap(chunk, 0, read));
+        }
+        call.reserveForRequest(size);
+        return ByteString.copyFrom(chunks).toByteArray();
+      } finally {
+        call.release(reserved);
+      }
+    }
+
+    private void requireSize(long bytes, ChargedCall call) {
+      int limit = call.isUserAsNode() ? REQUEST_BYTES_MAX : bytesMax;
+      if (bytes > limit) {
+        throw FlotillaException.invalid(
+            "a request of this method may have at most " + limit + " bytes after decompression");
+      }
     }
   }
 }

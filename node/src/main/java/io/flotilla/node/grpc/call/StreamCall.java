@@ -15,16 +15,18 @@ import java.util.function.Supplier;
 public abstract class StreamCall<T extends MessageLite> {
 
   protected final CallScope scope = CallScope.current();
+  protected final ChargedCall charged = ChargedCall.current();
   protected final Executor serial;
   protected final ServerCallStreamObserver<T> observer;
   protected final StreamWriter<T> writer;
   private final OpenStreams streams;
   private final OpenStreams.Leaving leaving;
+  private long chargedBytes;
 
   @SuppressWarnings("this-escape") // The callbacks run only after the subclass is constructed.
   protected StreamCall(CallThreads threads, OpenStreams streams, StreamObserver<T> responses) {
     this.streams = streams;
-    this.serial = threads.serial(this::fail);
+    this.serial = threads.serial(this::fail, this::chargeResponses);
     this.observer = (ServerCallStreamObserver<T>) responses;
     this.writer = new StreamWriter<>(observer);
     this.leaving = goAway -> serial.execute(() -> goAway(goAway));
@@ -38,6 +40,12 @@ public abstract class StreamCall<T extends MessageLite> {
 
   /** Frees what the call holds, and calls {@link #unregister}. May be called more than once. */
   protected abstract void cleanUp();
+
+  private void chargeResponses() {
+    long now = writer.heldBytes();
+    charged.add(now - chargedBytes);
+    chargedBytes = now;
+  }
 
   /** Starts listening to the transport and for GoAway. Must be called by the RPC's handler. */
   protected final void register() {

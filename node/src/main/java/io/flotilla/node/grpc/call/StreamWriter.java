@@ -67,6 +67,11 @@ public final class StreamWriter<T extends MessageLite> {
     return behind() ? waitingBytes : 0;
   }
 
+  /** The estimated heap of the queued responses. */
+  long heldBytes() {
+    return 2 * bytesBehind() + (long) waiting.size() * ChargedFrames.OBJECT_BYTES;
+  }
+
   public boolean ended() {
     return ended;
   }

@@ -1,9 +1,11 @@
 package io.flotilla.node.grpc.call;
 
+import com.google.protobuf.MessageLite;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Completes unary calls from futures, with an error if the result is not known by the deadline. */
 public final class UnaryAnswer {
@@ -13,10 +15,12 @@ public final class UnaryAnswer {
   /** Answers on the executor when the future completes, or when the scope's time is up. */
   public static <T> void answer(
       StreamObserver<T> observer, CompletableFuture<T> future, CallScope scope, Executor executor) {
-    var unused =
+    ChargedCall call = ChargedCall.current();
+    CompletableFuture<T> responded =
         future
             .copy()
             .orTimeout(Math.max(1, scope.left().toMillis()), TimeUnit.MILLISECONDS)
+            .whenComplete((answer, thrown) -> call.add(heapBytes(answer)))
             .whenCompleteAsync(
                 (answer, thrown) -> {
                   if (thrown == null) {
@@ -26,6 +30,12 @@ public final class UnaryAnswer {
                     observer.onError(StatusMapper.refusal(thrown));
                   }
                 },
-                executor);
+                ChargedCall.currentOr(executor));
+    call.keepUntil(responded);
+  }
+
+  /** A response waits on the heap until it is its caller's turn. */
+  private static long heapBytes(@Nullable Object response) {
+    return response instanceof MessageLite message ? message.getSerializedSize() : 0;
   }
 }

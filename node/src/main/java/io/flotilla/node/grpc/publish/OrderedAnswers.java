@@ -26,6 +26,9 @@ final class OrderedAnswers {
     /** The batch's trace span, if it is sampled. */
     TraceSpan span = TraceSpan.NONE;
 
+    /** Runs when the batch leaves its lane. */
+    Runnable released = () -> {};
+
     private final Lane lane;
     private final boolean counted;
     private @Nullable PublishStreamResponse answer;
@@ -96,6 +99,7 @@ final class OrderedAnswers {
   }
 
   private void release(Pending done) {
+    done.released.run();
     pending--;
     if (done.counted) {
       batches--;

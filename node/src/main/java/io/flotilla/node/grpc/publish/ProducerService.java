@@ -5,6 +5,7 @@ import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.grpc.admin.TopicsOnDemand;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
+import io.flotilla.node.grpc.call.ChargedCall;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.UnaryAnswer;
 import io.flotilla.node.metrics.RequestMeters;
@@ -59,7 +60,9 @@ public final class ProducerService extends ProducerServiceGrpc.ProducerServiceIm
   @Override
   public void publish(PublishRequest request, StreamObserver<PublishResponse> observer) {
     CallScope scope = CallScope.current();
-    var answer = new PublishCall(router, onDemand, limits, scope, threads, traces).run(request);
+    var answer =
+        new PublishCall(router, onDemand, limits, scope, ChargedCall.current(), traces)
+            .run(request);
     UnaryAnswer.answer(observer, answer, scope, threads);
   }
 

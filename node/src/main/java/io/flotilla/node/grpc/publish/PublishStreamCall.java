@@ -1,6 +1,7 @@
 package io.flotilla.node.grpc.publish;
 
 import io.flotilla.batch.BatchLimits;
+import io.flotilla.node.budget.Pool;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.grpc.admin.TopicsOnDemand;
 import io.flotilla.node.grpc.call.CallThreads;
@@ -49,6 +50,12 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
   private static final int ASKED_MAX = 4;
   private static final Duration THROTTLE_NOTICE_INTERVAL = Duration.ofSeconds(1);
 
+  /** Up to this size, the number of threads limits the memory for decompression well enough. */
+  private static final int UNCHARGED_PLAIN_BYTES_MAX = 1 << 20;
+
+  /** A batch, and the heap that is charged for it until its response. */
+  private record Received(PublishBatch batch, long heapBytes) {}
+
   private final GrpcConfig config;
   private final PublishWindows windows;
   private final RequestMeters requests;
@@ -57,7 +64,7 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
   private final Throttle throttle;
   private final OrderedAnswers answers;
   private final BatchRouting routing;
-  private final Deque<PublishBatch> received = new ArrayDeque<>();
+  private final Deque<Received> received = new ArrayDeque<>();
   private final Runnable windowChanged = this::windowChanged;
   private Alarm alarm = () -> {};
   private @Nullable ProducerIdentity producer;
@@ -94,7 +101,7 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
 
   StreamObserver<PublishStreamRequest> begin() {
     observer.disableAutoRequest();
-    windows.join(windowChanged);
+    windows.join(scope.caller().name(), windowChanged);
     register();
     serial.execute(
         () -> {
@@ -108,10 +115,11 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
 
   @Override
   public void onNext(PublishStreamRequest request) {
+    long heapBytes = charged.keepRequest();
     serial.execute(
         () -> {
           asked--;
-          receive(request);
+          receive(request, heapBytes);
           pump();
         });
   }
@@ -125,14 +133,14 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
         });
   }
 
-  private void receive(PublishStreamRequest request) {
+  private void receive(PublishStreamRequest request, long heapBytes) {
     switch (request.getRequestCase()) {
       case OPEN -> open(request.getOpen());
       case BATCH -> {
         if (producer == null) {
           throw FlotillaException.invalid("the first request of the stream must be open");
         }
-        received.add(request.getBatch());
+        received.add(new Received(request.getBatch(), heapBytes));
       }
       case REQUEST_NOT_SET -> throw FlotillaException.invalid("a request needs open or batch");
     }
@@ -183,7 +191,7 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
                 Opened.newBuilder()
                     .setProducer(ProducerSessions.session(session))
                     .setBatchBytesMax(limits.batchBytesMax())
-                    .setWindow(windows.current()))
+                    .setWindow(windows.current(scope.caller().name())))
             .build());
   }
 
@@ -206,7 +214,10 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
     // A client that does not read gets only the latest window, so the changes cannot pile up.
     if (windowDue && !writer.behind()) {
       windowDue = false;
-      writer.send(PublishStreamResponse.newBuilder().setWindow(windows.current()).build());
+      writer.send(
+          PublishStreamResponse.newBuilder()
+              .setWindow(windows.current(scope.caller().name()))
+              .build());
     }
     ProducerIdentity session = producer;
     while (session != null && !received.isEmpty() && !routing.holding() && !writer.ended()) {
@@ -233,15 +244,17 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
       throttleNoticeNanos = now;
       writer.send(
           PublishStreamResponse.newBuilder()
-              .setWindow(windows.current().toBuilder().setThrottled(true))
+              .setWindow(windows.current(scope.caller().name()).toBuilder().setThrottled(true))
               .build());
     }
   }
 
-  private void route(PublishBatch batch, ProducerIdentity session) {
-    OrderedAnswers.Pending pending = answers.take(batch);
+  private void route(Received next, ProducerIdentity session) {
+    OrderedAnswers.Pending pending = answers.take(next.batch);
+    pending.released = () -> charged.release(next.heapBytes);
+
     if (pending.counted()) {
-      routing.route(pending, session);
+      routeCharged(pending, session);
     } else {
       routing.refused(
           pending,
@@ -253,6 +266,23 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
                   + GrpcConfig.PUBLISH_WINDOW_BYTES
                   + " bytes"));
     }
+  }
+
+  /** The leader decompresses a batch to check it. */
+  private void routeCharged(OrderedAnswers.Pending pending, ProducerIdentity session) {
+    int plainBytes = pending.batch.getEncoded().getUncompressedBytes();
+    if (plainBytes <= UNCHARGED_PLAIN_BYTES_MAX || plainBytes > limits.uncompressedBytesMax()) {
+      routing.route(pending, session);
+      return;
+    }
+    try {
+      charged.reserve(plainBytes);
+    } catch (FlotillaException full) {
+      routing.refused(pending, full);
+      return;
+    }
+    routing.route(pending, session);
+    charged.release(plainBytes);
   }
 
   private void answer(PublishStreamResponse answer) {
@@ -267,8 +297,9 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
     return !routing.holding()
         && !writer.behind()
         && answers.size() < 2 * config.publishWindowBatches()
-        && answers.bytes() < windows.current().getBytes()
-        && asked < ASKED_MAX;
+        && answers.bytes() < windows.current(scope.caller().name()).getBytes()
+        && asked < ASKED_MAX
+        && (answers.size() == 0 || !charged.holdsMost(Pool.HEAP));
   }
 
   private void ask(int count) {
@@ -295,7 +326,7 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
     received.clear();
     alarm.cancel();
     unregister();
-    windows.leave(windowChanged);
+    windows.leave(scope.caller().name(), windowChanged);
     routing.end();
   }
 

@@ -5,6 +5,7 @@ import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
+import io.flotilla.node.grpc.call.ChargedCall;
 import io.flotilla.node.grpc.call.FieldChecks;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.UnaryAnswer;
@@ -65,7 +66,8 @@ public final class ConsumerService extends ConsumerServiceGrpc.ConsumerServiceIm
   @Override
   public void fetch(FetchRequest request, StreamObserver<FetchResponse> observer) {
     CallScope scope = CallScope.current();
-    var answer = new FetchCall(router, limits, positions, scope, threads, traces).run(request);
+    var answer =
+        new FetchCall(router, limits, positions, scope, ChargedCall.current(), traces).run(request);
     UnaryAnswer.answer(observer, answer, scope, threads);
   }
 

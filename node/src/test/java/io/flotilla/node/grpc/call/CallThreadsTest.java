@@ -2,10 +2,11 @@ package io.flotilla.node.grpc.call;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.node.config.GrpcConfig;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 
 class CallThreadsTest {
@@ -13,7 +14,8 @@ class CallThreadsTest {
   /** For example, a native library cannot be loaded. The stream must end, not hang. */
   @Test
   void anErrorIsReportedLikeAnyFailureAndTheNextTaskRuns() {
-    CallThreads threads = new CallThreads(GrpcConfig.defaults());
+    ExecutorService pool = Executors.newCachedThreadPool();
+    CallThreads threads = new CallThreads(pool);
     CompletableFuture<Throwable> told = new CompletableFuture<>();
     CompletableFuture<String> next = new CompletableFuture<>();
     Executor serial = threads.serial(told::complete);
@@ -26,7 +28,7 @@ class CallThreadsTest {
       assertThat(told).succeedsWithin(Duration.ofSeconds(20)).isInstanceOf(LinkageError.class);
       assertThat(next).succeedsWithin(Duration.ofSeconds(20));
     } finally {
-      threads.close();
+      pool.shutdown();
     }
   }
 }

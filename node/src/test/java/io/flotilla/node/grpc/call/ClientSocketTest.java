@@ -3,8 +3,10 @@ package io.flotilla.node.grpc.call;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.node.budget.Budget;
 import io.flotilla.node.metrics.NodeMeters;
 import io.flotilla.node.metrics.RequestMeters;
+import io.flotilla.node.model.Time;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
@@ -27,8 +29,10 @@ class ClientSocketTest {
   void aClientThatWasStoppedFindsItsConnectionClosedAndNoCallCancelled() throws Exception {
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    Budget budget = new Budget(new Budget.Limits(1 << 20, 9, 1, 1), new NodeMeters(), Time.SYSTEM);
     ClientSocket socket =
-        new ClientSocket(9, Duration.ofMillis(300), new RequestMeters(new NodeMeters()), false);
+        new ClientSocket(
+            budget, Duration.ofMillis(300), new RequestMeters(new NodeMeters()), false);
     socket.serve(builder);
     Server server =
         builder.addService(new HealthStatusManager().getHealthService()).build().start();

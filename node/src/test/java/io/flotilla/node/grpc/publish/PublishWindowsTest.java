@@ -17,18 +17,26 @@ class PublishWindowsTest {
 
   private void open(int streams) {
     while (open.size() < streams) {
-      Runnable stream = () -> told.add(windows.current());
+      Runnable stream = () -> told.add(windows.current("anna"));
       open.add(stream);
-      windows.join(stream);
+      windows.join("anna", stream);
     }
+  }
+
+  @Test
+  void theStreamsOfOneCallerDoNotShrinkTheWindowOfAnother() {
+    windows.join("ben", () -> {});
+    open(10_000);
+
+    assertThat(windows.current("ben").getBytes()).isEqualTo(GrpcConfig.PUBLISH_WINDOW_BYTES);
   }
 
   @Test
   void everyStreamHasTheFullWindowWhileThereIsRoom() {
     open(32); // 32 times 8 MiB are 256 MiB.
 
-    assertThat(windows.current().getBytes()).isEqualTo(GrpcConfig.PUBLISH_WINDOW_BYTES);
-    assertThat(windows.current().getBatches()).isEqualTo(config.publishWindowBatches());
+    assertThat(windows.current("anna").getBytes()).isEqualTo(GrpcConfig.PUBLISH_WINDOW_BYTES);
+    assertThat(windows.current("anna").getBatches()).isEqualTo(config.publishWindowBatches());
     assertThat(told).isEmpty();
   }
 
@@ -36,17 +44,17 @@ class PublishWindowsTest {
   void windowsAreHalvedWhenRoomRunsOutAndOnlyThenAreStreamsNotified() {
     open(64);
 
-    assertThat(windows.current().getBytes()).isEqualTo(GrpcConfig.PUBLISH_WINDOW_BYTES / 2);
+    assertThat(windows.current("anna").getBytes()).isEqualTo(GrpcConfig.PUBLISH_WINDOW_BYTES / 2);
     assertThat(told).hasSize(32);
-    open.subList(0, 32).forEach(windows::leave);
-    assertThat(windows.current().getBytes()).isEqualTo(GrpcConfig.PUBLISH_WINDOW_BYTES);
+    open.subList(0, 32).forEach(stream -> windows.leave("anna", stream));
+    assertThat(windows.current("anna").getBytes()).isEqualTo(GrpcConfig.PUBLISH_WINDOW_BYTES);
   }
 
   @Test
   void theSmallestWindowStillHoldsAFewBatches() {
     open(10_000);
 
-    assertThat(windows.current().getBytes()).isEqualTo(64 << 10);
-    assertThat(windows.current().getBatches()).isPositive();
+    assertThat(windows.current("anna").getBytes()).isEqualTo(64 << 10);
+    assertThat(windows.current("anna").getBatches()).isPositive();
   }
 }

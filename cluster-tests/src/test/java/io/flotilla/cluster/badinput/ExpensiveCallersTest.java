@@ -1,0 +1,293 @@
+package io.flotilla.cluster.badinput;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.protobuf.ByteString;
+import io.flotilla.certs.ClusterFile;
+import io.flotilla.client.AccessRule;
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.NewTopic;
+import io.flotilla.cluster.harness.Await;
+import io.flotilla.cluster.harness.Night;
+import io.flotilla.cluster.harness.SecuredNode;
+import io.flotilla.cluster.workload.Seeds;
+import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.types.v1.Resource;
+import io.flotilla.proto.types.v1.StartFrom;
+import io.flotilla.proto.v1.ProducerServiceGrpc;
+import io.flotilla.proto.v1.PublishRequest;
+import io.flotilla.proto.v1.SubscribeRequest;
+import io.grpc.Grpc;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.TlsChannelCredentials;
+import io.grpc.stub.MetadataUtils;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.SocketException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManager;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Hostile callers send a node with a small heap what costs it the most. A publisher has the same
+ * address, and none of its calls may fail.
+ */
+@Tag("long")
+class ExpensiveCallersTest {
+
+  private static final Duration SOON = Duration.ofMinutes(Night.ON ? 20 : 4);
+  private static final Duration WINDOW = Duration.ofMillis(Night.ON ? 3_000 : 700);
+  private static final int ROUNDS = Night.ON ? 9 : 5;
+  private static final String PUBLISH = "flotilla.v1.ProducerService/Publish";
+  private static final String FETCH = "flotilla.v1.ConsumerService/Fetch";
+  private static final String FETCH_STREAM = FETCH + "Stream";
+
+  @TempDir static Path folder;
+  private static SecuredNode node;
+  private static ClusterFile cluster;
+  private static String publisherToken;
+  private static ManagedChannel publisher;
+  private static List<ExpensiveInput> inputs;
+
+  private final Random random = new Random(Seeds.next("ExpensiveCallersTest"));
+
+  @BeforeAll
+  static void start() throws IOException {
+    node =
+        SecuredNode.with(
+            folder,
+            Map.of("FLOTILLA_JAVA_OPTS", "-Xmx192m -XX:MaxDirectMemorySize=192m"),
+            "--data",
+            "data");
+    cluster = ClusterFile.read(node.clusterFile());
+    publisherToken = owner("orders");
+    publisher = channel(publisherToken).build();
+    inputs = ExpensiveInput.forAllMethods(publisher);
+    assertThat(inputs)
+        .map(ExpensiveInput::method)
+        .contains(PUBLISH, "flotilla.internal.v1.PeerService/Hello", "grpc.health.v1.Health/Watch");
+  }
+
+  @AfterAll
+  static void stop() {
+    publisher.shutdownNow();
+    node.close();
+  }
+
+  @AfterEach
+  void theNodeLives() {
+    publish(publisher);
+    assertThat(folder.resolve("data/node-1/log.txt")).content().doesNotContain("OutOf", "ERROR");
+  }
+
+  @Test
+  void aStrangerWithForgedTokensLeavesAPublisherHalfOfItsRate() {
+    // The signature is well-formed, so the node must check it.
+    String one = cluster.adminToken("one", Instant.now());
+    String other = cluster.adminToken("other", Instant.now());
+    floodEveryMethod(
+        one.substring(0, one.lastIndexOf('.')) + other.substring(other.lastIndexOf('.')), 900);
+  }
+
+  @Test
+  void aUserWithoutRightsLeavesAPublisherHalfOfItsRate() {
+    floodEveryMethod(user("mallory", List.of()), 60);
+  }
+
+  @Test
+  void streamsThatInflateToSixteenMegabytesAreRejected() {
+    var bomb =
+        new ExpensiveInput(
+            FETCH_STREAM, "zeros", ExpensiveInput.gzip(ExpensiveInput.zeros(16_000_000)));
+
+    try (Flood flood = new Flood(channel(user("inflater", List.of())), List.of(bomb), 60)) {
+      publishUntil(() -> !flood.results().isEmpty());
+
+      assertThat(flood.results().get(bomb)).asString().contains("at most 1048576 bytes");
+    }
+  }
+
+  @Test
+  void halfSentMessagesCostTheirSenderItsConnection() throws Exception {
+    byte[] piece = new byte[Frames.BYTES_MAX];
+    Frames frames = new Frames(owner("halves"));
+    frames.repeat(
+        220,
+        f -> f.call(PUBLISH).announce(10 << 20).repeat(30, g -> g.onStream(Frames.DATA, piece)));
+
+    assertEvicted(frames);
+  }
+
+  @Test
+  void unreadResponsesCostTheirReaderItsConnection() throws Exception {
+    String token = owner("unread");
+    byte[] value = new byte[1_000_000];
+    random.nextBytes(value);
+    ManagedChannel own = channel(token).build();
+    publish(own, "unread", value);
+    own.shutdownNow();
+    byte[] subscribe = subscribe("unread");
+
+    assertEvicted(
+        new Frames(token)
+            .repeat(900, f -> f.call("flotilla.v1.ConsumerService/Subscribe").message(subscribe)));
+  }
+
+  private static byte[] subscribe(String topic) {
+    SubscribeRequest.Builder request = SubscribeRequest.newBuilder().setTopic(topic);
+    request.getFromBuilder().setFrom(StartFrom.START_FROM_EARLIEST);
+    return request.build().toByteArray();
+  }
+
+  /** Sends each input at least once. Then compares short periods with and without the flood. */
+  private void floodEveryMethod(String token, int calls) {
+    List<ExpensiveInput> order = new ArrayList<>(inputs);
+    Collections.shuffle(order, random);
+    try (Flood flood = new Flood(channel(token), order, calls)) {
+      publishUntil(() -> flood.results().size() == order.size());
+      flood
+          .results()
+          .forEach(
+              (input, status) ->
+                  assertThat(status.getCode())
+                      .as("%s: %s", input, status)
+                      .isNotIn(
+                          Status.Code.INTERNAL, Status.Code.UNKNOWN, Status.Code.UNIMPLEMENTED));
+      ManagedChannel newLogin = channel(publisherToken).build();
+      publish(newLogin);
+      newLogin.shutdownNow();
+    }
+    double[] ratios = new double[ROUNDS];
+    for (int round = 0; round < ROUNDS; round++) {
+      double alone = publishesPerSecond();
+      Collections.shuffle(order, random);
+      try (Flood flood = new Flood(channel(token), order, calls)) {
+        publishUntil(() -> !flood.results().isEmpty());
+        var unused = publishesPerSecond(); // The caller uses the CPU time that it has saved.
+        ratios[round] = publishesPerSecond() / alone;
+      }
+    }
+    System.out.println(
+        "ExpensiveCallersTest: " + order.size() + " inputs, rates " + Arrays.toString(ratios));
+    Arrays.sort(ratios);
+    assertThat(ratios[ROUNDS / 2]).as("the median part of its rate").isGreaterThan(0.5);
+  }
+
+  /** Sends the frames, and reads nothing. */
+  private static void assertEvicted(Frames frames) throws Exception {
+    SSLContext tls = SSLContext.getInstance("TLS");
+    tls.init(null, new TrustManager[] {cluster.trust()}, null);
+    double before = metric("flotilla_connections_evicted_total");
+    int port = URI.create("//" + node.server()).getPort();
+    try (SSLSocket socket = (SSLSocket) tls.getSocketFactory().createSocket("localhost", port)) {
+      SSLParameters parameters = socket.getSSLParameters();
+      parameters.setApplicationProtocols(new String[] {"h2"});
+      socket.setSSLParameters(parameters);
+      try {
+        socket.getOutputStream().write(frames.bytes());
+      } catch (SocketException | SSLException closed) {
+        // The node may close the connection early.
+      }
+      Await.until(
+          "it is evicted", SOON, () -> metric("flotilla_connections_evicted_total") > before);
+    }
+    Await.until("all is released", SOON, () -> metric("flotilla_budget_used_ratio") < 0.01);
+  }
+
+  private static double metric(String name) throws IOException {
+    JsonNode port =
+        new ObjectMapper()
+            .readTree(folder.resolve("data/cluster.json").toFile())
+            .findValue("http_port");
+    var scrape = URI.create("http://localhost:" + port + "/metrics").toURL().openConnection();
+    scrape.setRequestProperty("Authorization", "Bearer " + cluster.metricsToken());
+    try (InputStream text = scrape.getInputStream()) {
+      return new String(text.readAllBytes(), StandardCharsets.UTF_8)
+          .lines()
+          .filter(line -> line.startsWith(name))
+          .mapToDouble(line -> Double.parseDouble(line.substring(line.indexOf(' '))))
+          .max()
+          .orElseThrow();
+    }
+  }
+
+  private static double publishesPerSecond() {
+    long begin = System.nanoTime();
+    int count = publishUntil(() -> System.nanoTime() - begin > WINDOW.toNanos());
+    return count * 1e9 / (double) (System.nanoTime() - begin);
+  }
+
+  private static int publishUntil(BooleanSupplier done) {
+    long begin = System.nanoTime();
+    int count = 0;
+    for (; !done.getAsBoolean(); count++) {
+      assertThat(Duration.ofNanos(System.nanoTime() - begin)).isLessThan(SOON);
+      publish(publisher);
+    }
+    return count;
+  }
+
+  private static void publish(ManagedChannel channel) {
+    publish(channel, "orders", new byte[100]);
+  }
+
+  private static void publish(ManagedChannel channel, String topic, byte[] value) {
+    PublishRequest.Builder request = PublishRequest.newBuilder().setTopic(topic);
+    request.addEventsBuilder().setValue(ByteString.copyFrom(value));
+    var unused =
+        ProducerServiceGrpc.newBlockingStub(channel)
+            .withDeadlineAfter(30, TimeUnit.SECONDS)
+            .publish(request.build());
+  }
+
+  /** Creates a topic, and a user of the same name who may do everything with it. */
+  private static String owner(String topic) {
+    try (FlotillaClient admin = node.client()) {
+      admin.admin().createTopic(NewTopic.of(topic, 1));
+    }
+    return user(
+        topic,
+        List.of(new AccessRule(Operation.OPERATION_ALL, Resource.RESOURCE_TOPIC, topic, false)));
+  }
+
+  private static String user(String name, List<AccessRule> rules) {
+    try (FlotillaClient admin = node.client()) {
+      return admin.access().createUser(name, List.of(), rules);
+    }
+  }
+
+  private static ManagedChannelBuilder<?> channel(String token) {
+    Metadata headers = new Metadata();
+    headers.put(
+        Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), "Bearer " + token);
+    return Grpc.newChannelBuilder(
+            node.server(), TlsChannelCredentials.newBuilder().trustManager(cluster.trust()).build())
+        .intercept(MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+}

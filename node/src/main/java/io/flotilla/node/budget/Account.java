@@ -1,0 +1,83 @@
+package io.flotilla.node.budget;
+
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The account of one caller on one connection. All accounts of a caller share its limits. Close it
+ * with the connection. Thread-safe.
+ */
+public final class Account implements Executor, AutoCloseable {
+
+  final Share leaf;
+  private final Ledger ledger;
+  private final Scheduler scheduler;
+
+  Account(Share leaf, Ledger ledger, Scheduler scheduler) {
+    this.leaf = leaf;
+    this.ledger = ledger;
+    this.scheduler = scheduler;
+  }
+
+  /** A new, empty holding. */
+  public Holding hold(Pool pool) {
+    return new Holding(ledger, leaf, pool);
+  }
+
+  /** Whether the caller holds over half of the pool. Work that can wait should then wait. */
+  public boolean holdsMost(Pool pool) {
+    return ledger.held(leaf.caller, pool) > ledger.limit(pool) / 2;
+  }
+
+  /** Closes the caller's oldest connections, at its busiest address, until it holds this much. */
+  public void shrinkTo(Pool pool, long amount) {
+    synchronized (ledger) {
+      while (ledger.held(leaf.caller, pool) > Math.max(0, amount)) {
+        var unused = ledger.evict(leaf.caller, pool);
+      }
+    }
+  }
+
+  /**
+   * Runs a task on a call thread when it is this account's turn, and charges its CPU time. Never
+   * rejects it: whoever queues tasks must have charged their memory.
+   */
+  @Override
+  public void execute(Runnable task) {
+    scheduler.execute(leaf, task);
+  }
+
+  /**
+   * Charges CPU time of another thread, as {@link Budget#threadNanos} measures it.
+   *
+   * @return whether further work must first get a turn by {@link #execute}
+   */
+  public boolean spend(long nanos) {
+    return scheduler.spend(leaf, nanos);
+  }
+
+  /** Records that the caller uses a permission, which raises its limit of CPU time. */
+  public void permitted() {
+    scheduler.permitted(leaf.caller);
+  }
+
+  /**
+   * Pays for the running task, which has logged the caller in. So valid logins cost anonymous
+   * callers nothing. A caller that is delayed cannot pay.
+   *
+   * @param handshake an anonymous account whose CPU time is paid, too; null if none
+   */
+  public void payForLogin(@Nullable Account handshake) {
+    scheduler.takeOver(leaf, handshake == null ? null : handshake.leaf);
+  }
+
+  public boolean isClosed() {
+    return leaf.closed;
+  }
+
+  @Override
+  public void close() {
+    ledger.close(leaf);
+    scheduler.flush(leaf);
+  }
+}

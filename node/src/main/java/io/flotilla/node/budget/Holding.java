@@ -1,0 +1,60 @@
+package io.flotilla.node.budget;
+
+/** What one call or connection holds of one pool. Close it when that is free. Thread-safe. */
+public final class Holding implements AutoCloseable {
+
+  private final Ledger ledger;
+  private final Pool pool;
+  private Share leaf; // guarded by ledger
+  private long amount; // guarded by ledger
+  private boolean closed; // guarded by ledger
+
+  Holding(Ledger ledger, Share leaf, Pool pool) {
+    this.ledger = ledger;
+    this.leaf = leaf;
+    this.pool = pool;
+  }
+
+  /** Charges an amount before it is allocated. If this returns false, reject the request. */
+  public boolean tryAdd(long more) {
+    synchronized (ledger) {
+      boolean added = !closed && ledger.tryAdd(leaf, pool, more);
+      amount += added ? more : 0;
+      return added;
+    }
+  }
+
+  /**
+   * Charges an amount that cannot be rejected, or releases a negative one. If the pool is then over
+   * its limit, the largest holder loses a connection.
+   */
+  public void add(long more) {
+    if (more == 0) {
+      return;
+    }
+    synchronized (ledger) {
+      if (!closed) {
+        amount += more;
+        ledger.add(leaf, pool, more);
+      }
+    }
+  }
+
+  /** Charges another account from now on, also for what is held already. */
+  public void moveTo(Account account) {
+    synchronized (ledger) {
+      ledger.add(leaf, pool, -amount);
+      leaf = account.leaf;
+      ledger.add(leaf, pool, amount);
+    }
+  }
+
+  /** Releases everything. Later changes do nothing. */
+  @Override
+  public void close() {
+    synchronized (ledger) {
+      add(-amount);
+      closed = true;
+    }
+  }
+}

@@ -1,0 +1,153 @@
+package io.flotilla.node.budget;
+
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts what each share holds. Anybody may use what is free. When a pool is full, the caller that
+ * holds the most loses its largest connection. A caller that asks for more is rejected instead,
+ * unless another holds over twice as much. Thread-safe; its monitor also guards the holdings.
+ */
+@SuppressWarnings("EnumOrdinal") // Arrays, since an EnumMap would box each sum.
+final class Ledger {
+
+  /** Larger requests leave a quarter of the pool free, so that they cannot keep small ones out. */
+  private static final long SMALL_BYTES_MAX = 16 << 10;
+
+  /** Callers without a login share this part of the memory: one eighth. */
+  private static final int ANONYMOUS_DIVISOR = 8;
+
+  private final Share root;
+  private final long bytesMax;
+  private final int connectionsMax;
+  private final BiConsumer<Share, Pool> evicted;
+  private final long[] rejections = new long[Pool.values().length];
+
+  /**
+   * @param evicted called under the monitor for each leaf that was closed to make room
+   */
+  Ledger(Share root, long bytesMax, int connectionsMax, BiConsumer<Share, Pool> evicted) {
+    this.root = root;
+    this.bytesMax = bytesMax;
+    this.connectionsMax = connectionsMax;
+    this.evicted = evicted;
+  }
+
+  long limit(Pool pool) {
+    return switch (pool) {
+      case HEAP, BUFFERS -> bytesMax;
+      case CONNECTIONS -> connectionsMax;
+      case NEW_CONNECTIONS -> Long.MAX_VALUE; // Each port has its own limit.
+    };
+  }
+
+  synchronized long held(Share share, Pool pool) { // guards held
+    return share.held[pool.ordinal()];
+  }
+
+  synchronized long rejections(Pool pool) { // guards rejections
+    return rejections[pool.ordinal()];
+  }
+
+  /** Adds the amount if there is room, or if room can be taken from a much larger holder. */
+  synchronized boolean tryAdd(Share leaf, Pool pool, long amount) { // guards held
+    boolean large = amount > SMALL_BYTES_MAX;
+    long limit = large ? limit(pool) / 4 * 3 : limit(pool);
+    boolean fits = !leaf.closed && !(large && leaf.caller.orphanedBytes > bytesMax / 4);
+    while (fits) {
+      Share full = full(leaf, pool, amount, limit);
+      if (full == null) {
+        count(leaf, pool, amount);
+        return true;
+      }
+      Share larger = muchLarger(full, leaf, pool, amount);
+      fits = larger != null && evict(larger, pool);
+    }
+    rejections[pool.ordinal()]++;
+    return false;
+  }
+
+  /**
+   * Adds what is held already, or releases a negative amount. May close any leaf, also this one.
+   */
+  synchronized void add(Share leaf, Pool pool, long amount) { // guards held
+    if (leaf.closed) {
+      leaf.caller.orphanedBytes += pool == Pool.HEAP ? amount : 0;
+      return;
+    }
+    count(leaf, pool, amount);
+    Share full = amount > 0 ? full(leaf, pool, 0, limit(pool)) : null;
+    while (full != null && evict(full, pool)) {
+      full = full(leaf, pool, 0, limit(pool));
+    }
+  }
+
+  /** The ancestor that has no room for the amount; null if all have. */
+  private @Nullable Share full(Share leaf, Pool pool, long amount, long limit) {
+    if (leaf.kind == Share.Kind.ANONYMOUS
+        && leaf.caller.held[pool.ordinal()] + amount > limit / ANONYMOUS_DIVISOR) {
+      return leaf.caller;
+    }
+    return root.held[pool.ordinal()] + amount > limit ? root : null;
+  }
+
+  /** The highest sibling of the share or its ancestors that would still hold over twice as much. */
+  private static @Nullable Share muchLarger(Share top, Share share, Pool pool, long amount) {
+    if (share.equals(top) || share.parent == null) {
+      return null;
+    }
+    Share higher = muchLarger(top, share.parent, pool, amount);
+    if (higher != null) {
+      return higher;
+    }
+    Share largest = largestChild(share.parent, pool);
+    return largest.held[pool.ordinal()] > 2 * (share.held[pool.ordinal()] + amount)
+        ? largest
+        : null;
+  }
+
+  /** Of equal children, returns the oldest. */
+  private static Share largestChild(Share parent, Pool pool) {
+    return Collections.max(
+        parent.children.values(), Comparator.comparingLong(each -> each.held[pool.ordinal()]));
+  }
+
+  /** Closes the leaf that holds the most within the share. False if the share holds nothing. */
+  synchronized boolean evict(Share within, Pool pool) { // guards held and children
+    if (within.held[pool.ordinal()] <= 0) {
+      return false;
+    }
+    Share leaf = within;
+    while (!leaf.children.isEmpty()) {
+      leaf = largestChild(leaf, pool);
+    }
+    close(leaf);
+    evicted.accept(leaf, pool);
+    return true;
+  }
+
+  synchronized void close(Share leaf) { // guards held and children
+    if (leaf.closed) {
+      return;
+    }
+    leaf.closed = true;
+    leaf.caller.orphanedBytes += leaf.held[Pool.HEAP.ordinal()];
+    for (Pool pool : Pool.values()) {
+      count(leaf, pool, -leaf.held[pool.ordinal()]);
+    }
+    Share parent = Objects.requireNonNull(leaf.parent);
+    parent.children.remove(leaf);
+    if (parent.children.isEmpty() && !parent.equals(leaf.caller)) {
+      leaf.caller.children.remove(parent.name);
+    }
+  }
+
+  private static void count(Share leaf, Pool pool, long amount) {
+    for (Share each = leaf; each != null; each = each.parent) {
+      each.held[pool.ordinal()] += amount;
+    }
+  }
+}

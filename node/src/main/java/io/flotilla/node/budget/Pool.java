@@ -1,0 +1,13 @@
+package io.flotilla.node.budget;
+
+/** What callers can hold. Each pool has its own limit. */
+public enum Pool {
+  /** Bytes of open calls, parsed requests, and the state of streams. */
+  HEAP,
+  /** Bytes in the transport: received and not yet parsed, or written and not yet sent. */
+  BUFFERS,
+  /** Connections on which a call was admitted. */
+  CONNECTIONS,
+  /** Connections on which no call was admitted yet. */
+  NEW_CONNECTIONS
+}

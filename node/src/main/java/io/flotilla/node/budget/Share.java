@@ -1,0 +1,71 @@
+package io.flotilla.node.budget;
+
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A node in the tree of accounts. The root's children are callers, and the leaves are their
+ * connections. Callers without a login have one more level between the two: the address. Memory and
+ * CPU time are divided among the children at each level, so more connections or addresses gain
+ * nothing. Holds only data.
+ */
+final class Share {
+
+  /** The kind of a caller, which decides its limits. */
+  enum Kind {
+    ANONYMOUS,
+    USER,
+    UNLIMITED
+  }
+
+  final String name;
+  final Kind kind;
+  final @Nullable Share parent;
+
+  /** The ancestor that is a child of the root, or this share itself. */
+  final Share caller;
+
+  /** Closes the connection of a leaf. */
+  Runnable disconnect = () -> {};
+
+  volatile boolean closed;
+
+  // Guarded by the Ledger. Children are ordered by age.
+  final Map<Object, Share> children = new LinkedHashMap<>();
+  final long[] held = new long[Pool.values().length];
+
+  /** Heap that calls of this caller still hold although their connections are closed. */
+  long orphanedBytes;
+
+  // Guarded by the Scheduler.
+  final Deque<Runnable> tasks = new ArrayDeque<>(2);
+  final NavigableSet<Share> waiting =
+      new TreeSet<>(
+          Comparator.<Share>comparingLong(each -> each.virtualNanos)
+              .thenComparingLong(each -> each.arrival));
+  boolean queued;
+  long arrival;
+  long virtualNanos;
+
+  /** The virtual time that the waiting children have reached. */
+  long clockNanos;
+
+  long spentNanos;
+
+  /** Shared by all shares of one caller. */
+  final CpuAllowance allowance;
+
+  Share(String name, Kind kind, @Nullable Share parent, CpuAllowance allowance) {
+    this.name = name;
+    this.kind = kind;
+    this.parent = parent;
+    this.caller = parent == null || parent.parent == null ? this : parent.caller;
+    this.allowance = allowance;
+  }
+}

@@ -1,0 +1,278 @@
+package io.flotilla.node.grpc.call;
+
+import io.flotilla.node.budget.Account;
+import io.flotilla.node.budget.Holding;
+import io.flotilla.node.budget.Pool;
+import io.flotilla.node.model.FlotillaException;
+import io.grpc.Context;
+import io.grpc.InternalMetadata;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Charges one call to its caller's {@link Account}: its heap, and the tasks that it executes.
+ *
+ * <p>The first request is charged until the call ends, because handlers keep it. A later one is
+ * charged until the handler asks for more, unless it calls {@link #keepRequest}. Thread-safe.
+ */
+public final class ChargedCall implements Executor {
+
+  /** A task that has run for this long should end, so that it is charged and others get a turn. */
+  static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
+  private static final Context.Key<ChargedCall> KEY = Context.key("flotilla-charged-call");
+
+  // Estimated heap of an open call, and of one header without its content.
+  private static final int CALL_BYTES = 8 << 10;
+  private static final int HEADER_BYTES = 64;
+
+  /** gRPC splits binary headers at commas, so a few bytes can become megabytes. */
+  private static final int HEADERS_MAX = 1000;
+
+  private static final Duration RETRY_AFTER = Duration.ofMillis(200);
+
+  private final ClientConnection connection;
+  private final UnparsedFrames unparsed;
+  private final Holding heap;
+  private final AtomicInteger owners = new AtomicInteger(1);
+  private final AtomicLong handledBytes = new AtomicLong();
+  private volatile Account account;
+
+  /** Null before the login, and for calls between nodes. */
+  private volatile @Nullable Caller caller;
+
+  // Written on the event loop before the first callback.
+  private boolean begun;
+  private @Nullable FlotillaException rejection;
+
+  // Confined to gRPC's callbacks.
+  private long requestBytes;
+  private boolean firstRequest = true;
+  private boolean loggedIn;
+  private boolean userAsNode;
+
+  // Guarded by this.
+  private @Nullable Account callbacksPayer;
+  private long callbacksBeganNanos;
+  private final List<Runnable> postponed = new ArrayList<>(0);
+
+  ChargedCall(ClientConnection connection) {
+    this.connection = connection;
+    this.account = connection.socket().account();
+    this.unparsed = new UnparsedFrames(connection.socket().buffers());
+    this.heap = account.hold(Pool.HEAP);
+  }
+
+  /** The call whose handler runs on this thread. */
+  public static ChargedCall current() {
+    return Objects.requireNonNull(KEY.get(), "this thread serves no call");
+  }
+
+  /** The executor of this thread's call, or the given one if there is no call. */
+  static Executor currentOr(Executor other) {
+    ChargedCall call = KEY.get();
+    return call != null ? call : other;
+  }
+
+  ServerStreamTracer tracer() {
+    return new ServerStreamTracer() {
+      @Override
+      public Context filterContext(Context context) {
+        return context.withValue(KEY, ChargedCall.this);
+      }
+
+      @Override
+      public void inboundMessageRead(int number, long wireBytes, long inflatedBytes) {
+        unparsed.complete(wireBytes);
+      }
+
+      @Override
+      public void streamClosed(Status status) {
+        if (!begun) { // For example, the method is unknown.
+          unparsed.close();
+        }
+      }
+    };
+  }
+
+  UnparsedFrames unparsed() {
+    return unparsed;
+  }
+
+  /**
+   * Charges a new call, on the event loop. Returns its executor, or null if it is rejected there.
+   */
+  @Nullable Executor begin(MethodDescriptor<?, ?> method, Metadata headers) {
+    begun = true;
+    chargeTo(connection.expected(method, headers));
+    if (InternalMetadata.headerCount(headers) > HEADERS_MAX) {
+      rejection = FlotillaException.invalid("a call may have at most " + HEADERS_MAX + " headers");
+      return null;
+    }
+    long bytes = CALL_BYTES;
+    for (byte[] part : InternalMetadata.serialize(headers)) {
+      bytes += HEADER_BYTES + part.length;
+    }
+    if (!heap.tryAdd(bytes)) {
+      rejection = full();
+      return null;
+    }
+    return this::executeCallbacks;
+  }
+
+  /** Why the call must not start; null if it may. */
+  @Nullable FlotillaException rejection() {
+    return rejection == null && account.isClosed() ? full() : rejection;
+  }
+
+  /** Charges the caller from now on. */
+  void loggedIn(Caller who, MethodDescriptor<?, ?> method, Metadata headers) {
+    loggedIn = true;
+    Account own = connection.loggedIn(who, method, headers);
+    if (!own.equals(account)) {
+      own.payForLogin(null);
+      chargeTo(own);
+    }
+    boolean internal = Parsing.isBetweenNodes(method);
+    caller = internal ? null : who;
+    userAsNode = internal && !who.standsForMany();
+  }
+
+  /** Whether a user calls a method that is for nodes. */
+  boolean isUserAsNode() {
+    return userAsNode;
+  }
+
+  /** Called after the start of a call that needs a login. */
+  void checkLogin() {
+    if (!loggedIn) {
+      connection.loginFailed();
+    }
+  }
+
+  private void chargeTo(Account other) {
+    if (!other.equals(account)) {
+      account = other;
+      heap.moveTo(other);
+    }
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    Caller who = caller;
+    if (who != null && who.usesPermission()) {
+      connection.permitted(account);
+    }
+    account.execute(task);
+  }
+
+  /** gRPC runs a call's callbacks in one task, for as long as new ones arrive. */
+  private void executeCallbacks(Runnable callbacks) {
+    execute(
+        () -> {
+          synchronized (this) {
+            callbacksPayer = account;
+            callbacksBeganNanos = System.nanoTime();
+          }
+          try {
+            callbacks.run();
+          } finally {
+            synchronized (this) {
+              callbacksPayer = null;
+              postponed.forEach(Runnable::run);
+              postponed.clear();
+            }
+          }
+        });
+  }
+
+  /** Asks for more requests. Waits for the end of a task that is too long, or has another payer. */
+  synchronized void request(Runnable ask) { // guards postponed
+    release(handledBytes.getAndSet(0));
+    if (callbacksPayer == null
+        || (callbacksPayer.equals(account)
+            && System.nanoTime() - callbacksBeganNanos < TURN_NANOS)) {
+      ask.run();
+    } else {
+      postponed.add(ask);
+    }
+  }
+
+  /** Charges heap before it is allocated. Throws THROTTLED if the caller holds too much. */
+  public void reserve(long bytes) {
+    if (!heap.tryAdd(bytes)) {
+      throw full();
+    }
+  }
+
+  public void release(long bytes) {
+    heap.add(-bytes);
+  }
+
+  /** Charges heap that is allocated already, or releases a negative amount. */
+  public void add(long bytes) {
+    heap.add(bytes);
+  }
+
+  /** Whether the caller holds over half of the pool. The call should then take less at a time. */
+  public boolean holdsMost(Pool pool) {
+    return account.holdsMost(pool);
+  }
+
+  /** Like {@link #reserve}, for the request that is being parsed. */
+  void reserveForRequest(long bytes) {
+    reserve(bytes);
+    requestBytes += bytes;
+  }
+
+  /** Returns the heap of the request that is being delivered. The handler must release it. */
+  public long keepRequest() {
+    long bytes = requestBytes;
+    requestBytes = 0;
+    return bytes;
+  }
+
+  /** Called after the handler has received a request. */
+  void delivered() {
+    long bytes = keepRequest();
+    handledBytes.addAndGet(firstRequest ? 0 : bytes);
+    firstRequest = false;
+  }
+
+  /** Keeps the heap charged until the work is done, even if the client cancels the call. */
+  void keepUntil(CompletableFuture<?> work) {
+    owners.incrementAndGet();
+    var unused = work.whenComplete((done, thrown) -> disown());
+  }
+
+  /** Called once, after gRPC's last callback. */
+  void ended() {
+    unparsed.close();
+    disown();
+  }
+
+  private void disown() {
+    if (owners.decrementAndGet() == 0) {
+      heap.close();
+    }
+  }
+
+  private static FlotillaException full() {
+    return FlotillaException.throttled(
+        "this node holds too many calls or too many large requests of this caller;"
+            + " send fewer at a time",
+        RETRY_AFTER);
+  }
+}

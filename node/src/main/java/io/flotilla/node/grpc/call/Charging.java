@@ -1,0 +1,85 @@
+package io.flotilla.node.grpc.call;
+
+import io.flotilla.node.model.FlotillaException;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+
+/**
+ * Reports the steps of a call to its {@link ChargedCall}, and rejects a call for which its caller
+ * has no room. Every service needs it, before any work. Runs on flotilla-call, or on an event loop
+ * for a rejected call. Stateless.
+ *
+ * @param withLogin whether {@link CallGate} and {@link #LOGIN} follow
+ */
+public record Charging(boolean withLogin) implements ServerInterceptor {
+
+  /** Moves a call to its caller's account. Must follow the gate. */
+  public static final ServerInterceptor LOGIN =
+      new ServerInterceptor() {
+        @Override
+        public <Q, A> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+          ChargedCall.current()
+              .loggedIn(CallScope.current().caller(), call.getMethodDescriptor(), headers);
+          return next.startCall(call, headers);
+        }
+      };
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    ChargedCall charged = ChargedCall.current();
+    FlotillaException rejection = charged.rejection();
+    if (rejection != null) {
+      return new Listener<>(CallGate.reject(call, rejection), charged);
+    }
+    ServerCall<Q, A> paced =
+        new SimpleForwardingServerCall<>(call) {
+          @Override
+          public void request(int count) {
+            charged.request(() -> call.request(count));
+          }
+        };
+    try {
+      return new Listener<>(next.startCall(paced, headers), charged);
+    } catch (RuntimeException | Error e) {
+      return new Listener<>(CallGate.reject(call, StatusMapper.refusal(e)), charged);
+    } finally {
+      if (withLogin) {
+        charged.checkLogin();
+      }
+    }
+  }
+
+  private static final class Listener<Q> extends SimpleForwardingServerCallListener<Q> {
+
+    private final ChargedCall charged;
+
+    Listener(ServerCall.Listener<Q> next, ChargedCall charged) {
+      super(next);
+      this.charged = charged;
+    }
+
+    @Override
+    public void onMessage(Q request) {
+      super.onMessage(request);
+      charged.delivered();
+    }
+
+    @Override
+    public void onCancel() {
+      charged.ended();
+      super.onCancel();
+    }
+
+    @Override
+    public void onComplete() {
+      charged.ended();
+      super.onComplete();
+    }
+  }
+}

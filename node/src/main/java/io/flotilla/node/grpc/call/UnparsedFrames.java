@@ -1,0 +1,63 @@
+package io.flotilla.node.grpc.call;
+
+import io.flotilla.node.budget.Holding;
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/** Charges the DATA frames of one stream from their arrival until they are parsed. Thread-safe. */
+final class UnparsedFrames {
+
+  /** The flag and the length before each gRPC message. */
+  private static final int PREFIX_BYTES = 5;
+
+  private final Holding buffers;
+  private final Deque<Integer> frames = new ArrayDeque<>(2);
+  private final Deque<Long> messages = new ArrayDeque<>(2);
+
+  /** How much of the first frame is parsed. */
+  private long parsedBytes;
+
+  private boolean closed;
+
+  UnparsedFrames(Holding buffers) {
+    this.buffers = buffers;
+  }
+
+  synchronized void received(int frameBytes) { // guards all fields
+    if (!closed) {
+      frames.add(frameBytes);
+      buffers.add((long) frameBytes + ChargedFrames.OBJECT_BYTES);
+    }
+  }
+
+  /** Records that a message is complete, and waits for a thread. */
+  synchronized void complete(long messageBytes) { // guards all fields
+    messages.add(messageBytes);
+  }
+
+  /** The size of the next message as it was sent. */
+  synchronized long nextBytes() { // guards all fields
+    return messages.element();
+  }
+
+  /** Releases the frames of the next message. */
+  synchronized void parsed() { // guards all fields
+    parsedBytes += PREFIX_BYTES + messages.remove();
+    release();
+  }
+
+  synchronized void close() { // guards all fields
+    closed = true;
+    release();
+  }
+
+  private void release() {
+    long free = 0;
+    while (!frames.isEmpty() && (closed || frames.element() <= parsedBytes)) {
+      int size = frames.remove();
+      parsedBytes -= size;
+      free += size + ChargedFrames.OBJECT_BYTES;
+    }
+    buffers.add(-free);
+  }
+}

@@ -1,0 +1,147 @@
+package io.flotilla.node.net;
+
+import io.flotilla.node.budget.Account;
+import io.flotilla.node.budget.Budget;
+import io.flotilla.node.budget.Holding;
+import io.flotilla.node.budget.Pool;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import java.net.InetSocketAddress;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Charges the CPU time of reading a connection: the TLS handshake, decryption and framing. While
+ * the account is delayed, each read waits for its turn, and TCP holds the client back. Must come
+ * before those handlers in the pipeline. Confined to the event loop, unless a method says
+ * otherwise.
+ */
+public final class ChargedSocket extends ChannelDuplexHandler {
+
+  /** One TLS record. More would let a connection keep its turn for long. */
+  private static final int TURN_BYTES_MAX = 16 << 10;
+
+  /** The least that a turn costs. It is paid in advance, so that turns do not all begin at once. */
+  private static final long TURN_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+
+  private final Deque<ByteBuf> waiting = new ArrayDeque<>(2);
+  private final Holding buffers;
+  private volatile Account account;
+  private boolean delayed;
+
+  /**
+   * @param firstReadWaits false if a connection's first bytes are cheap, and must never wait
+   */
+  public ChargedSocket(Account account, boolean firstReadWaits) {
+    this.account = account;
+    this.buffers = account.hold(Pool.BUFFERS);
+    this.delayed = firstReadWaits && account.spend(0);
+  }
+
+  /**
+   * Closes a registered channel from any thread. Bypasses its handlers, which may wait for calls.
+   */
+  public static void disconnect(Channel channel) {
+    try {
+      channel.eventLoop().execute(() -> channel.unsafe().close(channel.newPromise()));
+    } catch (RejectedExecutionException stopped) {
+      // The event loop has closed its channels.
+    }
+  }
+
+  /** The address of the channel's client, without the port. */
+  public static String address(Channel channel) {
+    return channel.remoteAddress() instanceof InetSocketAddress at ? at.getHostString() : "";
+  }
+
+  /** The account that pays. Thread-safe. */
+  public Account account() {
+    return account;
+  }
+
+  /** What the connection holds in the transport. Thread-safe. */
+  public Holding buffers() {
+    return buffers;
+  }
+
+  /** Charges another account from now on. Thread-safe. */
+  public void chargeTo(Account other) {
+    account = other;
+    buffers.moveTo(other);
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object read) {
+    ByteBuf bytes = (ByteBuf) read;
+    if (!delayed && waiting.isEmpty()) {
+      pass(context, bytes, 0);
+      return;
+    }
+    buffers.add(bytes.capacity());
+    waiting.add(bytes);
+    if (waiting.size() == 1) {
+      context.channel().config().setAutoRead(false);
+      awaitTurn(context);
+    }
+  }
+
+  private void pass(ChannelHandlerContext context, ByteBuf bytes, long paidNanos) {
+    Account payer = account;
+    if (payer.isClosed()) {
+      bytes.release();
+      return;
+    }
+    long before = Budget.threadNanos();
+    context.fireChannelRead(bytes);
+    delayed = payer.spend(Math.max(0, Budget.threadNanos() - before - paidNanos));
+  }
+
+  private void awaitTurn(ChannelHandlerContext context) {
+    Account payer = account;
+    payer.execute(
+        () -> {
+          if (!payer.isClosed()) {
+            var unused = payer.spend(TURN_NANOS);
+            context.executor().execute(() -> takeTurn(context));
+          }
+        });
+  }
+
+  private void takeTurn(ChannelHandlerContext context) {
+    ByteBuf first = waiting.peek();
+    if (first == null) {
+      return;
+    }
+    ByteBuf part = first.readRetainedSlice(Math.min(first.readableBytes(), TURN_BYTES_MAX));
+    if (!first.isReadable()) {
+      buffers.add(-first.capacity());
+      waiting.remove().release();
+    }
+    pass(context, part, TURN_NANOS);
+    context.fireChannelReadComplete();
+    if (waiting.isEmpty()) {
+      context.channel().config().setAutoRead(true);
+    } else {
+      awaitTurn(context);
+    }
+  }
+
+  /** Decoders ask for more bytes by themselves when automatic reading is off. */
+  @Override
+  public void read(ChannelHandlerContext context) {
+    if (waiting.isEmpty()) {
+      context.read();
+    }
+  }
+
+  @Override
+  public void handlerRemoved(ChannelHandlerContext context) {
+    waiting.forEach(ByteBuf::release);
+    waiting.clear();
+    buffers.close();
+  }
+}

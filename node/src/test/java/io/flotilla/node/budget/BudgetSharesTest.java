@@ -1,0 +1,163 @@
+package io.flotilla.node.budget;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.flotilla.node.metrics.NodeMeters;
+import io.flotilla.node.model.Time;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests who gives way when memory, connections or CPU time run out. */
+class BudgetSharesTest {
+
+  private static final long MIB = 1 << 20;
+  private static final Duration SOON = Duration.ofSeconds(20);
+  private static final long SECOND = 1_000_000_000L;
+
+  private final AtomicLong now = new AtomicLong();
+  private final List<String> disconnected = new ArrayList<>();
+  private final Budget budget =
+      new Budget(
+          new Budget.Limits(80 * MIB, 4, 1, 2),
+          new NodeMeters(),
+          new Time() {
+            @Override
+            public long unixMs() {
+              return 0;
+            }
+
+            @Override
+            public long nanos() {
+              return now.get();
+            }
+          });
+
+  @AfterEach
+  void close() {
+    budget.close();
+  }
+
+  @Test
+  void aCallerThatFillsAPoolIsRejectedAndGivesWayToOthers() {
+    for (int i = 0; i < 60; i++) {
+      assertThat(user("mallory").hold(Pool.HEAP).tryAdd(MIB)).isTrue();
+    }
+    assertThat(user("mallory").hold(Pool.HEAP).tryAdd(MIB)).isFalse();
+    assertThat(user("mallory").hold(Pool.HEAP).tryAdd(100)).as("a small request").isTrue();
+    assertThat(disconnected).isEmpty();
+
+    assertThat(user("anna").hold(Pool.HEAP).tryAdd(10 * MIB)).isTrue();
+
+    assertThat(disconnected).hasSize(11).containsOnly("mallory");
+  }
+
+  @Test
+  void withoutSecurityTheLargestConnectionGivesWay() {
+    budget.unlimited("anybody", () -> disconnected.add("large")).hold(Pool.BUFFERS).add(79 * MIB);
+    budget.unlimited("anybody", () -> disconnected.add("small")).hold(Pool.BUFFERS).add(2 * MIB);
+
+    assertThat(disconnected).containsExactly("large");
+    assertThat(budget.held(Pool.BUFFERS)).isEqualTo(2 * MIB);
+  }
+
+  @Test
+  void aUserThatHoldsAllConnectionsCannotKeepAnotherOut() {
+    for (int i = 0; i < 5; i++) {
+      assertThat(user("mallory").hold(Pool.CONNECTIONS).tryAdd(1)).isEqualTo(i < 4);
+    }
+
+    assertThat(user("anna").hold(Pool.CONNECTIONS).tryAdd(1)).isTrue();
+    assertThat(disconnected).containsExactly("mallory");
+  }
+
+  @Test
+  void strangersGainNothingFromMoreAddresses() {
+    for (int i = 0; i < 100; i++) {
+      stranger("10.0.0." + i).hold(Pool.BUFFERS).add(MIB);
+    }
+    var unused = stranger("10.0.1.1").spend(3 * SECOND);
+
+    assertThat(budget.held(Pool.BUFFERS)).isEqualTo(10 * MIB);
+    assertThat(stranger("10.0.1.2").spend(0)).as("must wait").isTrue();
+  }
+
+  @Test
+  void connectingAgainPaysNoDebt() {
+    Account first = user("mallory");
+    Holding request = first.hold(Pool.HEAP);
+    request.add(50 * MIB);
+    var unused = first.spend(9 * SECOND);
+    first.close();
+    now.addAndGet(20 * SECOND);
+
+    assertThat(user("mallory").spend(0)).as("must wait").isTrue();
+    assertThat(user("mallory").hold(Pool.HEAP).tryAdd(MIB)).isFalse();
+    request.close();
+    assertThat(user("mallory").hold(Pool.HEAP).tryAdd(MIB)).isTrue();
+  }
+
+  @Test
+  void usersGoOnWhileStrangersWaitAndANewConnectionIsNext() {
+    List<String> ran = new CopyOnWriteArrayList<>();
+    Account forger = stranger("proxy");
+    var unused = forger.spend(3 * SECOND);
+    forger.execute(() -> ran.add("forger"));
+    stranger("proxy").execute(() -> ran.add("new login"));
+    user("anna").execute(() -> ran.add("anna"));
+    await().atMost(SOON).until(() -> ran.contains("anna"));
+    assertThat(ran).hasSize(1);
+
+    now.addAndGet(20 * SECOND);
+
+    await().atMost(SOON).until(() -> ran.size() == 3);
+    assertThat(ran).containsExactly("anna", "new login", "forger");
+  }
+
+  @Test
+  void aClosedConnectionIsCleanedUpWithoutDelay() {
+    Account forger = stranger("proxy");
+    var unused = forger.spend(3 * SECOND);
+    CompletableFuture<Void> cleanUp = CompletableFuture.runAsync(() -> {}, forger);
+
+    forger.close();
+
+    assertThat(cleanUp).succeedsWithin(SOON);
+  }
+
+  @Test
+  void aPermittedUserIsDelayedOnlyWhileAnotherIsActive() {
+    Account anna = user("anna");
+    anna.permitted();
+    assertThat(anna.spend(9 * SECOND)).isFalse();
+
+    user("ben").permitted();
+    assertThat(anna.spend(9 * SECOND)).isTrue();
+
+    now.addAndGet(2 * SECOND);
+    assertThat(anna.spend(0)).isFalse();
+  }
+
+  @Test
+  void validLoginsCostStrangersNothing() {
+    for (int i = 0; i < 10; i++) {
+      Account handshake = stranger("proxy");
+      assertThat(handshake.spend(SECOND)).as("must wait").isFalse();
+      user("user-" + i).payForLogin(handshake);
+    }
+  }
+
+  private Account user(String name) {
+    return budget.user(name, () -> disconnected.add(name));
+  }
+
+  private Account stranger(String address) {
+    return budget.anonymous("grpc", address, () -> disconnected.add(address));
+  }
+}

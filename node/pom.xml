@@ -151,6 +151,7 @@
         <includes>
           <include>dashboard.json</include>
           <include>alerts.yaml</include>
+          <include>ALERTS.md</include>
         </includes>
         <targetPath>io/flotilla/cli/generate</targetPath>
       </resource>

@@ -23,7 +23,7 @@ test('the headline changes when a node is killed and when it returns', async () 
   await picture(page, 'fault-node');
   await sound(page);
   await page.getByRole('link', { name: /what to do/ }).click();
-  await page.getByRole('region', { name: 'NodeDown' }).getByText('Do:').waitFor();
+  await page.getByRole('region', { name: 'NodeDown' }).getByText('start it again with the same').waitFor();
   await page.getByText('flotilla cluster describe').first().waitFor();
   await picture(page, 'fault-doctor');
   await sound(page);

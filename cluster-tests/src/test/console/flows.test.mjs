@@ -82,7 +82,7 @@ test('a search shows its progress and can be continued', async () => {
   await page.locator('[name=from]').selectOption('time');
   await page.locator('[name=at]').fill('yesterday-ish');
   assert.ok(await page.getByRole('button', { name: 'Search' }).isDisabled());
-  await page.locator('[name=at]').fill('2026-01-01');
+  await page.locator('[name=at]').fill('2025-12-31');
   await page.locator('[name=limit]').selectOption('500');
   await page.getByRole('button', { name: 'Search' }).click();
   await page.getByText('500 found').waitFor();
@@ -111,9 +111,47 @@ test('values are text, whatever is in them, and large ones do not freeze the pag
   await page.context().close();
 });
 
+test('keys are whole, protobuf has fields, and an event is repeated exactly', async () => {
+  const topic = 'exact';
+  const headers = [['a', '1'], ['b ', ' 2'], ['a', '3']].map(([key, value]) => ({ key, value }));
+  await api('actions/create-topic', { body: { name: topic, partitions: 1 } });
+  await api('actions/publish', { body: { topic, key: '', value: '\ufeffline\r\n', headers } });
+  const page = await open(browser, 'topics/exact?event=0%400');
+  await page.getByText(/ 1 event · \d+ B per replica/).waitFor();
+  await page.getByRole('button', { name: 'Repeat this event…' }).click();
+  const form = page.getByRole('dialog', { name: 'Publish to exact' });
+  await form.getByRole('button', { name: 'Publish' }).click();
+  await form.waitFor({ state: 'detached' });
+  const content = ({ key, value, headers }) => ({ key, value, headers });
+  assert.deepEqual(content(await api('event?topic=exact&offset=1')), content(await api('event?topic=exact&offset=0')));
+
+  await publish(topic, 'tenant-eu-west/customer/6f9619ff-8b86-3d11-842d-00c04fc964ff', '\x08\x07\x12\x04paid');
+  await page.getByRole('button', { name: 'Close' }).click();
+  await page.getByRole('button', { name: 'Search' }).click();
+  await page.locator('td.value', { hasText: '1: 7 2: "paid"' }).waitFor();
+  await picture(page, 'flow-keys');
+  assert.ok(await page.locator('td.key', { hasText: 'tenant' }).evaluate((cell) => cell.scrollWidth <= cell.clientWidth));
+  await page.getByRole('button', { name: 'Open event 0@2' }).click();
+  assert.equal(await page.locator('.drawer pre').innerText(), '1: 7\n2: "paid"');
+  await sound(page);
+  await page.context().close();
+});
+
+test('a date is its midnight in the zone of the browser', async () => {
+  const page = await open(browser, 'groups/billing', { zone: 'Asia/Tokyo' });
+  await page.getByRole('button', { name: 'Reset…' }).click();
+  await page.locator('[name=to]').selectOption('time');
+  const midnight = '--to time:2026-12-17T15:00:00.000Z';
+  for (const [typed, command] of [['2026-12-18', midnight], ['2026-02-30', '--to WHERE'], ['2026-12-18 00:00', midnight]]) {
+    await page.getByRole('dialog').locator('input').fill(typed);
+    await page.getByText(command).waitFor();
+  }
+  await page.context().close();
+});
+
 test('a group is reset, after a preview', async () => {
   const page = await open(browser, 'groups/billing');
-  await page.getByText('billing is').waitFor();
+  await page.getByText(/billing has no members; \d+ events wait/).waitFor();
   await page.getByRole('button', { name: 'Reset…' }).click();
   await page.getByText(/\d+ events? will be processed again/).waitFor();
   await page.locator('[name=to]').selectOption('latest');
@@ -121,7 +159,7 @@ test('a group is reset, after a preview', async () => {
   await picture(page, 'flow-reset');
   await sound(page);
   await page.getByRole('dialog').getByRole('button', { name: 'Reset' }).click();
-  await page.getByText('billing is up to date').waitFor();
+  await page.getByText('billing has no members', { exact: true }).waitFor();
   await page.context().close();
 });
 

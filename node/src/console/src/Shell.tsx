@@ -8,6 +8,7 @@ import { Nodes } from './pages/Nodes';
 import { Overview } from './pages/Overview';
 import { Topic } from './pages/Topic';
 import { Topics } from './pages/Topics';
+import { Users } from './pages/Users';
 import { hash, href, path } from './router';
 import { nextTheme, theme } from './theme';
 import { Jump } from './ui/Jump';
@@ -18,6 +19,7 @@ const PLACES = [
   ['topics', 'Topics'],
   ['groups', 'Groups'],
   ['nodes', 'Nodes'],
+  ['users', 'Users'],
   ['doctor', 'Doctor'],
 ] as const;
 
@@ -32,6 +34,8 @@ function Page() {
       return name ? <Group key={name} name={name} /> : <Groups />;
     case 'nodes':
       return <Nodes />;
+    case 'users':
+      return <Users />;
     case 'doctor':
       return <Doctor />;
     default:

@@ -60,7 +60,7 @@ export const plural = (count: number, noun: string) => `${number(count)} ${noun}
 
 export const exact = (ms: number) => new Date(ms).toISOString();
 
-/** ISO, 10:00, today 10:00, -15m, seconds to nanoseconds since 1970; null = not understood. */
+/** ISO, 10:00, today 10:00, -15m, seconds to nanoseconds since 1970. Without a zone, local time. null = not understood. */
 export function parseTime(text: string): number | null {
   const trimmed = text.trim();
   const past = /^-(\d+)\s*(ms|s|m|h|d)$/.exec(trimmed);
@@ -74,13 +74,16 @@ export function parseTime(text: string): number | null {
     if (value < 1e14) return value;
     return Math.floor(value < 1e17 ? value / 1e3 : value / 1e6);
   }
-  const today = /^(?:today\s+)?(\d{1,2}):(\d{2})(?::(\d{2}))?$/.exec(trimmed);
+  const today = /^(?:today\s+)?([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/.exec(trimmed);
   if (today) {
     const date = new Date();
     date.setHours(Number(today[1]), Number(today[2]), Number(today[3] ?? 0), 0);
     return date.getTime();
   }
-  const parsed = /^\d{4}-\d\d-\d\d/.test(trimmed) ? Date.parse(trimmed.replace(' ', 'T')) : NaN;
+  const [, date, time = '00:00'] = /^(\d{4}-\d\d-\d\d)(?:[T ](.+))?$/i.exec(trimmed) ?? [];
+  // Browsers read 30 February as a day in March, and a date without a time as UTC.
+  if (!date || !new Date(date).toJSON()?.startsWith(date)) return null;
+  const parsed = Date.parse(`${date}T${time}`);
   return Number.isNaN(parsed) ? null : parsed;
 }
 

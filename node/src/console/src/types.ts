@@ -50,6 +50,8 @@ export interface TopicRow {
   partitions: number;
   replicas: number;
   events: number;
+  /** On one replica, after compression. */
+  bytes: number;
   perSecond: number;
   leaderless: number;
   incomplete: number;
@@ -57,14 +59,16 @@ export interface TopicRow {
   retentionMs: number;
 }
 
+export type Standing = 'NO_MEMBERS' | 'STUCK' | 'UNKNOWN' | 'FALLING_BEHIND' | 'CATCHING_UP' | 'UP_TO_DATE';
+
 export interface GroupRow {
   name: string;
-  state: string;
+  standing: Standing | null;
+  sentence: string | null;
   members: number;
   lagEvents: number | null;
   lagMs: number | null;
   consumed: number | null;
-  fallingBehind: boolean | null;
   observedMs: number | null;
 }
 
@@ -95,7 +99,8 @@ export interface DoctorRow {
   remedy: string;
   /** The command's arguments, unquoted. */
   command: string[];
-  runbook: string;
+  /** Paragraphs, with **bold** and `code`. */
+  runbook: string[];
 }
 
 export interface DoctorPage {
@@ -139,6 +144,7 @@ export interface PartitionRow {
   term: number;
   start: number;
   end: number;
+  bytes: number;
   perSecond: number;
   replicas: ReplicaRow[];
 }
@@ -154,6 +160,8 @@ export interface TopicPage {
   own: Settings;
   /** Whether the user may read its events. */
   readable: boolean;
+  groups: Paging<GroupRow>;
+  groupsNotSampled: number;
 }
 
 export interface GroupsPage {
@@ -188,7 +196,6 @@ export interface MemberRow {
 
 export interface GroupPage {
   name: string;
-  state: string;
   generation: string;
   assignor: string;
   coordinator: number;
@@ -197,8 +204,9 @@ export interface GroupPage {
   lagMs: number;
   consumed: number;
   published: number;
-  fallingBehind: boolean;
-  catchUpMs: number;
+  standing: Standing;
+  sentence: string;
+  problems: { because: string; hint: string }[];
   topics: string[];
   partitions: Paging<GroupPartitionRow>;
   members: MemberRow[];
@@ -269,8 +277,24 @@ export interface EventDetail {
   appendMs: number;
   key: string | null;
   value: string | null;
+  protobuf: string | null;
   headers: { key: string; value: string }[];
   producer: { id: string; epoch: number } | null;
+}
+
+export interface UserRow {
+  name: string;
+  roles: string[];
+  locked: boolean;
+  tokens: number;
+  rules: string[];
+  moreRules: number;
+  quota: Record<'publishRate' | 'readRate' | 'requestRate' | 'streams', number | null>;
+}
+
+export interface UsersPage {
+  secured: boolean;
+  list: Paging<UserRow>;
 }
 
 export interface Moved {

@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals';
 import { act } from '../api';
-import { number, plural, shell } from '../format';
+import { plural, shell } from '../format';
 import type { TopicRow } from '../types';
 import { Confirm, Dialog } from '../ui/Dialog';
 
@@ -29,7 +29,7 @@ export function DeleteTopic({ topic, onClose, onDone }: Props) {
       onClose={onClose}
     >
       <p>
-        {plural(topic.partitions, 'partition')} with {number(topic.events)} events will be permanently deleted on all nodes.
+        {plural(topic.partitions, 'partition')} with {plural(topic.events, 'event')} will be permanently deleted on all nodes.
         The groups’ committed offsets for this topic are deleted too.
       </p>
       <Confirm name={name} typed={typed} />

@@ -28,22 +28,26 @@ function headers(text: string): Line[] | null {
 export function Publish({ topic, first, onClose }: Props) {
   const key = useSignal(first?.key ?? '');
   const value = useSignal(first?.value ?? '');
-  const lines = useSignal(first?.headers ?? '');
+  const firstLines = first?.headers.map((one) => `${one.key}: ${one.value}`).join('\n') ?? '';
+  const lines = useSignal(firstLines);
   const partition = useSignal(first?.partition ?? '');
-  const told = headers(lines.value);
+  // What the user has not edited is repeated exactly, also where the form cannot show the difference.
+  const told = first && lines.value === firstLines ? first.headers : headers(lines.value);
+  const whenEmpty = first?.key === '' ? '' : null;
+  const sentKey = key.value || whenEmpty;
   const number = partition.value === '' ? -1 : Number(partition.value);
   const ready = told !== null && Number.isInteger(number) && number < topic.partitions;
   const command = [
     `flotilla publish ${shell(topic.name)}`,
-    key.value && `--key ${shell(key.value)}`,
-    `--value ${shell(value.value.length > 200 ? value.value.slice(0, 200) + '…' : value.value || "''")}`,
+    sentKey !== null && `--key ${shell(sentKey)}`,
+    `--value ${shell(value.value.length > 200 ? value.value.slice(0, 200) + '…' : value.value)}`,
     ...(told ?? []).map((one) => `-H ${shell(`${one.key}:${one.value}`)}`),
     number >= 0 && `--partition ${number}`,
   ];
   const run = async () => {
     const wish = {
       topic: topic.name,
-      key: key.value === '' ? null : key.value,
+      key: sentKey,
       value: value.value,
       headers: told,
       partition: number,
@@ -60,7 +64,7 @@ export function Publish({ topic, first, onClose }: Props) {
       onClose={onClose}
     >
       <div class="pair">
-        <Field label="Key" hint="Decides the partition. Empty: none.">
+        <Field label="Key" hint={`Decides the partition. Empty: ${whenEmpty === null ? 'none' : 'the empty key, as in the event'}.`}>
           <input name="key" value={key.value} onInput={(event) => (key.value = event.currentTarget.value)} />
         </Field>
         <Field label="Partition" hint="Empty: chosen by the key.">

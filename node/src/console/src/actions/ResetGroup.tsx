@@ -30,7 +30,7 @@ function wish(from: string, at: string): Wish | null {
 function word(to: Wish | null): string {
   if (!to) return 'WHERE';
   if (to.from === 'offset') return String(to.offset);
-  return to.from === 'time' ? exact(to.timeMs ?? 0) : to.from;
+  return to.from === 'time' ? `time:${exact(to.timeMs ?? 0)}` : to.from;
 }
 
 const COLUMNS: Column<Moved>[] = [

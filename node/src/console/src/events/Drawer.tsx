@@ -114,7 +114,7 @@ function Detail({ event, asked }: { event: EventDetail; asked: string }) {
           {event.producer ? `${event.producer.id}, epoch ${event.producer.epoch}` : <span class="muted">no producer id</span>}
         </dd>
         <dt>Key</dt>
-        <dd class="mono">{key === null ? <span class="muted">none</span> : (asText(key) ?? asHex(key, 256))}</dd>
+        <dd class="mono">{key === null ? <span class="muted">none</span> : (asText(key) ?? asHex(key, key.length)) || '""'}</dd>
         {event.headers.map((header) => (
           <>
             <dt>
@@ -129,7 +129,7 @@ function Detail({ event, asked }: { event: EventDetail; asked: string }) {
           <span class="tag">tombstone</span> It has no value: on a compacted topic it removes its key.
         </p>
       ) : (
-        <Value bytes={fromBase64(event.value)} name={`${event.topic}-${event.partition}-${event.offset}`} />
+        <Value bytes={fromBase64(event.value)} protobuf={event.protobuf} name={`${event.topic}-${event.partition}-${event.offset}`} />
       )}
     </>
   );
@@ -138,15 +138,17 @@ function Detail({ event, asked }: { event: EventDetail; asked: string }) {
 const CHARS_FIRST = 64 * 1024;
 const HEX_FIRST = 16 * 1024;
 
-function Value({ bytes: value, name }: { bytes: Uint8Array<ArrayBuffer>; name: string }) {
+type Shape = 'json' | 'protobuf' | 'text' | 'hex';
+
+function Value({ bytes: value, protobuf, name }: { bytes: Uint8Array<ArrayBuffer>; protobuf: string | null; name: string }) {
   const text = asText(value);
-  const json = asJson(text);
-  const shape = useSignal<'json' | 'text' | 'hex'>(json !== null ? 'json' : text !== null ? 'text' : 'hex');
+  const texts = { json: asJson(text), protobuf, text, hex: '' };
+  const shapes = (Object.keys(texts) as Shape[]).filter((one) => texts[one] !== null);
+  const shape = useSignal(shapes[0] ?? 'hex');
   const all = useSignal(false);
-  const whole = shape.value === 'hex' ? asHex(value, all.value ? value.length : HEX_FIRST) : shape.value === 'json' ? (json ?? '') : (text ?? '');
+  const whole = shape.value === 'hex' ? asHex(value, all.value ? value.length : HEX_FIRST) : (texts[shape.value] ?? '');
   const shown = all.value ? whole : whole.slice(0, CHARS_FIRST);
   const cut = shape.value === 'hex' ? !all.value && value.length > HEX_FIRST : shown.length < whole.length;
-  const shapes = [json !== null && 'json', text !== null && 'text', 'hex'].filter(Boolean) as ('json' | 'text' | 'hex')[];
   const save = () => {
     const link = document.createElement('a');
     link.href = URL.createObjectURL(new Blob([value]));
@@ -167,7 +169,7 @@ function Value({ bytes: value, name }: { bytes: Uint8Array<ArrayBuffer>; name: s
         <span class="muted">{bytes(value.length)}</span>
         <div class="buttons">
           {navigator.clipboard && (
-            <button type="button" class="quiet" onClick={() => navigator.clipboard.writeText(text ?? asHex(value, value.length))}>
+            <button type="button" class="quiet" onClick={() => navigator.clipboard.writeText((shape.value === 'protobuf' ? protobuf : text) ?? asHex(value, value.length))}>
               Copy
             </button>
           )}

@@ -1,7 +1,7 @@
 // A virtualized list: rows have a fixed height, and only the visible ones are rendered.
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { bytes, exact, number, when } from '../format';
+import { bytes, exact, plural, when } from '../format';
 import { setQuery } from '../router';
 import type { EventRow, TopicRow } from '../types';
 import { Command } from '../ui/Dialog';
@@ -11,6 +11,9 @@ import type { Scan } from './scan';
 const ROW_PX = 34;
 const AROUND = 8;
 const AT_ONCE = 80;
+const CHAR_REM = 0.51;
+/** The columns of time, position and size. */
+const OTHERS_REM = 28;
 
 export function EventList({ scan, topic }: { scan: Scan; topic: TopicRow }) {
   const box = useRef<HTMLDivElement>(null);
@@ -39,7 +42,7 @@ export function EventList({ scan, topic }: { scan: Scan; topic: TopicRow }) {
               Time <Zone />
             </th>
             <th scope="col" class="place">Position</th>
-            <th scope="col" class="key">Key</th>
+            <th scope="col" class="key" style={{ width: keyWidth(rows) }}>Key</th>
             <th scope="col">Value</th>
             <th scope="col" class="right size">Size</th>
           </tr>
@@ -56,6 +59,14 @@ export function EventList({ scan, topic }: { scan: Scan; topic: TopicRow }) {
   );
 }
 
+/** As wide as the longest key. It yields only to values that need the space. */
+function keyWidth(rows: EventRow[]): string {
+  // Characters of Asian scripts take two columns.
+  const columns = (text: string | null) => (text ?? '').replace(/[\u1100-\uffff]/g, '..').length;
+  const width = (of: 'k' | 'v') => `${2 + CHAR_REM * Math.max(4, ...rows.map((row) => columns(row[of])))}rem`;
+  return `min(${width('k')}, max((100cqw - ${OTHERS_REM}rem) / 2, 100cqw - ${OTHERS_REM}rem - ${width('v')}))`;
+}
+
 function Gap({ rows }: { rows: number }) {
   return (
     <tr aria-hidden="true">
@@ -66,7 +77,7 @@ function Gap({ rows }: { rows: number }) {
 
 function Row({ row }: { row: EventRow }) {
   const place = `${row.p}@${row.o}`;
-  const headers = row.h > 0 ? ` +${row.h} headers` : '';
+  const headers = row.h > 0 ? ` +${plural(row.h, 'header')}` : '';
   return (
     <tr>
       <td class="time" title={exact(row.t)}>
@@ -77,7 +88,9 @@ function Row({ row }: { row: EventRow }) {
           {place}
         </button>
       </td>
-      <td class="key">{row.k ?? <span class="muted">-</span>}</td>
+      <td class="key" title={row.k ?? undefined}>
+        {row.k || <span class="muted">{row.k === null ? '-' : '""'}</span>}
+      </td>
       <td class="value">{row.v ?? <span class="tag">tombstone</span>}</td>
       <td class="right size" title={headers}>
         {row.s < 0 ? '-' : bytes(row.s)}
@@ -98,5 +111,5 @@ function Nothing({ scan, topic }: { scan: Scan; topic: TopicRow }) {
   }
   if (scan.mode.value === 'search') return <div class="empty">Looking…</div>;
   const seen = scan.progress.value?.ended === 'done';
-  return <div class="empty">{seen && topic.events === 0 ? 'The topic is empty.' : `Nothing found${seen ? ` in ${number(scan.progress.value?.total ?? 0)} events` : ''}.`}</div>;
+  return <div class="empty">{seen && topic.events === 0 ? 'The topic is empty.' : `Nothing found${seen ? ` in ${plural(scan.progress.value?.total ?? 0, 'event')}` : ''}.`}</div>;
 }

@@ -10,7 +10,7 @@ export function fromBase64(text: string): Uint8Array<ArrayBuffer> {
 /** Decodes UTF-8; null = not valid UTF-8. */
 export function asText(bytes: Uint8Array): string | null {
   try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
   } catch {
     return null;
   }

@@ -34,9 +34,9 @@ export function nextOfKey(topic: string, partition: number, offset: string, key:
 }
 
 export interface Draft {
-  key: string;
+  key: string | null;
   value: string;
-  headers: string;
+  headers: { key: string; value: string }[];
   partition: string;
 }
 
@@ -53,9 +53,9 @@ export function unrepeatable(event: EventDetail): string {
 export function repeated(event: EventDetail): Draft {
   const text = (part: string | null) => (part === null ? '' : (asText(fromBase64(part)) ?? ''));
   return {
-    key: text(event.key),
+    key: event.key === null ? null : text(event.key),
     value: text(event.value),
-    headers: event.headers.map(({ key, value }) => `${key}: ${text(value)}`).join('\n'),
+    headers: event.headers.map(({ key, value }) => ({ key, value: text(value) })),
     partition: event.key === null ? String(event.partition) : '',
   };
 }

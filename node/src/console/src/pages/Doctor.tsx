@@ -68,10 +68,15 @@ function Whole({ page }: { page: DoctorPage }) {
       <Command text="flotilla doctor" />
       <p class="muted">
         Not checked, because they need metrics over time: PublishFailing, PublishSlow, LeadershipFlapping, StoreStalled. Those are alerts
-        (docker/monitoring).
+        (<code>flotilla generate prometheus-rules</code>).
       </p>
     </>
   );
+}
+
+function marked(part: string) {
+  if (part.startsWith('`')) return <code>{part.slice(1, -1)}</code>;
+  return part.startsWith('**') ? <b>{part.slice(2, -2)}</b> : part;
 }
 
 function Wrong({ row }: { row: DoctorRow }) {
@@ -88,7 +93,14 @@ function Wrong({ row }: { row: DoctorRow }) {
       <p>
         <b>Do:</b> {row.remedy}
       </p>
-      {row.runbook && <p class="muted">More: {row.runbook}</p>}
+      {row.runbook.length > 0 && (
+        <details open>
+          <summary>From the runbook of this alert. Panels are those of the Grafana dashboard.</summary>
+          {row.runbook.map((paragraph) => (
+            <p>{paragraph.split(/(`[^`]*`|\*\*[^*]*\*\*)/).map(marked)}</p>
+          ))}
+        </details>
+      )}
       <Command text={row.command.map(shell).join(' ')} />
     </section>
   );

@@ -8,7 +8,7 @@ import { go, href, query } from '../router';
 import type { GroupPage, GroupPartitionRow, MemberRow } from '../types';
 import { Chart } from '../ui/Chart';
 import { Pager } from '../ui/Pager';
-import { groupTone, Status } from '../ui/Status';
+import { GroupState, Status } from '../ui/Status';
 import { Table, type Column } from '../ui/Table';
 import { Waiting } from '../ui/Waiting';
 import { Zone } from '../ui/Zone';
@@ -28,31 +28,15 @@ export function Group({ name }: { name: string }) {
 /** A chart with fewer points is not useful. */
 const POINTS_MIN = 4;
 
-/** The group's lag in one sentence. */
-export function sentence(group: GroupPage): string {
-  const { name, lagEvents, lagMs, catchUpMs, fallingBehind, members } = group;
-  if (group.partitions.total === 0) return `${name} has committed nothing yet`;
-  if (lagEvents === 0) return `${name} is up to date`;
-  const behind = `${name} is ${duration(lagMs)} behind (${plural(lagEvents, 'event')})`;
-  if (members.length === 0) return `${behind}, and has no members`;
-  if (catchUpMs >= 0 && !fallingBehind) return `${behind}, catching up, up to date in about ${duration(catchUpMs)}`;
-  if (!fallingBehind) return behind;
-  const more = group.published - group.consumed;
-  return more > 0 ? `${behind}, falling behind by ${rate(more)}` : `${behind}, not catching up`;
-}
-
 function Whole({ page }: { page: GroupPage }) {
   const open = useSignal<'' | 'reset' | 'delete'>('');
-  const tone = page.lagEvents === 0 ? 'ok' : groupTone(page.state, page.fallingBehind, page.lagEvents);
   return (
     <>
       <div class="bar">
         <div class="title">
-          <h1>
-            <Status tone={tone}>{sentence(page)}</Status>
-          </h1>
+          <h1>{page.sentence}</h1>
           <p>
-            {page.state}, {plural(page.memberCount, 'member')}, generation {page.generation}, assignor {page.assignor}
+            <GroupState group={page} /> · {plural(page.memberCount, 'member')}, generation {page.generation}, assignor {page.assignor}
             {page.coordinator ? `, coordinated by node ${page.coordinator}` : ', no coordinator'} · processes{' '}
             {rate(page.consumed)} of {rate(page.published)} published
           </p>
@@ -68,6 +52,14 @@ function Whole({ page }: { page: GroupPage }) {
           </div>
         )}
       </div>
+      {page.problems.map(({ because, hint }) => (
+        <div class="finding below">
+          <p>{because}</p>
+          <p>
+            <b>Do:</b> {hint}
+          </p>
+        </div>
+      ))}
       {page.history.length > POINTS_MIN && (
         <Chart
           title="Behind"
@@ -114,8 +106,8 @@ function Whole({ page }: { page: GroupPage }) {
 }
 
 function oldest({ topic, partition, committed, oldestMs }: GroupPartitionRow) {
-  if (!oldestMs || committed === null) return <span class="muted">-</span>;
-  const link = href(['topics', topic], { partition, from: 'offset', at: committed });
+  if (!oldestMs) return <span class="muted">-</span>;
+  const link = href(['topics', topic], { partition, from: 'offset', at: committed ?? 0 });
   return <a href={link}>{ago(oldestMs)}</a>;
 }
 

@@ -5,21 +5,22 @@ import type { GroupRow, GroupsPage } from '../types';
 import { Command } from '../ui/Dialog';
 import { Pager } from '../ui/Pager';
 import { Search } from '../ui/Search';
-import { groupTone, Status } from '../ui/Status';
+import { GroupState } from '../ui/Status';
 import { Table, type Column } from '../ui/Table';
 import { Waiting } from '../ui/Waiting';
 
-const COLUMNS: Column<GroupRow>[] = [
+export const GROUP_COLUMNS: Column<GroupRow>[] = [
   { head: 'Group', sort: 'name', cell: (group) => <a href={href(['groups', group.name])}>{group.name}</a> },
-  { head: 'State', cell: (group) => <Status tone={groupTone(group.state, group.fallingBehind, group.lagEvents)}>{group.state}</Status> },
+  { head: 'State', cell: (group) => <GroupState group={group} /> },
   { head: 'Members', right: true, sort: 'members', cell: (group) => number(group.members) },
   { head: 'Behind', right: true, sort: 'lag', cell: (group) => (group.lagMs === null ? '…' : duration(group.lagMs)) },
   { head: 'Events behind', right: true, cell: (group) => (group.lagEvents === null ? '…' : short(group.lagEvents)) },
   { head: 'Processing rate', right: true, cell: (group) => (group.consumed === null ? '…' : rate(group.consumed)) },
+  { head: 'Summary', cell: (group) => <span class="muted">{group.sentence?.slice(group.name.length + 1)}</span> },
 ];
 
 function Empty({ all, search }: { all: number; search: string }) {
-  if (all > 0) return <>{`None of ${number(all)} groups has "${search}" in its name.`}</>;
+  if (all > 0) return <>{`No group has "${search}" in its name.`}</>;
   return (
     <>
       <p>No consumer groups yet. A group is created when its first member joins:</p>
@@ -44,7 +45,7 @@ export function Groups() {
           <>
             <Table
               label="Consumer groups"
-              columns={COLUMNS}
+              columns={GROUP_COLUMNS}
               rows={page.list.rows}
               rowKey={(group) => group.name}
               sorted={sort}

@@ -55,7 +55,7 @@ function Whole({ page }: { page: NodesPage }) {
         <div class="title">
           <h1>Nodes</h1>
           <p>
-            {number(up)} of {plural(page.nodes.length, 'node')} answer ·{' '}
+            {number(up)} of {plural(page.nodes.length, 'node')} up ·{' '}
             {page.metadataLeader ? `node ${page.metadataLeader} leads the metadata` : 'nobody leads the metadata'}, term{' '}
             {number(page.metadataTerm)}, revision {number(page.revision)} · feature level {page.featureLevel}
           </p>

@@ -8,7 +8,7 @@ import { Disk } from '../ui/Disk';
 import { ClusterChanges } from '../ui/ClusterChanges';
 import { Spark } from '../ui/Spark';
 import { NodeState } from '../ui/NodeState';
-import { groupTone, Status } from '../ui/Status';
+import { GroupState } from '../ui/Status';
 import { Table, type Column } from '../ui/Table';
 import { Waiting } from '../ui/Waiting';
 import { Zone } from '../ui/Zone';
@@ -146,7 +146,7 @@ const TOPICS: Column<TopicRow>[] = [
 
 const GROUPS: Column<GroupRow>[] = [
   { head: 'Group', cell: (group) => <a href={href(['groups', group.name])}>{group.name}</a> },
-  { head: 'State', cell: (group) => <Status tone={groupTone(group.state, group.fallingBehind, group.lagEvents)}>{group.state}</Status> },
+  { head: 'State', cell: (group) => <GroupState group={group} /> },
   { head: 'Behind', right: true, cell: (group) => (group.lagMs === null ? '…' : duration(group.lagMs)) },
   { head: 'Events', right: true, cell: (group) => (group.lagEvents === null ? '…' : short(group.lagEvents)) },
 ];

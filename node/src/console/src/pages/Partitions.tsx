@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import { MoveLeader } from '../actions/MoveLeader';
 import { here } from '../api';
-import { number, rate } from '../format';
+import { bytes, number, rate } from '../format';
 import { href } from '../router';
 import type { PartitionRow, ReplicaRow, TopicPage } from '../types';
 import { Pager } from '../ui/Pager';
@@ -38,6 +38,7 @@ function columns(topic: string): Column<PartitionRow>[] {
     },
     { head: 'First offset', right: true, cell: ({ start }) => number(start) },
     { head: 'Next offset', right: true, cell: ({ end }) => number(end) },
+    { head: 'Size', right: true, cell: (row) => bytes(row.bytes) },
     { head: 'Published', right: true, cell: ({ perSecond }) => rate(perSecond) },
   ];
 }

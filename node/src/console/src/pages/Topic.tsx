@@ -1,13 +1,16 @@
-// A topic's page: a summary line and three tabs.
+// A topic's page: a summary line and four tabs.
 import { useSignal } from '@preact/signals';
 import { DeleteTopic } from '../actions/DeleteTopic';
 import { Publish } from '../actions/Publish';
 import { here, usePage } from '../api';
 import { EventsTab } from '../events/EventsTab';
-import { number, plural, rate } from '../format';
+import { bytes, plural, rate } from '../format';
 import { go, href, query } from '../router';
 import type { TopicPage } from '../types';
+import { Pager } from '../ui/Pager';
+import { Table } from '../ui/Table';
 import { Waiting } from '../ui/Waiting';
+import { GROUP_COLUMNS } from './Groups';
 import { Partitions } from './Partitions';
 import { TopicSettings } from './TopicSettings';
 import { TopicState } from './Topics';
@@ -15,12 +18,13 @@ import { TopicState } from './Topics';
 const TABS = [
   ['events', 'Events'],
   ['partitions', 'Partitions'],
+  ['groups', 'Groups'],
   ['settings', 'Settings'],
 ] as const;
 
 export function Topic({ name }: { name: string }) {
   const tab = query.value.get('tab') ?? 'events';
-  const page = tab === 'partitions' ? (query.value.get('page') ?? '') : '';
+  const page = query.value.get('page') ?? '';
   const state = usePage<TopicPage>('topic', { name, page });
   return (
     <>
@@ -43,6 +47,8 @@ export function Topic({ name }: { name: string }) {
             </nav>
             {tab === 'partitions' ? (
               <Partitions page={topic} />
+            ) : tab === 'groups' ? (
+              <TopicGroups page={topic} />
             ) : tab === 'settings' ? (
               <TopicSettings page={topic} />
             ) : topic.readable ? (
@@ -57,6 +63,25 @@ export function Topic({ name }: { name: string }) {
   );
 }
 
+function TopicGroups({ page }: { page: TopicPage }) {
+  return (
+    <>
+      <Table
+        label="Groups that read the topic"
+        columns={GROUP_COLUMNS}
+        rows={page.groups.rows}
+        rowKey={({ name }) => name}
+        empty={page.groupsNotSampled > 0 ? 'None found so far.' : 'No consumer group reads this topic.'}
+      />
+      <Pager of={page.groups} noun="groups" />
+      <p class="muted">
+        State and lag count this topic only.
+        {page.groupsNotSampled > 0 && ` Not checked yet: ${plural(page.groupsNotSampled, 'group')}.`}
+      </p>
+    </>
+  );
+}
+
 function Head({ page }: { page: TopicPage }) {
   const open = useSignal<'' | 'publish' | 'delete'>('');
   const { topic } = page;
@@ -65,8 +90,8 @@ function Head({ page }: { page: TopicPage }) {
       <div class="title">
         <h1>{topic.name}</h1>
         <p>
-          <TopicState topic={topic} /> · {plural(topic.partitions, 'partition')}, {plural(topic.replicas, 'replica')} each ·{' '}
-          {number(topic.events)} events · {rate(topic.perSecond)}
+          <TopicState topic={topic} /> · {plural(topic.partitions, 'partition')}, {plural(topic.replicas, 'replica')} ·{' '}
+          {plural(topic.events, 'event')} · {bytes(topic.bytes)} per replica · {rate(topic.perSecond)}
         </p>
       </div>
       {here.value?.actions && (

@@ -1,7 +1,7 @@
 import { useSignal } from '@preact/signals';
 import { here, usePage } from '../api';
 import { CreateTopic } from '../actions/CreateTopic';
-import { duration, number, rate, short } from '../format';
+import { bytes, duration, number, rate, short } from '../format';
 import { href, query, setQuery } from '../router';
 import type { TopicRow, TopicsPage } from '../types';
 import { Pager } from '../ui/Pager';
@@ -17,6 +17,7 @@ const COLUMNS: Column<TopicRow>[] = [
   { head: 'Replicas', right: true, cell: (topic) => topic.replicas },
   { head: 'Published', right: true, sort: 'rate', cell: (topic) => rate(topic.perSecond) },
   { head: 'Events', right: true, sort: 'events', cell: (topic) => short(topic.events) },
+  { head: 'Size per replica', right: true, sort: 'size', cell: (topic) => bytes(topic.bytes) },
   { head: 'Kept', cell: (topic) => kept(topic) },
 ];
 
@@ -28,7 +29,7 @@ function kept({ cleanup, retentionMs }: TopicRow): string {
 
 export function TopicState({ topic }: { topic: TopicRow }) {
   if (topic.leaderless > 0) return <Status tone="bad">{number(topic.leaderless)} without leader</Status>;
-  if (topic.incomplete > 0) return <Status tone="warn">{number(topic.incomplete)} lack replicas</Status>;
+  if (topic.incomplete > 0) return <Status tone="warn">{number(topic.incomplete)} without all replicas</Status>;
   return <Status tone="ok">healthy</Status>;
 }
 
@@ -59,7 +60,7 @@ export function Topics() {
               rowKey={(topic) => topic.name}
               sorted={sort}
               onSort={(by) => setQuery({ sort: by, page: undefined })}
-              empty={page.all === 0 ? 'No topics yet.' : `None of ${number(page.all)} topics has "${search}" in its name.`}
+              empty={page.all === 0 ? 'No topics yet.' : `No topic has "${search}" in its name.`}
             />
             <Pager of={page.list} noun="topics" />
           </>

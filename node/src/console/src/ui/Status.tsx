@@ -1,5 +1,6 @@
 // A state in colour, symbol and word: never in colour alone.
 import type { ComponentChildren } from 'preact';
+import type { GroupRow, Standing } from '../types';
 
 export type Tone = 'ok' | 'warn' | 'bad' | 'calm';
 
@@ -16,9 +17,22 @@ export function Status({ tone, children }: { tone: Tone; children: ComponentChil
   );
 }
 
+const STANDINGS: Record<Standing, [Tone, string]> = {
+  UP_TO_DATE: ['ok', 'up to date'],
+  CATCHING_UP: ['warn', 'catching up'],
+  FALLING_BEHIND: ['warn', 'falling behind'],
+  UNKNOWN: ['warn', 'not known'],
+  STUCK: ['bad', 'stuck'],
+  NO_MEMBERS: ['warn', 'no members'],
+};
+
 /** A group without members is a warning only if it has lag. */
-export function groupTone(state: string, fallingBehind: boolean | null, lagEvents: number | null): Tone {
-  if (state === 'rebalancing') return 'warn';
-  if (state === 'empty') return lagEvents ? 'warn' : 'calm';
-  return fallingBehind ? 'warn' : 'ok';
+export function GroupState({ group }: { group: Pick<GroupRow, 'standing' | 'sentence' | 'lagEvents'> }) {
+  if (group.standing === null) return <>…</>;
+  const [tone, words] = STANDINGS[group.standing];
+  return (
+    <span title={group.sentence ?? undefined}>
+      <Status tone={group.standing === 'NO_MEMBERS' && !group.lagEvents ? 'calm' : tone}>{words}</Status>
+    </span>
+  );
 }

@@ -9,6 +9,7 @@ import io.flotilla.console.monitor.ClusterMonitor;
 import io.flotilla.console.monitor.ClusterView;
 import io.flotilla.console.page.Pages;
 import io.flotilla.console.page.ServingNode;
+import io.flotilla.console.page.UsersPage;
 import io.flotilla.console.web.Answers;
 import io.flotilla.console.web.Answers.Problem;
 import io.flotilla.console.web.OriginCheck;
@@ -236,7 +237,11 @@ public final class Console implements HttpHandler, AutoCloseable {
     Map<String, Object> answer = new LinkedHashMap<>();
     answer.put("here", place.seenIn(sample.cluster()));
     answer.put("sample", sample.number());
-    answer.put("page", new Pages(new ClusterView(monitor, visitor.rights())).page(name, params));
+    answer.put(
+        "page",
+        name.equals("users")
+            ? UsersPage.of(visitor.session().client.get().access(), params)
+            : new Pages(new ClusterView(monitor, visitor.rights())).page(name, params));
     Answers.send(exchange, answer);
   }
 

@@ -2,7 +2,6 @@ package io.flotilla.doctor;
 
 import java.util.Arrays;
 import java.util.List;
-import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
@@ -63,8 +62,6 @@ public enum Check {
       "flotilla group describe GROUP: start members, up to one per partition;"
           + " restart members that hang");
 
-  private static final String RUNBOOK = "docker/monitoring/ALERTS.md";
-
   private final String label;
   private final boolean alert;
   private final String remedy;
@@ -90,9 +87,9 @@ public enum Check {
     return List.of("flotilla", "doctor", "--only", label);
   }
 
-  /** The path of its runbook section, from the repository's root; empty if there is none. */
+  /** Where to find its section of the runbook; empty if there is none. */
   public String runbook() {
-    return alert ? RUNBOOK + "#flotilla" + label.toLowerCase(Locale.ROOT) : "";
+    return alert ? "flotilla generate runbook, section Flotilla" + label : "";
   }
 
   /** The check with this name, ignoring case; {@code IllegalArgumentException} if there is none. */

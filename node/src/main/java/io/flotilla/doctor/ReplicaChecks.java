@@ -91,7 +91,8 @@ public final class ReplicaChecks {
                 DisplayFormat.count(count)
                     + " of "
                     + DisplayFormat.count(partitions.size(), "partition")
-                    + " lack their replica on node "
+                    + (count == 1 ? " lacks its" : " lack their")
+                    + " replica on node "
                     + node));
     joining.forEach(
         (node, count) ->

@@ -43,10 +43,12 @@ public record ClusterSample(
    */
   public static ClusterSample take(
       Admin admin, @Nullable ClusterSample before, List<GroupDescription> groups) {
+    // Topics come first, so that each of them has its replicas in the description.
+    List<TopicDescription> topics = admin.listTopics();
     // Rates use the time between two queries of the replicas.
     long nanos = System.nanoTime();
     ClusterDescription cluster = admin.describeCluster(true);
-    return of(before, System.currentTimeMillis(), nanos, cluster, admin.listTopics(), groups);
+    return of(before, System.currentTimeMillis(), nanos, cluster, topics, groups);
   }
 
   /** Builds a sample from the cluster's responses. Rates are relative to the previous sample. */
@@ -73,7 +75,8 @@ public record ClusterSample(
       }
       List<PartitionSample> partitions = new ArrayList<>();
       for (var each : reported.getOrDefault(topic.name(), Map.of()).entrySet()) {
-        partitions.add(partition(each.getKey(), each.getValue(), earlier, seconds));
+        long counted = before == null ? -1 : countedEnd(earlier, each.getKey());
+        partitions.add(partition(each.getKey(), each.getValue(), counted, seconds));
       }
       byName.put(topic.name(), new TopicSample(topic, partitions));
     }
@@ -81,20 +84,26 @@ public record ClusterSample(
     return new ClusterSample(number, atMs, nanos, cluster, byName, List.copyOf(groups));
   }
 
-  private static PartitionSample partition(
-      int number,
-      List<ReplicaDescription> replicas,
-      @Nullable TopicSample earlier,
-      double seconds) {
-    PartitionSample now = new PartitionSample(number, replicas, 0);
-    if (earlier == null || seconds <= 0 || number >= earlier.partitions().size()) {
-      return now;
+  /** All events of a new topic or partition were published since the previous sample. */
+  private static long countedEnd(@Nullable TopicSample earlier, int number) {
+    if (earlier == null) {
+      return 0;
     }
-    PartitionSample then = earlier.partitions().get(number);
-    // Without a leader the end offset is unknown, so no rate can be computed.
-    boolean known = then.partition() == number && then.leader() != null && now.leader() != null;
-    double rate = known ? Math.max(0, now.end() - then.end()) / seconds : 0;
-    return new PartitionSample(number, replicas, rate);
+    if (number < earlier.partitions().size()) {
+      PartitionSample then = earlier.partitions().get(number);
+      return then.partition() == number ? then.countedEnd() : -1;
+    }
+    return number < earlier.description().partitionCount() ? -1 : 0;
+  }
+
+  private static PartitionSample partition(
+      int number, List<ReplicaDescription> replicas, long counted, double seconds) {
+    PartitionSample now = new PartitionSample(number, replicas, 0, counted);
+    if (now.leader() == null) {
+      return now; // The end offset is unknown. A later sample counts the events.
+    }
+    double rate = counted >= 0 && seconds > 0 ? Math.max(0, now.end() - counted) / seconds : 0;
+    return new PartitionSample(number, replicas, rate, now.end());
   }
 
   public double perSecond() {

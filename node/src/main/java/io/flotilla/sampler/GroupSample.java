@@ -4,7 +4,10 @@ import io.flotilla.client.GroupDescription;
 import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
+import io.flotilla.doctor.GroupDiagnosis;
 import io.flotilla.words.TopicMask;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Objects;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
@@ -93,21 +96,12 @@ public record GroupSample(GroupDescription group, long atMs, long nanos, History
     return progress().mapToDouble(rate).filter(Double::isFinite).sum();
   }
 
+  public GroupDiagnosis diagnosis() {
+    return new GroupDiagnosis(null, group, Duration.ZERO, Instant.ofEpochMilli(atMs));
+  }
+
   /** Whether some partition will not catch up at the recent rates. */
   public boolean fallingBehind() {
     return progress().anyMatch(Progress::fallingBehind);
-  }
-
-  /** The time until the lag is zero, in milliseconds; -1 if unknown, or never at these rates. */
-  public long catchUpMs() {
-    long longest = 0;
-    for (Progress each : progress().filter(one -> one.lagEvents() > 0).toList()) {
-      var within = each.catchUp();
-      if (within == null) {
-        return -1;
-      }
-      longest = Math.max(longest, within.toMillis());
-    }
-    return longest;
   }
 }

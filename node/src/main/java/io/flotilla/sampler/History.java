@@ -9,7 +9,7 @@ import java.util.List;
  */
 public final class History {
 
-  /** Of the samples within five seconds, only the last is kept. */
+  /** The samples within five seconds become one point. */
   private static final long STEP_MS = 5_000;
 
   private static final long KEPT_MS = 3_600_000;
@@ -19,13 +19,25 @@ public final class History {
 
   public synchronized void add(Point point) {
     int last = points.size() - 1;
-    if (last >= 0 && points.get(last).atMs() / STEP_MS == point.atMs() / STEP_MS) {
-      points.remove(last);
-    }
     points.add(point);
+    if (last >= 0 && points.get(last).atMs() / STEP_MS == point.atMs() / STEP_MS) {
+      mergeIntoNext(last);
+    }
     points.removeIf(each -> each.atMs() <= point.atMs() - KEPT_MS);
     if (points.size() > POINTS_MAX) {
-      points.remove(densest());
+      mergeIntoNext(densest());
+    }
+  }
+
+  /** Drops a point. The next one gets the mean publish rate of both, so no burst disappears. */
+  private void mergeIntoNext(int i) {
+    Point gone = points.remove(i);
+    Point next = points.get(i);
+    long goneMs = i == 0 ? 0 : gone.atMs() - points.get(i - 1).atMs();
+    long nextMs = next.atMs() - gone.atMs();
+    if (goneMs > 0 && nextMs >= 0) {
+      double rate = (gone.published() * goneMs + next.published() * nextMs) / (goneMs + nextMs);
+      points.set(i, new Point(next.atMs(), rate, next.consumed(), next.lagMs(), next.unhealthy()));
     }
   }
 

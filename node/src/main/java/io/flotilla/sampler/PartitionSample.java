@@ -12,8 +12,11 @@ import org.jspecify.annotations.Nullable;
  * @param partition its number
  * @param replicas its replicas, sorted by node; a replica whose node did not respond has no role
  * @param perSecond recent events per second
+ * @param countedEnd the events before this offset were counted in a rate, or are older than the
+ *     first sample; -1: unknown
  */
-public record PartitionSample(int partition, List<ReplicaDescription> replicas, double perSecond) {
+public record PartitionSample(
+    int partition, List<ReplicaDescription> replicas, double perSecond, long countedEnd) {
 
   public PartitionSample {
     replicas = List.copyOf(replicas);
@@ -50,5 +53,13 @@ public record PartitionSample(int partition, List<ReplicaDescription> replicas, 
     return leader != null
         ? leader.logStartOffset()
         : replicas.stream().mapToLong(ReplicaDescription::logStartOffset).max().orElse(0);
+  }
+
+  /** The bytes of its events on its leader; without one, on its largest replica. */
+  public long storedBytes() {
+    ReplicaDescription leader = leader();
+    return leader != null
+        ? leader.storedBytes()
+        : replicas.stream().mapToLong(ReplicaDescription::storedBytes).max().orElse(0);
   }
 }

@@ -36,4 +36,9 @@ public record TopicSample(TopicDescription description, List<PartitionSample> pa
   public long incomplete() {
     return partitions.stream().filter(each -> !each.missing().isEmpty()).count();
   }
+
+  /** The bytes of its events on one replica, after compression. */
+  public long storedBytes() {
+    return partitions.stream().mapToLong(PartitionSample::storedBytes).sum();
+  }
 }

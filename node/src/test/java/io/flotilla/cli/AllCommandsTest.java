@@ -83,6 +83,7 @@ final class AllCommandsTest {
             "flotilla explain group",
             "flotilla generate grafana",
             "flotilla generate prometheus-rules",
+            "flotilla generate runbook",
             "flotilla completion",
             "flotilla version",
             "flotilla help");

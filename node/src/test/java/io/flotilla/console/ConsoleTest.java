@@ -150,6 +150,8 @@ class ConsoleTest {
         .isEqualTo(403);
     assertThat(get("/api/pages/overview", "Sec-Fetch-Site", "same-site").statusCode())
         .isEqualTo(403);
+    assertThat(post(action, JSON, topic, "Origin", "https://proxy.example").body())
+        .contains("the Host header is 127.0.0.1:" + port, "proxy_set_header Host $http_host");
     assertThat(get(action).statusCode()).isEqualTo(405);
     // The console's own requests are accepted. Here they go to a node that does not exist.
     var own = post(action, JSON, topic, "Origin", "http://127.0.0.1:" + port);

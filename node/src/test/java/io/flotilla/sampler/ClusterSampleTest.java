@@ -22,9 +22,22 @@ final class ClusterSampleTest {
   }
 
   @Test
-  void aRecreatedTopicStartsAfresh() {
-    ClusterSample first = sample(null, 10, replicas(0, 2, 0), 0, 1, 1);
-    assertThat(sample(first, 12, replicas(150, 2, 0), 0, 1, 2).perSecond()).isZero();
+  void allEventsOfANewTopicCountAsPublished() {
+    ClusterSample first = sample(null, 10, replicas(900, 2, 0), 0, 1, 1);
+    assertThat(sample(first, 12, replicas(150, 2, 0), 0, 1, 2).perSecond()).isEqualTo(150);
+
+    var electing = List.of(replica(0, 1, Role.CANDIDATE, 0), replica(1, 1, Role.CANDIDATE, 0));
+    ClusterSample created = sample(first, 12, electing, 0, 1, 2);
+    assertThat(sample(created, 14, replicas(150, 2, 0), 0, 1, 2).perSecond()).isEqualTo(150);
+  }
+
+  @Test
+  void aShortImportStaysInTheHistory() {
+    History history = new History();
+    history.add(new Point(4_000, 0, 0, 0, 0));
+    history.add(new Point(6_000, 1_000, 0, 0, 0));
+    history.add(new Point(8_000, 0, 0, 0, 0));
+    assertThat(history.points()).extracting(Point::published).containsExactly(0.0, 500.0);
   }
 
   @Test

@@ -113,7 +113,9 @@ public final class GroupHandle {
             p -> {
               Long behind = behind(p);
               return p.partition()
-                  + (behind == null ? " unknown, " + p.problem() : " " + behind + " events behind")
+                  + (behind == null
+                      ? " unknown, " + p.problem()
+                      : " " + TopicHandle.count(behind) + " behind")
                   + (p.memberId().isEmpty() ? ", not assigned" : "");
             })
         .collect(Collectors.joining("; ", group.state() + ", ", ""));

@@ -72,8 +72,8 @@ public final class TopicHandle {
         long left = deadline - System.nanoTime();
         if (left <= 0) {
           throw new AssertionError(
-              "%s has %d events after %s, not %d: %s"
-                  .formatted(name, events.size(), timeout, count, events));
+              "%s has %s after %s, not %d: %s"
+                  .formatted(name, count(events.size()), timeout, count, events));
         }
         events.addAll(reader.poll(Duration.ofNanos(left)));
       }
@@ -88,5 +88,9 @@ public final class TopicHandle {
   @Override
   public String toString() {
     return name;
+  }
+
+  static String count(long events) {
+    return events + (events == 1 ? " event" : " events");
   }
 }

@@ -39,7 +39,7 @@ class GroupTest {
     assertThatThrownBy(() -> billing.awaitCaughtUp(AT_ONCE))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("is not caught up after PT0.001S: EMPTY, ")
-        .hasMessageContaining("1 events behind, not assigned");
+        .hasMessageContaining("1 event behind, not assigned");
   }
 
   @Test

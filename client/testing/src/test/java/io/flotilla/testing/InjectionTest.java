@@ -95,7 +95,7 @@ class InjectionTest {
     sparse.publish("only");
     assertThatThrownBy(() -> sparse.awaitEvents(2, Duration.ofSeconds(1)))
         .isInstanceOf(AssertionError.class)
-        .hasMessageContaining("has 1 events after");
+        .hasMessageContaining("has 1 event after");
   }
 
   /** A nested class shares the cluster of the class around it. */

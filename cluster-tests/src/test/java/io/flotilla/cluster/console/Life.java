@@ -54,6 +54,7 @@ final class Life implements AutoCloseable {
                 .group("mailers")
                 .topics(TOPIC)
                 .clientId("mailer-1")
+                .maxPollInterval(Duration.ofHours(1)) // It stays a member without polling.
                 .from(StartPosition.earliest())
                 .build());
     member.poll(JOIN_MAX);

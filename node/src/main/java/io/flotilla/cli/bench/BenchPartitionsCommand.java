@@ -9,6 +9,7 @@ import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.local.Await;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
+import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.NewTopic;
@@ -61,7 +62,7 @@ public final class BenchPartitionsCommand extends ClusterAction {
 
   @Override
   protected String intent() {
-    return "measure " + count + " partitions";
+    return "measure " + Text.count(count, "partition");
   }
 
   @Override
@@ -78,7 +79,7 @@ public final class BenchPartitionsCommand extends ClusterAction {
     List<String> topics = new ArrayList<>();
     PartitionsFigures figures;
     try {
-      printer.terminal().progress("creating " + count + " partitions");
+      printer.terminal().progress("creating " + Text.count(count, "partition"));
       long begun = System.nanoTime();
       int replicas = create(client, topics);
       long ledMs = since(begun);

@@ -3,19 +3,24 @@ package io.flotilla.cli.command;
 import io.flotilla.client.StartPosition;
 import java.time.DateTimeException;
 import java.time.Instant;
-import java.time.OffsetDateTime;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
 import java.util.Optional;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
  * Parses a position: {@code earliest}, {@code latest}, {@code offset:N}, {@code time:T} with T in
- * RFC 3339 or milliseconds since 1970, or {@code -15m} for a time relative to now.
+ * RFC 3339, a local date and time, or seconds or milliseconds since 1970, or {@code -15m} for a
+ * time relative to now.
  */
 public final class PositionConverter implements ITypeConverter<StartPosition> {
 
   public static final String FORMS =
-      "earliest, latest, offset:N, time:2026-11-22T10:00:00Z, or -15m for 15 minutes ago";
+      "earliest, latest, offset:N, time:2026-11-22T10:00:00Z, time:2026-11-22 (local time), or"
+          + " -15m for 15 minutes ago";
 
   @Override
   public StartPosition convert(String text) {
@@ -55,10 +60,19 @@ public final class PositionConverter implements ITypeConverter<StartPosition> {
     return !text.isEmpty() && text.chars().allMatch(Character::isDigit);
   }
 
+  /** Reads times as the console does: without a zone they are local, and a date is its 00:00. */
   private static Instant time(String text) {
-    return isNumber(text)
-        ? Instant.ofEpochMilli(Long.parseLong(text))
-        : OffsetDateTime.parse(text).toInstant();
+    if (isNumber(text)) {
+      long number = Long.parseLong(text);
+      boolean seconds = number >= 100_000_000L && number < 100_000_000_000L; // From 1973 on.
+      return seconds ? Instant.ofEpochSecond(number) : Instant.ofEpochMilli(number);
+    }
+    String iso =
+        text.contains(":") ? text.replace(' ', 'T').toUpperCase(Locale.ROOT) : text + "T00:00";
+    var parsed = DateTimeFormatter.ISO_DATE_TIME.parseBest(iso, Instant::from, LocalDateTime::from);
+    return parsed instanceof LocalDateTime local
+        ? local.atZone(ZoneId.systemDefault()).toInstant()
+        : (Instant) parsed;
   }
 
   private static TypeConversionException bad(String text) {

@@ -19,7 +19,7 @@ record Diagnosis(
 
   private static final String NOT_ASKED =
       "not checked, because they need metrics over time: PublishFailing, PublishSlow,"
-          + " LeadershipFlapping, StoreStalled (docker/monitoring)";
+          + " LeadershipFlapping, StoreStalled (flotilla generate prometheus-rules)";
 
   /** One check. */
   @Doc("A check.")
@@ -31,7 +31,7 @@ record Diagnosis(
       @Doc("What to do; empty when nothing is wrong.") String remedy,
       @Doc("A command that shows details, or whether the problem is fixed; empty if all is ok.")
           String command,
-      @Doc("The runbook's section in the repository; empty when there is none.") String runbook) {
+      @Doc("Where to find its section of the runbook; empty when there is none.") String runbook) {
 
     static Row of(Finding finding) {
       boolean wrong = finding.wrong();

@@ -1,35 +1,27 @@
 package io.flotilla.cli.doctor;
 
 import io.flotilla.cli.doctor.GroupCase.PartitionRow;
-import io.flotilla.cli.group.GroupText;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.GroupChange;
 import io.flotilla.client.GroupDescription;
-import io.flotilla.client.GroupDescription.State;
-import io.flotilla.client.GroupMemberDescription;
-import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
-import io.flotilla.client.TopicPartition;
 import io.flotilla.doctor.Check;
 import io.flotilla.doctor.GroupCheck;
+import io.flotilla.doctor.GroupDiagnosis;
+import io.flotilla.doctor.LagStatus;
+import io.flotilla.doctor.PartitionLag;
 import io.flotilla.doctor.Verdict;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Explains why a consumer group lags, from two samples of it. Pure; not thread-safe. */
+/** Builds the output of {@code explain group}. Pure; not thread-safe. */
 final class GroupDiagnoser {
 
   private final GroupDescription group;
   private final Duration apart;
-  private final List<PartitionLag> lags;
+  private final GroupDiagnosis diagnosis;
 
   /**
    * @param first null if one sample was enough
@@ -40,20 +32,7 @@ final class GroupDiagnoser {
       @Nullable GroupDescription first, GroupDescription second, Duration apart, Instant time) {
     this.group = second;
     this.apart = first == null ? Duration.ZERO : apart;
-    Map<TopicPartition, GroupPartitionDescription> before =
-        first == null
-            ? Map.of()
-            : first.partitions().stream()
-                .collect(
-                    Collectors.toMap(GroupPartitionDescription::partition, Function.identity()));
-    this.lags =
-        second.partitions().stream()
-            .map(now -> PartitionLag.of(second, now, before.get(now.partition()), this.apart, time))
-            .sorted(
-                Comparator.comparing(PartitionLag::status)
-                    .thenComparing(Comparator.comparing(PartitionLag::lag).reversed())
-                    .thenComparing(lag -> lag.now().partition()))
-            .toList();
+    this.diagnosis = new GroupDiagnosis(first, second, apart, time);
   }
 
   /** Whether a second sample is useful: the group has lag, and it has members. */
@@ -68,41 +47,18 @@ final class GroupDiagnoser {
   }
 
   GroupCase diagnose() {
-    Map<LagStatus, List<PartitionLag>> wrong =
-        lags.stream()
-            .filter(lag -> lag.status().isWrong())
-            .collect(
-                Collectors.groupingBy(PartitionLag::status, TreeMap::new, Collectors.toList()));
+    List<Reason> wrong = diagnosis.problems().stream().map(GroupDiagnoser::reason).toList();
     GroupChange last = group.changes().isEmpty() ? null : group.changes().get(0);
     return new GroupCase(
         group.name(),
         (wrong.isEmpty() ? Verdict.OK : Verdict.WARN).text(),
-        message(wrong.isEmpty()),
+        diagnosis.message(),
         where(),
-        wrong.entrySet().stream().map(each -> reason(each.getKey(), each.getValue())).toList(),
+        wrong,
         apart.toMillis(),
         last == null ? null : last.what(),
         last == null ? null : last.time(),
-        lags.stream().map(GroupDiagnoser::row).toList());
-  }
-
-  private String message(boolean well) {
-    if (lags.stream().anyMatch(GroupDiagnoser::neverCommits)) {
-      return group.name() + " has members that do not commit";
-    }
-    String headline = GroupText.headline(group);
-    boolean mentioned = headline.contains("catching up") || headline.contains("falling behind");
-    List<Duration> catchUp =
-        lags.stream().map(PartitionLag::catchUp).filter(Objects::nonNull).toList();
-    if (mentioned || !well || catchUp.isEmpty()) {
-      return headline;
-    }
-    Duration longest = catchUp.stream().max(Comparator.naturalOrder()).orElseThrow();
-    return headline + ", catching up, up to date in about " + GroupText.span(longest);
-  }
-
-  private static boolean neverCommits(PartitionLag lag) {
-    return lag.status() == LagStatus.NOT_COMMITTING && lag.now().committedOffset() == null;
+        diagnosis.lags().stream().map(GroupDiagnoser::row).toList());
   }
 
   private String where() {
@@ -114,116 +70,10 @@ final class GroupDiagnoser {
         + (apart.isZero() ? "" : ", twice, " + Text.duration(apart) + " apart");
   }
 
-  private Reason reason(LagStatus status, List<PartitionLag> all) {
-    PartitionLag worst = all.get(0);
+  private static Reason reason(GroupDiagnosis.Problem problem) {
+    LagStatus status = problem.status();
     String runbook = status == LagStatus.FALLING_BEHIND ? Check.GROUP_LAGGING.runbook() : "";
-    return new Reason(
-        status.cause(), names(all) + ": " + because(status, worst, all), hint(worst), runbook);
-  }
-
-  private static String names(List<PartitionLag> all) {
-    return all.get(0).name()
-        + (all.size() == 1 ? "" : " and " + Text.count(all.size() - 1) + " more");
-  }
-
-  private String because(LagStatus status, PartitionLag worst, List<PartitionLag> all) {
-    long events = all.stream().mapToLong(PartitionLag::lagEvents).sum();
-    String waiting =
-        Text.count(events, "event")
-            + (events == 1 ? " waits" : " wait")
-            + " for "
-            + GroupText.span(worst.lag());
-    return switch (status) {
-      case UNKNOWN -> "its leader did not report its offsets: " + worst.now().problem();
-      case NO_MEMBERS -> "the group has no members; " + waiting;
-      case OWNER_LOST ->
-          owner(worst) + " has lost its connection; " + waiting + " until its session expires";
-      case NOT_COMMITTING ->
-          owner(worst)
-              + (worst.now().committedOffset() == null
-                  ? " has never committed, while events are published"
-                  : " has committed nothing for " + silence(worst) + ", while " + waiting);
-      case NO_OWNER ->
-          (group.state() == State.REBALANCING
-                  ? "being reassigned to another member; "
-                  : "no member subscribes to this topic; ")
-              + waiting;
-      case FALLING_BEHIND -> falling(all) + "; " + waiting;
-      case EVENTS_DELETED -> deleted(worst);
-      case CATCHING_UP, NEVER_COMMITTED, KEEPING_UP, CAUGHT_UP -> waiting;
-    };
-  }
-
-  private static String owner(PartitionLag lag) {
-    GroupMemberDescription owner = Objects.requireNonNull(lag.owner());
-    return "its owner " + owner.memberId() + " at " + owner.host();
-  }
-
-  private static String silence(PartitionLag lag) {
-    return GroupText.span(
-        GroupCheck.silence(
-            lag.now(),
-            Objects.requireNonNull(lag.now().progress()),
-            Objects.requireNonNull(lag.owner())));
-  }
-
-  private static String falling(List<PartitionLag> all) {
-    double growth =
-        all.stream()
-            .map(PartitionLag::growth)
-            .filter(Objects::nonNull)
-            .mapToDouble(each -> each)
-            .sum();
-    long perSecond = Math.round(growth);
-    return perSecond > 0
-        ? "more is published than read, +" + Text.count(perSecond) + " events/s"
-        : "the lag is not shrinking";
-  }
-
-  private static String deleted(PartitionLag lag) {
-    Progress progress = Objects.requireNonNull(lag.now().progress());
-    return "events were deleted before they were read: "
-        + Text.count(Objects.requireNonNull(lag.now().committedOffset()))
-        + " was the next offset, "
-        + Text.count(progress.logStartOffset())
-        + " is the first retained one";
-  }
-
-  private String hint(PartitionLag lag) {
-    String topic = lag.now().partition().topic();
-    return switch (lag.status()) {
-      case UNKNOWN -> "flotilla explain partition " + lag.name();
-      case NO_MEMBERS ->
-          "start a member, such as: flotilla subscribe "
-              + topic
-              + " --group "
-              + group.name()
-              + "; or delete the group: flotilla group delete "
-              + group.name();
-      case OWNER_LOST ->
-          "wait for its session timeout of "
-              + GroupText.span(Objects.requireNonNull(lag.owner()).sessionTimeout())
-              + ": another member takes over; if there is none, start one";
-      case NOT_COMMITTING ->
-          "look at that member: its processing hangs, or it never commits; restart it";
-      case NO_OWNER ->
-          group.state() == State.REBALANCING
-              ? "wait: members release partitions within seconds; if not: flotilla group describe "
-                  + group.name()
-              : "start a member that subscribes to " + topic;
-      case FALLING_BEHIND ->
-          group.members().size() < group.partitions().size()
-              ? "start more members: there are "
-                  + group.members().size()
-                  + " for "
-                  + Text.count(group.partitions().size(), "partition")
-              : "make processing faster: each partition already has its own member";
-      case EVENTS_DELETED ->
-          "keep events for longer: flotilla topic alter "
-              + topic
-              + " --set retention.time=7d; reading continues at the first retained event";
-      case CATCHING_UP, NEVER_COMMITTED, KEEPING_UP, CAUGHT_UP -> "nothing";
-    };
+    return new Reason(status.cause(), problem.because(), problem.hint(), runbook);
   }
 
   private static PartitionRow row(PartitionLag lag) {

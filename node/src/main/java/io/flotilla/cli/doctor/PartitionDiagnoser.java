@@ -1,7 +1,6 @@
 package io.flotilla.cli.doctor;
 
 import io.flotilla.cli.doctor.PartitionCase.ReplicaRow;
-import io.flotilla.cli.group.GroupText;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.ClusterDescription;
 import io.flotilla.client.Leader;
@@ -14,6 +13,7 @@ import io.flotilla.client.ReplicaDescription.Role;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.doctor.Check;
 import io.flotilla.doctor.Finding;
+import io.flotilla.doctor.GroupText;
 import io.flotilla.doctor.NodeChecks;
 import io.flotilla.doctor.ReplicaChecks;
 import io.flotilla.doctor.Verdict;

@@ -16,7 +16,7 @@ record Reason(
     @Doc("Its name. If flotilla doctor has a check for it, the name of that check.") String cause,
     @Doc("What was found.") String because,
     @Doc("What to do about it.") String hint,
-    @Doc("The runbook's section in the repository; empty when there is none.") String runbook) {
+    @Doc("Where to find its section of the runbook; empty when there is none.") String runbook) {
 
   static Reason of(Finding finding) {
     return of(finding.check(), String.join("; ", finding.what()));

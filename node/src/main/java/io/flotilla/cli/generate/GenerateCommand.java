@@ -19,6 +19,10 @@ public final class GenerateCommand {
         .with(
             "prometheus-rules",
             "Writes the Prometheus alert rules for the metrics of this version.",
-            () -> new PrometheusRulesCommand());
+            () -> new PrometheusRulesCommand())
+        .with(
+            "runbook",
+            "Writes what to do about each alert, as Markdown.",
+            () -> new RunbookCommand());
   }
 }

@@ -8,6 +8,7 @@ import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.doctor.GroupText;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;

@@ -9,6 +9,7 @@ import io.flotilla.cli.output.Table;
 import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.GroupDescription;
+import io.flotilla.doctor.GroupText;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

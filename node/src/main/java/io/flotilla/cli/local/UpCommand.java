@@ -9,6 +9,7 @@ import io.flotilla.cli.local.UpAnswer.Started;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
 import io.flotilla.cli.output.Terminal;
+import io.flotilla.cli.output.Text;
 import io.flotilla.cli.settings.Logins;
 import io.flotilla.client.FlotillaClient;
 import java.io.IOException;
@@ -179,7 +180,7 @@ public final class UpCommand extends Action {
     }
     ClusterFolder folder = ClusterFolder.open(dir());
     if (nodes != null && nodes != folder.nodes().size()) {
-      throw decided("--nodes " + nodes, folder.nodes().size() + " nodes");
+      throw decided("--nodes " + nodes, Text.count(folder.nodes().size(), "node"));
     }
     if (basePort != null && basePort != 0 && basePort != folder.nodes().get(0).grpcPort()) {
       throw decided("--base-port " + basePort, "port " + folder.nodes().get(0).grpcPort());

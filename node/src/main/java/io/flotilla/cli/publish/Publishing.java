@@ -130,8 +130,8 @@ final class Publishing {
         "published "
             + Text.count(tally.acknowledged())
             + " of "
-            + Text.count(handedOver)
-            + " events read, "
+            + Text.count(handedOver, "event")
+            + " read, "
             + Text.bytes(bytes)
             + ", "
             + Text.count(perSecond)

@@ -40,8 +40,7 @@ final class SearchText {
             + " found; scanned "
             + Text.count(end.scanned())
             + " of "
-            + Text.count(end.total())
-            + " offsets"
+            + Text.count(end.total(), "offset")
             + (end.scanned() == end.total() ? "" : ", not all"));
     if (end.ranges().size() <= NAMED_MAX) {
       lines.add("  " + join(end.ranges(), range -> read(range, end)));

@@ -9,6 +9,7 @@ import io.flotilla.cli.error.ExitCode;
 import io.flotilla.cli.output.Format;
 import io.flotilla.cli.output.Printer;
 import io.flotilla.cli.output.Shape;
+import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.GroupOptions;
@@ -160,7 +161,9 @@ public final class SubscribeCommand extends ClusterAction {
         health.check(subscriber.health());
         if (subscriber.missed() > missed) {
           missed = subscriber.missed();
-          printer.terminal().note("note: " + missed + " events were removed before they were read");
+          printer
+              .terminal()
+              .note("note: " + Text.count(missed, "event") + " removed before being read");
         }
         var unused = printer.terminal().taken(); // Throws if the pipe is closed.
       }

@@ -5,7 +5,11 @@ import io.flotilla.client.ReceivedEvent;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** All fields of an event. Bytes are encoded as base64. */
+/**
+ * All fields of an event. Bytes are encoded as base64.
+ *
+ * @param protobuf the value's fields by number; null if it is no protobuf message
+ */
 @SuppressWarnings("ArrayRecordComponent") // written as JSON, never compared
 record EventDetail(
     String topic,
@@ -15,8 +19,10 @@ record EventDetail(
     long appendMs,
     byte @Nullable [] key,
     byte @Nullable [] value,
+    @Nullable String protobuf,
     List<HeaderRow> headers,
     @Nullable Source producer) {
+  private static final int PROTOBUF_CHARS_MAX = 256 << 10;
 
   /**
    * The producer that sent it. Its id is a string, because JavaScript numbers lack the precision.
@@ -38,6 +44,7 @@ record EventDetail(
   }
 
   static EventDetail of(ReceivedEvent event) {
+    byte[] value = event.value();
     return new EventDetail(
         event.topic(),
         event.partition(),
@@ -45,7 +52,8 @@ record EventDetail(
         event.timestamp().toEpochMilli(),
         event.appendTime().toEpochMilli(),
         event.key(),
-        event.value(),
+        value,
+        value == null ? null : ProtobufText.of(value, PROTOBUF_CHARS_MAX, true),
         event.headers().stream().map(HeaderRow::of).toList(),
         Source.of(event.origin()));
   }

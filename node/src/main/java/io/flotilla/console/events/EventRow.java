@@ -29,6 +29,6 @@ record EventRow(
         key == null ? null : EventText.line(key),
         event.headers().size(),
         value == null ? -1 : value.length,
-        value == null ? null : EventText.line(value));
+        value == null ? null : EventText.valueLine(value));
   }
 }

@@ -1,6 +1,7 @@
 package io.flotilla.console.events;
 
-import java.nio.ByteBuffer;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -12,13 +13,18 @@ final class EventText {
 
   private static final int CHARS_MAX = 200;
   private static final int HEX_BYTES_MAX = 48;
+  private static final String CONTROLS = "\t\n\r\033"; // The last one starts a colour in a log.
 
   private EventText() {}
 
+  /** A value may also be a protobuf message. */
+  static String valueLine(byte[] bytes) {
+    String fields = ProtobufText.of(bytes, CHARS_MAX, false);
+    return fields == null ? line(bytes) : fields;
+  }
+
   static String line(byte[] bytes) {
-    // Truncating in the middle of a character must not make the text count as binary.
-    byte[] head = bytes.length <= 4 * CHARS_MAX ? bytes : Arrays.copyOf(bytes, 4 * CHARS_MAX);
-    String text = decode(head, head.length < bytes.length);
+    String text = head(UnsafeByteOperations.unsafeWrap(bytes));
     if (text == null) {
       byte[] few = bytes.length <= HEX_BYTES_MAX ? bytes : Arrays.copyOf(bytes, HEX_BYTES_MAX);
       return "0x" + HexFormat.of().formatHex(few) + (few.length < bytes.length ? "…" : "");
@@ -34,9 +40,20 @@ final class EventText {
     return line.toString();
   }
 
-  private static @Nullable String decode(byte[] bytes, boolean cut) {
-    CharBuffer chars = CharBuffer.allocate(bytes.length);
-    var result = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes), chars, !cut);
-    return result.isError() ? null : chars.flip().toString();
+  /**
+   * The beginning as text; null if it is not UTF-8, or has control codes that texts do not have.
+   */
+  static @Nullable String head(ByteString bytes) {
+    ByteString head = bytes.substring(0, Math.min(bytes.size(), 4 * CHARS_MAX));
+    CharBuffer chars = CharBuffer.allocate(head.size());
+    // Truncating in the middle of a character must not make the text count as binary.
+    var result =
+        StandardCharsets.UTF_8
+            .newDecoder()
+            .decode(head.asReadOnlyByteBuffer(), chars, head.size() == bytes.size());
+    String text = chars.flip().toString();
+    return result.isError() || text.chars().anyMatch(c -> c < ' ' && CONTROLS.indexOf(c) < 0)
+        ? null
+        : text;
   }
 }

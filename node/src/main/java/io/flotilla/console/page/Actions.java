@@ -15,6 +15,7 @@ import io.flotilla.client.TopicChange;
 import io.flotilla.client.TopicSettings;
 import io.flotilla.console.monitor.ClusterMonitor;
 import io.flotilla.console.web.Refusal;
+import io.flotilla.words.DisplayFormat;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -84,8 +85,11 @@ public final class Actions {
     var created = admin().createTopic(topic);
     monitor.freshSample();
     return done(
-        "created topic %s: %d partitions, %d replicas"
-            .formatted(created.name(), created.partitionCount(), created.replicationFactor()));
+        "created topic %s: %s, %s"
+            .formatted(
+                created.name(),
+                DisplayFormat.count(created.partitionCount(), "partition"),
+                DisplayFormat.count(created.replicationFactor(), "replica")));
   }
 
   private Object alterTopic(JsonNode wish) throws InterruptedException {
@@ -130,7 +134,11 @@ public final class Actions {
       monitor.refreshGroups();
     }
     Map<String, Object> answer =
-        done((preview ? "would move " : "moved ") + group + " in " + moved.size() + " partitions");
+        done(
+            (preview ? "would move " : "moved ")
+                + group
+                + " in "
+                + DisplayFormat.count(moved.size(), "partition"));
     answer.put(
         "partitions",
         moved.stream()

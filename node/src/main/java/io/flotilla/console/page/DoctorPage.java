@@ -31,7 +31,7 @@ record DoctorPage(String result, long atMs, List<Row> checks) {
    * @param what the problem, or what a passing check observed
    * @param remedy what to do; empty when nothing is wrong
    * @param command a command that shows more, as a list of words; empty when nothing is wrong
-   * @param runbook its section in the repository; empty when there is none
+   * @param runbook the paragraphs of its section in the runbook; empty when there is none
    */
   record Row(
       String check,
@@ -39,7 +39,7 @@ record DoctorPage(String result, long atMs, List<Row> checks) {
       List<String> what,
       String remedy,
       List<String> command,
-      String runbook) {
+      List<String> runbook) {
 
     static Row of(Finding finding) {
       Check check = finding.check();
@@ -50,8 +50,9 @@ record DoctorPage(String result, long atMs, List<Row> checks) {
               finding.what(),
               check.remedy(),
               finding.command(),
-              check.runbook())
-          : new Row(check.label(), finding.verdict().text(), finding.what(), "", List.of(), "");
+              Runbook.of(check))
+          : new Row(
+              check.label(), finding.verdict().text(), finding.what(), "", List.of(), List.of());
     }
   }
 

@@ -5,6 +5,8 @@ import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
 import io.flotilla.console.web.Params;
+import io.flotilla.doctor.GroupDiagnosis;
+import io.flotilla.doctor.GroupDiagnosis.Standing;
 import io.flotilla.sampler.GroupSample;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -21,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  */
 record GroupPage(
     String name,
-    String state,
     String generation,
     String assignor,
     int coordinator,
@@ -30,8 +31,9 @@ record GroupPage(
     long lagMs,
     double consumed,
     double published,
-    boolean fallingBehind,
-    long catchUpMs,
+    Standing standing,
+    String sentence,
+    List<GroupDiagnosis.Problem> problems,
     List<String> topics,
     Paging<PartitionRow> partitions,
     List<MemberRow> members,
@@ -95,9 +97,9 @@ record GroupPage(
     TreeSet<String> topics = new TreeSet<>();
     rows.forEach(row -> topics.add(row.topic));
     Integer coordinator = group.coordinator();
+    GroupDiagnosis found = sample.diagnosis();
     return new GroupPage(
         group.name(),
-        group.state().name().toLowerCase(Locale.ROOT),
         String.valueOf(group.generation()),
         group.assignor().name().toLowerCase(Locale.ROOT),
         coordinator == null ? 0 : coordinator,
@@ -106,8 +108,9 @@ record GroupPage(
         sample.lagMs(),
         sample.consumed(),
         sample.published(),
-        sample.fallingBehind(),
-        sample.catchUpMs(),
+        found.standing(),
+        found.message(),
+        found.problems(),
         List.copyOf(topics),
         Paging.of(rows, params),
         group.members().stream().limit(MEMBERS_MAX).map(each -> member(each, lags)).toList(),

@@ -56,6 +56,7 @@ record Headline(Level level, String sentence, List<String> more) {
         ? first + "no topics yet"
         : first
             + DisplayFormat.count(partitions, "partition")
-            + ", all with a leader and replicated";
+            + (partitions == 1 ? ", with" : ", all with")
+            + " a leader and replicated";
   }
 }

@@ -7,10 +7,12 @@ import io.flotilla.console.web.Params;
 import io.flotilla.console.web.Refusal;
 import io.flotilla.doctor.Finding;
 import io.flotilla.sampler.ClusterSample;
+import io.flotilla.sampler.GroupSample;
 import io.flotilla.sampler.PartitionSample;
 import io.flotilla.sampler.Point;
 import io.flotilla.sampler.TopicSample;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -75,6 +77,7 @@ public final class Pages {
       long term,
       long start,
       long end,
+      long bytes,
       double perSecond,
       List<ReplicaRow> replicas) {}
 
@@ -86,7 +89,9 @@ public final class Pages {
       Paging<PartitionRow> partitions,
       Map<String, Object> settings,
       Map<String, Object> own,
-      boolean readable) {}
+      boolean readable,
+      Paging<GroupRow> groups,
+      int groupsNotSampled) {}
 
   /** Returns the data of the page with this name; throws if there is no such page. */
   public Object page(String name, Params params) throws InterruptedException {
@@ -142,8 +147,9 @@ public final class Pages {
       case "name" -> rows.sort(Comparator.comparing(TopicRow::name));
       case "rate" -> rows.sort(Comparator.comparingDouble(TopicRow::perSecond).reversed());
       case "events" -> rows.sort(Comparator.comparingLong(TopicRow::events).reversed());
+      case "size" -> rows.sort(Comparator.comparingLong(TopicRow::bytes).reversed());
       case "partitions" -> rows.sort(Comparator.comparingInt(TopicRow::partitions).reversed());
-      default -> throw Refusal.badRequest("sort must be name, rate, events or partitions");
+      default -> throw Refusal.badRequest("sort must be name, rate, events, size or partitions");
     }
     return new Topics(Paging.of(rows, params), sample.topics().size());
   }
@@ -151,6 +157,7 @@ public final class Pages {
   private Topic topic(Params params) throws InterruptedException {
     String name = params.required("name");
     TopicSample topic = view.topic(name);
+    Collection<GroupSample> groups = view.groups().values();
     return new Topic(
         TopicRow.of(topic),
         String.valueOf(topic.description().topicId()),
@@ -158,7 +165,9 @@ public final class Pages {
         Paging.of(topic.partitions().stream().map(Pages::partition).toList(), params),
         SettingValues.of(topic.description().settings()),
         SettingValues.of(topic.description().ownSettings()),
-        view.mayRead(name));
+        view.mayRead(name),
+        Paging.of(GroupRow.ofTopic(name, groups), params),
+        Math.max(0, view.sample().groups().size() - groups.size()));
   }
 
   private static PartitionRow partition(PartitionSample partition) {
@@ -169,6 +178,7 @@ public final class Pages {
         leader == null ? 0 : leader.term(),
         partition.start(),
         partition.end(),
+        partition.storedBytes(),
         partition.perSecond(),
         partition.replicas().stream().map(Pages::replica).toList());
   }

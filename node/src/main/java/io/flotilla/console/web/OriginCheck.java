@@ -21,6 +21,9 @@ public final class OriginCheck {
   private static final Pattern NUMERIC =
       Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}|\\[[0-9a-f:.%]+]");
 
+  private static final String PROXY =
+      "A proxy must pass on the browser's Host header (nginx: proxy_set_header Host $http_host;)";
+
   private final Set<String> hosts;
   private final boolean actions;
 
@@ -40,9 +43,10 @@ public final class OriginCheck {
     if (!known(host)) {
       throw new Refusal(
           Refusal.MISDIRECTED,
-          "this node does not accept the host name \""
+          "this node does not accept the Host header \""
               + host
-              + "\": use its IP address, or add the name to http.console.hosts");
+              + "\": use its IP address, or add the name to http.console.hosts. "
+              + PROXY);
     }
     String site = headers.getFirst("Sec-Fetch-Site");
     boolean api = exchange.getRequestURI().getPath().startsWith("/api/");
@@ -78,7 +82,10 @@ public final class OriginCheck {
     }
     String origin = headers.getFirst("Origin");
     if (origin != null && !sameHost(origin, headers.getFirst("Host"))) {
-      throw new Refusal(Refusal.FORBIDDEN, "cross-site request refused: " + origin);
+      throw new Refusal(
+          Refusal.FORBIDDEN,
+          "cross-site request refused: the Origin header is %s, but the Host header is %s. %s"
+              .formatted(origin, headers.getFirst("Host"), PROXY));
     }
     byte[] body = exchange.getRequestBody().readNBytes(BODY_BYTES_MAX + 1);
     if (body.length > BODY_BYTES_MAX) {

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.client.StartPosition;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneId;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -27,6 +30,19 @@ final class PositionConverterTest {
   }
 
   @Test
+  void allSpellingsOfALocalMidnightAreOneMoment() {
+    Instant midnight = LocalDate.of(2026, 12, 18).atStartOfDay(ZoneId.systemDefault()).toInstant();
+    for (String text :
+        List.of(
+            "2026-12-18",
+            "2026-12-18 00:00",
+            "2026-12-18T00:00:00",
+            "" + midnight.getEpochSecond())) {
+      assertThat(converter.convert("time:" + text)).isEqualTo(StartPosition.time(midnight));
+    }
+  }
+
+  @Test
   void aRelativeTimeIsAccepted() {
     Instant before = Instant.now();
     StartPosition.AtTime position = (StartPosition.AtTime) converter.convert("-15m");
@@ -38,7 +54,7 @@ final class PositionConverterTest {
   @ValueSource(
       strings = {
         "", "first", "offset:", "offset:-1", "offset:x", "offset:99999999999999999999", "time:",
-        "time:yesterday", "time:2026-11-22", "time:99999999999999999", "-", "-15", "-15y", "15m"
+        "time:yesterday", "time:2026-02-30", "time:99999999999999999", "-", "-15", "-15y", "15m"
       })
   void anythingElseIsRefusedWithTheValidForms(String text) {
     assertThatThrownBy(() -> converter.convert(text))

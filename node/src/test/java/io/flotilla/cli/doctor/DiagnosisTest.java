@@ -134,7 +134,7 @@ final class DiagnosisTest {
     nodes.set(1, node(2, "1", 0, null));
     replicas.set(1, replica(2, Role.UNKNOWN, 0));
     found(Check.NODE_DOWN, Verdict.FAIL, "node 2 at h:9002 does not answer");
-    found(Check.UNDER_REPLICATED, Verdict.WARN, "1 of 1 partition lack their replica on node 2");
+    found(Check.UNDER_REPLICATED, Verdict.WARN, "1 of 1 partition lacks its replica on node 2");
     assertThat(row(Check.PARTITIONS_LEADERLESS).result()).isEqualTo("ok");
   }
 

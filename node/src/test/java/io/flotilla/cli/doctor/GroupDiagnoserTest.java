@@ -10,6 +10,8 @@ import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.doctor.GroupDiagnosis;
+import io.flotilla.doctor.GroupDiagnosis.Standing;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -142,7 +144,7 @@ final class GroupDiagnoserTest {
     GroupCase found = diagnose(first, second);
     assertThat(only(found).because()).contains("more is published than read, +310 events/s");
     assertThat(only(found).hint()).contains("each partition already has its own member");
-    assertThat(only(found).runbook()).endsWith("#flotillagrouplagging");
+    assertThat(only(found).runbook()).endsWith("section FlotillaGroupLagging");
     assertThat(found.partitions().get(0).growthPerSecond()).isEqualTo(310.0);
     assertThat(only(diagnose(first, first)).because()).contains("is not shrinking");
   }
@@ -188,5 +190,25 @@ final class GroupDiagnoserTest {
     GroupDescription trimmed = group(List.of(OWNER), at(progress(50, 90, 40, 20, null), "m1", 20));
     Reason deleted = only(diagnose(trimmed, trimmed));
     assertThat(deleted.because()).contains("10 was the next offset, 50 is the first retained one");
+  }
+
+  private static Standing standing(
+      List<GroupMemberDescription> members, Progress progress, int silentSeconds) {
+    return new GroupDiagnosis(null, group(members, at(progress, "m1", silentSeconds)), APART, NOW)
+        .standing();
+  }
+
+  @Test
+  void theStandingTellsABusyGroupFromADeadOne() {
+    List<GroupMemberDescription> one = List.of(OWNER);
+    Progress old = progress(0, 90, 80, 200, null);
+    assertThat(standing(one, progress(0, 40, 30, 1, null), 0)).isEqualTo(Standing.UP_TO_DATE);
+    assertThat(standing(one, progress(0, 100_010, 100_000, 3, null), 0))
+        .isEqualTo(Standing.CATCHING_UP);
+    assertThat(standing(one, progress(0, 90, 80, 200, APART), 0)).isEqualTo(Standing.CATCHING_UP);
+    assertThat(standing(one, old, 0)).isEqualTo(Standing.FALLING_BEHIND);
+    assertThat(standing(one, old, 180)).isEqualTo(Standing.STUCK);
+    assertThat(standing(List.of(LOST), old, 0)).isEqualTo(Standing.STUCK);
+    assertThat(standing(List.of(), old, 0)).isEqualTo(Standing.NO_MEMBERS);
   }
 }

@@ -121,7 +121,12 @@ class PagesTest {
       assertThat(down.what()).containsExactly("node 2 at node-2:9095 does not answer the others");
       assertThat(down.remedy()).startsWith("start it");
       assertThat(down.command()).containsExactly("flotilla", "cluster", "describe");
-      assertThat(down.runbook()).endsWith("ALERTS.md#flotillanodedown");
+      assertThat(down.runbook())
+          .hasSize(3)
+          .last()
+          .asString()
+          .startsWith("**Do**: start it again")
+          .doesNotContain(".md");
       assertThat(row(page, "PartitionsLeaderless").command())
           .containsExactly("flotilla", "explain", "partition", Seen.topic(0) + "-1");
       assertThat(row(page, "GroupLagging").command()).startsWith("flotilla", "explain", "group");
@@ -162,6 +167,18 @@ class PagesTest {
       assertThat(page.supportedFeatureLevel()).isEqualTo(2);
       assertThat(row(DoctorPage.of(view(monitor)), "VersionMix").what())
           .containsExactly("all nodes run 1; its new features wait for flotilla cluster upgrade");
+    }
+  }
+
+  @Test
+  void aTopicListsTheGroupsThatReadIt() throws Exception {
+    try (ClusterMonitor monitor = new ClusterMonitor(new Seen(2, 3, 0)::admin)) {
+      awaitGroups(monitor);
+      Pages pages = new Pages(view(monitor));
+      var read = (Pages.Topic) pages.page("topic", Params.parse("name=" + Seen.topic(0)));
+      var unread = (Pages.Topic) pages.page("topic", Params.parse("name=" + Seen.topic(1)));
+      assertThat(read.groups().rows()).extracting(GroupRow::lagEvents).containsOnly(27L);
+      assertThat(unread.groups().rows()).isEmpty();
     }
   }
 

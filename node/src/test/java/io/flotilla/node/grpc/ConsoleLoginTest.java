@@ -10,6 +10,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
+import io.flotilla.client.Quota;
 import io.flotilla.client.ReplicaDescription;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.node.config.FreePorts;
@@ -322,5 +323,17 @@ class ConsoleLoginTest {
       await().atMost(Duration.ofSeconds(30)).until(() -> seen.toString().contains("still-here"));
       nodes.flotilla("topic", "delete", "ticker", "--yes"); // Ends all views.
     }
+  }
+
+  @Test
+  void usersAreListedWithRulesAndQuotasButNoTokens() throws Exception {
+    String token = user("ulla", "viewer");
+    nodes.flotilla("acl", "allow", "ulla", "write", "topic:invoices*");
+    try (FlotillaClient client = nodes.admin()) {
+      client.access().changeQuota("ulla", Quota.NONE.withPublishRate(5_000));
+    }
+    assertThat(page("ulla:" + token, "users?search=invoices"))
+        .contains("\"ulla\"", "allow write topic:invoices*", "\"publishRate\":5000", "\"total\":1")
+        .doesNotContain(token);
   }
 }

@@ -129,7 +129,7 @@ final class PlantedSecrets extends AppenderBase<ILoggingEvent> implements AutoCl
   void useInConsole(int port) {
     String pages = "https://127.0.0.1:" + port + "/api/pages/";
     for (String page :
-        List.of("overview", "topics", "topic?name=orders", "groups", "nodes", "doctor")) {
+        List.of("overview", "topics", "topic?name=orders", "groups", "nodes", "users", "doctor")) {
       get(pages + page, basic("planted", token), 200);
     }
     get(pages + "nodes", basic(token, token), 401);

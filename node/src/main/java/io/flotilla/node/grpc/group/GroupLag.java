@@ -26,6 +26,9 @@ final class GroupLag {
   /** A rate over a shorter time is not meaningful. */
   private static final long RATE_MS_MIN = 1_000;
 
+  /** After this long without a commit, earlier commits no longer count as a rate. */
+  private static final long SILENT_MS_MAX = 30_000;
+
   private GroupLag() {}
 
   /**
@@ -128,7 +131,9 @@ final class GroupLag {
     if (ms < RATE_MS_MIN) {
       return;
     }
-    double consumed = Math.max(0, committed.getOffset() - since.getOffset()) * MS_A_SECOND / ms;
+    boolean silent = snapshot.getNowUnixMs() - committed.getCommittedUnixMs() > SILENT_MS_MAX;
+    double consumed =
+        silent ? 0 : Math.max(0, committed.getOffset() - since.getOffset()) * MS_A_SECOND / ms;
     double published =
         Math.max(0, snapshot.getEndOffset() - since.getEndOffset()) * MS_A_SECOND / ms;
     result.setConsumedPerSecond(consumed).setPublishedPerSecond(published);

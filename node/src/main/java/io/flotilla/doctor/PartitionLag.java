@@ -1,10 +1,9 @@
-package io.flotilla.cli.doctor;
+package io.flotilla.doctor;
 
 import io.flotilla.client.GroupDescription;
 import io.flotilla.client.GroupMemberDescription;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
-import io.flotilla.doctor.GroupCheck;
 import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param growth growth of the lag in events per second; null: there was only one sample
  * @param catchUp estimated time until the lag is zero; null: unknown
  */
-record PartitionLag(
+public record PartitionLag(
     LagStatus status,
     GroupPartitionDescription now,
     @Nullable GroupMemberDescription owner,
@@ -29,6 +28,11 @@ record PartitionLag(
 
   /** Longer than a working Flotilla consumer ever goes without a commit. */
   static final Duration SILENT_MIN = Duration.ofSeconds(30);
+
+  /** A member that keeps up may hold one poll, or the events of a few seconds. */
+  private static final int IN_FLIGHT_EVENTS = 1_000;
+
+  private static final int IN_FLIGHT_SECONDS = 2;
 
   /**
    * @param before the same partition in the first sample; null if there was only one sample
@@ -122,6 +126,17 @@ record PartitionLag(
       return LagStatus.KEEPING_UP;
     }
     return catchUp == null ? LagStatus.FALLING_BEHIND : LagStatus.CATCHING_UP;
+  }
+
+  /** Whether the lag is only that of events in flight: young, and quickly processed. */
+  boolean isSmall() {
+    Progress progress = now.progress();
+    return progress != null && isSmall(progress);
+  }
+
+  static boolean isSmall(Progress progress) {
+    double inFlight = Math.max(IN_FLIGHT_EVENTS, progress.consumedPerSecond() * IN_FLIGHT_SECONDS);
+    return progress.lag().compareTo(WAITING_MIN) < 0 && progress.lagEvents() <= inFlight;
   }
 
   long lagEvents() {

@@ -1,11 +1,10 @@
-package io.flotilla.cli.group;
+package io.flotilla.doctor;
 
-import io.flotilla.cli.output.Text;
 import io.flotilla.client.GroupDescription;
 import io.flotilla.client.GroupDescription.State;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.GroupPartitionDescription.Progress;
-import io.flotilla.doctor.GroupCheck;
+import io.flotilla.words.DisplayFormat;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -17,7 +16,7 @@ public final class GroupText {
 
   private GroupText() {}
 
-  static String word(Enum<?> value) {
+  public static String word(Enum<?> value) {
     return value.name().toLowerCase(Locale.ROOT);
   }
 
@@ -29,7 +28,9 @@ public final class GroupText {
     text.append(GroupCheck.hasNoMembers(group) ? memberless(known) : lag(known));
     int unknown = group.partitions().size() - known.size();
     if (unknown > 0) {
-      text.append("; ").append(Text.count(unknown, "partition")).append(" with unknown lag");
+      text.append("; ")
+          .append(DisplayFormat.count(unknown, "partition"))
+          .append(" with unknown lag");
     }
     return text.append(group.state() == State.REBALANCING ? "; rebalancing" : "").toString();
   }
@@ -39,7 +40,10 @@ public final class GroupText {
     return "has no members"
         + (events == 0
             ? ""
-            : "; " + Text.count(events, "event") + " wait, the oldest for " + span(worst(known)));
+            : "; "
+                + DisplayFormat.count(events, "event")
+                + (events == 1 ? " waits, for " : " wait, the oldest for ")
+                + span(worst(known)));
   }
 
   private static String lag(List<GroupPartitionDescription> known) {
@@ -52,12 +56,15 @@ public final class GroupText {
         : "is "
             + span(worst(known))
             + " behind ("
-            + Text.count(events, "event")
+            + DisplayFormat.count(events, "event")
             + ")"
             + trend(known);
   }
 
   private static String trend(List<GroupPartitionDescription> known) {
+    if (known.stream().map(GroupText::progress).allMatch(PartitionLag::isSmall)) {
+      return ""; // The rates of a group that keeps up differ only by chance.
+    }
     List<GroupPartitionDescription> falling =
         known.stream().filter(each -> progress(each).fallingBehind()).toList();
     if (!falling.isEmpty()) {
@@ -70,7 +77,7 @@ public final class GroupText {
           falling.stream().max(Comparator.comparing(each -> progress(each).lag())).orElseThrow();
       long perSecond = Math.round(rate);
       return ", falling behind"
-          + (perSecond > 0 ? ": +" + Text.count(perSecond) + " events/s" : "")
+          + (perSecond > 0 ? ": +" + DisplayFormat.count(perSecond, "event") + "/s" : "")
           + ", worst "
           + worst.partition();
     }
@@ -121,6 +128,6 @@ public final class GroupText {
     if (time.compareTo(Duration.ofDays(2)) < 0) {
       return Math.round(time.toMinutes() / 60.0) + " h";
     }
-    return Text.count(Math.round(time.toHours() / 24.0)) + " days";
+    return DisplayFormat.count(Math.round(time.toHours() / 24.0)) + " days";
   }
 }

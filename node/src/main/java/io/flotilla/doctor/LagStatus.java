@@ -1,11 +1,11 @@
-package io.flotilla.cli.doctor;
+package io.flotilla.doctor;
 
 import java.util.Locale;
 
 /**
  * The status of a consumer group's lag in one partition. The values are ordered from worst to best.
  */
-enum LagStatus {
+public enum LagStatus {
   UNKNOWN("GroupLagUnknown"),
   NO_MEMBERS("GroupWithoutMembers"),
   OWNER_LOST("OwnerLost"),
@@ -25,7 +25,7 @@ enum LagStatus {
   }
 
   /** The name of this status as a cause of lag; empty if nothing is wrong. */
-  String cause() {
+  public String cause() {
     return cause;
   }
 
@@ -33,7 +33,7 @@ enum LagStatus {
     return !cause.isEmpty();
   }
 
-  String text() {
+  public String text() {
     return name().toLowerCase(Locale.ROOT);
   }
 }

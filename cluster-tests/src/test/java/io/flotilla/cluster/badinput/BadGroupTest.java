@@ -21,6 +21,7 @@ import io.flotilla.proto.v1.FetchOffsetsRequest;
 import io.flotilla.proto.v1.JoinGroup;
 import io.flotilla.proto.v1.ListGroupsRequest;
 import io.flotilla.proto.v1.OffsetCommit;
+import io.flotilla.proto.v1.RemoveGroupMemberRequest;
 import io.flotilla.proto.v1.ResetGroupRequest;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
@@ -162,6 +163,11 @@ class BadGroupTest {
 
   static Stream<BadRequest> others() {
     return Stream.of(
+        commit("a sequence without a committer", r -> r.setSequence(1)),
+        commit("a committer without a sequence", r -> r.setCommitterId(7)),
+        commit("a negative sequence", r -> r.setCommitterId(7).setSequence(-1)),
+        removal("removing a member of no group", "m", ERROR_REASON_GROUP_NOT_FOUND),
+        removal("removing a member with a long id", "m".repeat(301), ERROR_REASON_INVALID_ARGUMENT),
         BadRequest.of(
             "offsets of a topic that is not there",
             wire -> {
@@ -224,6 +230,16 @@ class BadGroupTest {
                               .build());
             },
             ERROR_REASON_TOPIC_NOT_FOUND));
+  }
+
+  private static BadRequest removal(String name, String member, ErrorReason reason) {
+    var request = RemoveGroupMemberRequest.newBuilder().setGroup("none").setMember(member).build();
+    return BadRequest.of(
+        name,
+        wire -> {
+          var unused = wire.groups().removeGroupMember(request);
+        },
+        reason);
   }
 
   private static BadRequest reset(

@@ -43,6 +43,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
@@ -212,6 +213,7 @@ class ConsoleLoginTest {
   }
 
   @Test
+  @Tag("long")
   void whatIsDeniedIsOnNoPageAndEveryWayToItAnswers403() throws Exception {
     String root = "root:" + user("root", "admin");
     String token = user("vera", "viewer");

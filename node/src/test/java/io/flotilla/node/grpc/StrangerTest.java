@@ -4,8 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.TextFormat;
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.TopicPartition;
+import io.flotilla.node.config.FreePorts;
 import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc;
 import io.flotilla.proto.internal.v1.HelloRequest;
+import io.flotilla.proto.internal.v1.HelloResponse;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.internal.v1.ProposeMetadataRequest;
 import io.flotilla.proto.state.v1.MetadataCommand;
@@ -58,6 +63,29 @@ class StrangerTest {
           plain.shutdownNow();
         }
       }
+    }
+  }
+
+  @Test
+  void aProbeRedirectsNoCallsBetweenNodes() throws Exception {
+    try (SecuredNodes nodes = SecuredNodes.of(1, folder, id -> OBSERVE);
+        FlotillaClient root = nodes.admin()) {
+      root.admin().createTopic(NewTopic.of("orders", 1));
+      var stranger = PeerServiceGrpc.newBlockingStub(nodes.channel(1));
+      HelloResponse node = stranger.hello(HelloRequest.getDefaultInstance());
+
+      stranger.hello(
+          HelloRequest.newBuilder()
+              .setStarting(true)
+              .setNodeId(1)
+              .setIncarnation(node.getIncarnation())
+              .setClusterId(node.getClusterId())
+              .setAddress(node.getAddress().toBuilder().setGrpcPort(FreePorts.take()))
+              .build());
+
+      // For this, the node calls the group's coordinator at its own address.
+      root.admin().commitOffsets("billing", Map.of(new TopicPartition("orders", 0), 0L));
+      assertThat(root.admin().listGroups("")).hasSize(1);
     }
   }
 

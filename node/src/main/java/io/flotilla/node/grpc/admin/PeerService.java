@@ -107,7 +107,14 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
             .setFeatureLevel(router.image().featureLevel())
             .setMetadataRecoveries(recovery.metadataRecoveries())
             .build();
-    var answer = reports.answer(request).thenApply(rest -> rest.mergeFrom(state).build());
+    // In the mode observe, anybody may probe. Without the cluster id, its address is not recorded.
+    boolean unverified =
+        CallScope.current().caller().isAnonymous()
+            && (request.getStarting() || !request.hasAddress());
+    var answer =
+        reports
+            .answer(unverified ? request.toBuilder().clearClusterId().build() : request)
+            .thenApply(rest -> rest.mergeFrom(state).build());
     UnaryAnswer.answer(observer, answer, CallScope.current(), threads);
   }
 

@@ -216,6 +216,17 @@ public record AccessImage(
         : allowed;
   }
 
+  /** Whether a rule allows reading all topics of a pattern, and no rule denies all of them. */
+  public static boolean allowsPattern(List<AccessState> rights, String pattern) {
+    List<AccessRule> covering =
+        rights.stream()
+            .flatMap(row -> row.getRulesList().stream())
+            .filter(
+                rule -> allows(rule, Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, pattern))
+            .toList();
+    return !covering.isEmpty() && covering.stream().noneMatch(AccessRule::getDeny);
+  }
+
   private static boolean allows(
       AccessRule rule, Operation operation, Resource resource, String name) {
     boolean does =

@@ -63,8 +63,10 @@ final class Permissions {
         GroupConsumerServiceGrpc.getCommitOffsetsMethod(),
         (caller, r) -> {
           caller.demand(OPERATION_READ, RESOURCE_GROUP, r.getGroup());
-          r.getOffsetsList()
-              .forEach(one -> caller.demand(OPERATION_READ, RESOURCE_TOPIC, one.getTopic()));
+          // OffsetCalls checks each topic, so that one denied topic does not stop the others.
+          if (r.getOffsetsList().stream().map(one -> one.getTopic()).distinct().count() == 1) {
+            caller.demand(OPERATION_READ, RESOURCE_TOPIC, r.getOffsets(0).getTopic());
+          }
         });
     need(
         GroupConsumerServiceGrpc.getFetchOffsetsMethod(),

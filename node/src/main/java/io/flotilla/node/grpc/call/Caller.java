@@ -255,6 +255,17 @@ public final class Caller {
   }
 
   /**
+   * Requires READ on a topic, or on all that a pattern can match. A rule that denies only some
+   * topics of a pattern is ignored here, so each topic must be checked before it is read.
+   */
+  public void requireSubscription(String topic) {
+    demandValid();
+    if (!topic.contains("*") || !AccessImage.allowsPattern(rights(), topic)) {
+      demand(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic);
+    }
+  }
+
+  /**
    * Rejects a user who is locked, or whose token expired or was deleted since the call began. Also
    * rejects a user while the rules are too old.
    */

@@ -10,6 +10,7 @@ import io.flotilla.proto.v1.AssignedPartition;
 import io.flotilla.proto.v1.CommitResult;
 import io.flotilla.proto.v1.ConsumeResponse;
 import io.flotilla.proto.v1.Delivery;
+import io.flotilla.proto.v1.EventPosition;
 import io.flotilla.proto.v1.Joined;
 import io.flotilla.proto.v1.Lost;
 import io.flotilla.proto.v1.Revoked;
@@ -39,9 +40,20 @@ final class ConsumeAnswers {
         .build();
   }
 
-  static ConsumeResponse assigned(long generation, List<AssignedPartition> which) {
-    return ConsumeResponse.newBuilder()
-        .setAssigned(Assigned.newBuilder().setGeneration(generation).addAllPartitions(which))
+  static Assigned assigned(
+      long generation, List<AssignedPartition> ready, List<TopicPartition> pending) {
+    return Assigned.newBuilder()
+        .setGeneration(generation)
+        .addAllPartitions(ready)
+        .addAllPending(pending)
+        .build();
+  }
+
+  static CommitResult rejected(EventPosition event, FlotillaException why) {
+    return CommitResult.newBuilder()
+        .setTopic(event.getTopic())
+        .setPartition(event.getPartition())
+        .setFailure(StatusMapper.toFailure(why))
         .build();
   }
 

@@ -16,7 +16,7 @@ import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
-import io.flotilla.proto.v1.AssignedPartition;
+import io.flotilla.proto.v1.Assigned;
 import io.flotilla.proto.v1.CommitResult;
 import io.flotilla.proto.v1.ConsumeRequest;
 import io.flotilla.proto.v1.ConsumeResponse;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * entirely on its serial executor; it has no thread of its own.
  */
 final class ConsumeCall extends StreamCall<ConsumeResponse>
-    implements StreamObserver<ConsumeRequest>, MemberPartitions.Listener {
+    implements StreamObserver<ConsumeRequest>, MemberListener {
 
   private static final int CHUNKS_A_TURN = 16;
 
@@ -148,9 +148,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
     JoinChecks.join(wanted);
     Caller caller = scope.caller();
     caller.demand(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, wanted.getGroup());
-    wanted
-        .getTopicsList()
-        .forEach(topic -> caller.demand(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic));
+    wanted.getTopicsList().forEach(caller::requireSubscription);
     enter(wanted);
   }
 
@@ -223,8 +221,8 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
   }
 
   @Override
-  public void assigned(long generation, List<AssignedPartition> which) {
-    writer.send(ConsumeAnswers.assigned(generation, which));
+  public void assigned(Assigned assigned) {
+    writer.send(ConsumeResponse.newBuilder().setAssigned(assigned).build());
     pump();
   }
 

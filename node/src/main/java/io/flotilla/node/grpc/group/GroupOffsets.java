@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -93,6 +94,12 @@ public final class GroupOffsets {
   /** Runs commands of different partitions; completes when each has a result. Never fails. */
   CompletableFuture<Map<PartitionId, Result>> updateAll(
       Collection<OffsetUpdate> updates, CallScope scope) {
+    return updateAll(updates, scope, (id, result) -> {});
+  }
+
+  /** The same, and also reports each final result as soon as it is known, from any thread. */
+  CompletableFuture<Map<PartitionId, Result>> updateAll(
+      Collection<OffsetUpdate> updates, CallScope scope, BiConsumer<PartitionId, Result> onFinal) {
     Map<PartitionId, OffsetUpdate> byId = new HashMap<>();
     updates.forEach(update -> byId.put(update.id(), update.by(scope.caller().owner())));
     return ask(
@@ -101,7 +108,8 @@ public final class GroupOffsets {
         led -> local.update(led, requireNonNull(byId.get(led.id()))).handle(Result::of),
         (node, ids) -> there(node, ids.stream().map(byId::get).toList(), scope),
         Result::isFinal,
-        fault -> Result.of(null, fault));
+        fault -> Result.of(null, fault),
+        onFinal);
   }
 
   private CompletableFuture<List<Result>> there(
@@ -159,7 +167,8 @@ public final class GroupOffsets {
         led -> local.read(led, request),
         (node, some) -> there(node, some, request, scope),
         snapshot -> !snapshot.hasFailure() || isDefinite(snapshot),
-        LocalOffsets::unreadable);
+        LocalOffsets::unreadable,
+        (id, snapshot) -> {});
   }
 
   private static boolean isDefinite(OffsetSnapshot snapshot) {
@@ -187,9 +196,17 @@ public final class GroupOffsets {
       Function<Partition, CompletableFuture<T>> here,
       BiFunction<Integer, List<PartitionId>, CompletableFuture<List<T>>> there,
       Function<T, Boolean> isFinal,
-      Function<Throwable, T> failure) {
+      Function<Throwable, T> failure,
+      BiConsumer<PartitionId, T> onFinal) {
     List<PartitionId> all = List.copyOf(ids);
     Map<PartitionId, T> found = new ConcurrentHashMap<>();
+    BiConsumer<PartitionId, T> record =
+        (id, result) -> {
+          found.put(id, result);
+          if (isFinal.apply(result)) {
+            onFinal.accept(id, result);
+          }
+        };
     return new Retrying(scope, true, executor)
         .run(
             () -> {
@@ -207,7 +224,7 @@ public final class GroupOffsets {
                       (id, one) ->
                           asked.add(
                               one.exceptionally(failure)
-                                  .thenAccept(answer -> found.put(id, answer))));
+                                  .thenAccept(answer -> record.accept(id, answer))));
               return PeerCalls.all(asked).thenAccept(done -> demandFinal(missing, found, isFinal));
             })
         .handle((done, fault) -> found);

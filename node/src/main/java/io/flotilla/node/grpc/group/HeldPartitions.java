@@ -2,6 +2,7 @@ package io.flotilla.node.grpc.group;
 
 import io.flotilla.node.grpc.read.EventChunk;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.v1.TopicPartition;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -93,6 +94,11 @@ final class HeldPartitions {
     held.values().forEach(HeldPartition::close);
     held.clear();
     turns = List.of();
+  }
+
+  /** The names of the claimed partitions, or of the unclaimed ones. */
+  static List<TopicPartition> names(Collection<HeldPartition> some, boolean claimed) {
+    return some.stream().filter(one -> one.claimed() == claimed).map(HeldPartition::name).toList();
   }
 
   /** The read-ahead size per partition, for a member with this many partitions. */

@@ -4,6 +4,7 @@ import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.v1.AssignedPartition;
 import io.flotilla.proto.v1.OffsetReset;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,16 +41,17 @@ final class MemberClaims {
         fresh.stream().map(commands::claim).toList(),
         results ->
             listener.accept(
-                fresh.stream().map(one -> claimed(one, results.get(one.id()))).toList()));
+                fresh.stream()
+                    .filter(one -> results.containsKey(one.id()))
+                    .map(one -> claimed(one, Objects.requireNonNull(results.get(one.id()))))
+                    .toList()));
   }
 
-  private static Claimed claimed(HeldPartition one, GroupOffsets.@Nullable Result result) {
-    AppendOutcome outcome = result == null ? null : result.outcome();
+  private static Claimed claimed(HeldPartition one, GroupOffsets.Result result) {
+    AppendOutcome outcome = result.outcome();
     if (outcome == null) {
       LOG.info(
-          "could not claim a partition; retrying partition={}: {}",
-          one.id(),
-          result == null ? "timed out before the request was sent" : result.failure());
+          "could not claim a partition; retrying partition={}: {}", one.id(), result.failure());
       return new Claimed(one, null);
     }
     long start = outcome.getCommittedOffset().getOffset();

@@ -70,7 +70,10 @@ final class MemberCommits {
       context.after(PACE.toMillis(), this::later);
     }
     if (!begun.isEmpty()) {
-      context.update(updates, results -> ended(begun, results));
+      context.update(
+          updates,
+          results ->
+              ended(begun.stream().filter(one -> results.containsKey(one.id())).toList(), results));
     }
   }
 

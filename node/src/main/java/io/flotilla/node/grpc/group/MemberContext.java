@@ -5,6 +5,7 @@ import io.flotilla.node.grpc.call.CallThreads.Alarm;
 import io.flotilla.node.grpc.read.EventSource;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.types.v1.Operation;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -21,7 +22,13 @@ interface MemberContext {
   /** Whether the member may read the topic. If it loses that permission later, its stream ends. */
   boolean mayRead(String topic);
 
-  /** Sends claims or commits to the partition leaders, and passes each result to the listener. */
+  /** Whether the member has a permission now. Unlike {@link #mayRead}, this is not audited. */
+  boolean may(Operation operation, String topic);
+
+  /**
+   * Sends claims or commits to the partition leaders. The listener gets one result for each, in one
+   * call or in several.
+   */
   void update(
       List<GroupOffsets.OffsetUpdate> updates,
       Consumer<Map<PartitionId, GroupOffsets.Result>> listener);

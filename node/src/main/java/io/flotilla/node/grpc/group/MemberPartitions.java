@@ -1,19 +1,18 @@
 package io.flotilla.node.grpc.group;
 
 import io.flotilla.node.core.metadata.TopicInfo;
-import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.SessionAssignment;
 import io.flotilla.proto.internal.v1.SessionPartition;
 import io.flotilla.proto.types.v1.ErrorReason;
-import io.flotilla.proto.types.v1.Retry;
 import io.flotilla.proto.v1.AssignedPartition;
 import io.flotilla.proto.v1.CommitResult;
 import io.flotilla.proto.v1.EventPosition;
 import io.flotilla.proto.v1.JoinGroup;
 import io.flotilla.proto.v1.TopicPartition;
 import io.flotilla.retry.ErrorCatalogue;
+import io.flotilla.retry.ErrorClass;
 import io.flotilla.retry.GrowingPause;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -36,32 +35,26 @@ final class MemberPartitions {
   private static final Logger LOG = LoggerFactory.getLogger(MemberPartitions.class);
   private static final GrowingPause PAUSE = new GrowingPause(100, 500);
 
+  /** A partition that was lost through a temporary error is tried again after this time. */
+  private static final long REVIVE_MS = 10_000;
+
   /** Limits the response to one acknowledgement request, which is larger than the request. */
   static final int REFUSALS_MAX = 10_000;
-
-  /** Receives the notifications for the member, on the serial executor. */
-  interface Listener {
-    void assigned(long generation, List<AssignedPartition> partitions);
-
-    void revoked(List<TopicPartition> partitions, long withinMs);
-
-    void lost(List<TopicPartition> partitions, FlotillaException why);
-
-    void committed(List<CommitResult> results);
-  }
 
   private final MemberContext context;
   private final JoinGroup join;
   private final Runnable pump;
-  private final Listener listener;
+  private final MemberListener listener;
   private final OffsetCommands commands;
   private final MemberClaims claims;
   private final MemberCommits commits;
+  private final DeniedTopics denied;
   private final HeldPartitions held = new HeldPartitions();
   private final Map<PartitionId, Long> dead = new HashMap<>(); // lost here, with their generation
   private SessionAssignment latest = SessionAssignment.getDefaultInstance();
   private int retries; // since the latest assignment
   private boolean notified;
+  private boolean announced;
   private boolean late;
   private boolean lateDue;
   private boolean quiet;
@@ -71,7 +64,7 @@ final class MemberPartitions {
   /**
    * @param pump run on the serial executor when there may be more to deliver
    */
-  MemberPartitions(MemberContext context, JoinGroup join, Runnable pump, Listener listener) {
+  MemberPartitions(MemberContext context, JoinGroup join, Runnable pump, MemberListener listener) {
     this.context = context;
     this.join = join;
     this.pump = pump;
@@ -79,6 +72,7 @@ final class MemberPartitions {
     this.commands = new OffsetCommands(join.getGroup(), join.getFrom());
     this.claims = new MemberClaims(context, commands, this::claimed);
     this.commits = new MemberCommits(context, commands, this::committed);
+    this.denied = new DeniedTopics(context, () -> again(this::reconcile));
   }
 
   private boolean delivers() {
@@ -101,6 +95,7 @@ final class MemberPartitions {
 
   private void reconcile() {
     late = false;
+    denied.check(latest.getPartitionsList(), listener);
     Set<PartitionId> named = new HashSet<>();
     List<HeldPartition> revoked = new ArrayList<>();
     List<HeldPartition> fresh = new ArrayList<>();
@@ -137,8 +132,7 @@ final class MemberPartitions {
   }
 
   private void takeOrRelease(SessionPartition now, List<HeldPartition> fresh) {
-    // A resumed session can bring partitions of topics that its new join request does not name.
-    boolean permitted = context.mayRead(now.getTopic());
+    boolean permitted = !denied.contains(now.getTopic());
     Long lostIn = dead.get(PartitionId.of(now.getPartitionId()));
     if (now.getRevoking() && (notified || delivers() || !permitted)) {
       context.release(now.getPartitionId(), now.getGeneration());
@@ -172,15 +166,13 @@ final class MemberPartitions {
   }
 
   private void begin(List<HeldPartition> fresh) {
-    if (fresh.isEmpty()) {
-      if (!notified) {
-        notified = true;
-        listener.assigned(latest.getGeneration(), List.of());
-      }
-      return;
-    }
+    boolean first = !notified;
     notified = true;
-    claims.claim(fresh);
+    if (!fresh.isEmpty()) {
+      claims.claim(fresh);
+    } else if (first) {
+      announce(List.of());
+    }
   }
 
   private void claimed(List<MemberClaims.Claimed> claims) {
@@ -206,12 +198,19 @@ final class MemberPartitions {
       }
     }
     if (!news.isEmpty()) {
-      listener.assigned(latest.getGeneration(), news);
+      announce(news);
     }
     revoke(revoked);
     if (!again.isEmpty()) {
       again(() -> this.claims.claim(again.stream().filter(held::has).toList()));
     }
+  }
+
+  /** The first message names all partitions, because a resumed member drops the others. */
+  private void announce(List<AssignedPartition> ready) {
+    List<TopicPartition> pending = announced ? List.of() : HeldPartitions.names(held.all(), false);
+    announced = true;
+    listener.assigned(ConsumeAnswers.assigned(latest.getGeneration(), ready, pending));
   }
 
   private void deliver(HeldPartition one) {
@@ -225,12 +224,16 @@ final class MemberPartitions {
     if (closed || !held.has(one) || one.revoking()) {
       return;
     }
+    ErrorClass errorClass = ErrorClass.of(ErrorCatalogue.spec(why.reason()));
     if (why.reason() == ErrorReason.ERROR_REASON_HISTORY_LOST) {
       lose(List.of(one), why);
       again(this::reconcile); // Continues at the committed offset, which went back with the log.
-    } else if (ErrorCatalogue.retry(why.reason()) == Retry.RETRY_NEVER) {
+    } else if (errorClass != ErrorClass.TRANSIENT) {
       dead.put(one.id(), one.generation());
       lose(List.of(one), why);
+      if (errorClass == ErrorClass.TEMPORARY) {
+        context.after(REVIVE_MS, () -> revive(one));
+      }
     } else {
       LOG.info(
           "could not deliver a partition; retrying partition={}: {}", one.id(), why.getMessage());
@@ -245,15 +248,24 @@ final class MemberPartitions {
     }
   }
 
+  private void revive(HeldPartition one) {
+    if (dead.remove(one.id(), one.generation()) && !stopped) {
+      reconcile();
+    }
+  }
+
   private void revoke(List<HeldPartition> which) {
     if (which.isEmpty()) {
       return;
     }
     which.forEach(this::revoke);
-    List<TopicPartition> known =
-        which.stream().filter(HeldPartition::claimed).map(HeldPartition::name).toList();
+    List<TopicPartition> known = HeldPartitions.names(which, true);
     if (!known.isEmpty()) {
       listener.revoked(known, join.getRevokeTimeoutMs());
+    }
+    List<TopicPartition> unclaimed = HeldPartitions.names(which, false);
+    if (!unclaimed.isEmpty()) { // A resumed member may still be reading them.
+      listener.lost(unclaimed, FlotillaException.fenced("the partition goes to another member"));
     }
     commits.commit(which);
     which.forEach(this::release);
@@ -318,12 +330,7 @@ final class MemberPartitions {
           throw FlotillaException.invalid(
               "more than " + REFUSALS_MAX + " positions of one ack were rejected; send fewer");
         }
-        refused.add(
-            CommitResult.newBuilder()
-                .setTopic(event.getTopic())
-                .setPartition(event.getPartition())
-                .setFailure(StatusMapper.toFailure(why))
-                .build());
+        refused.add(ConsumeAnswers.rejected(event, why));
       }
     }
     commits.commit(due);
@@ -386,6 +393,7 @@ final class MemberPartitions {
   void close() {
     closed = true;
     stopped = true;
+    denied.close();
     held.close();
   }
 }

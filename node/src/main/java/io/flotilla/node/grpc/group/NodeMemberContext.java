@@ -44,13 +44,22 @@ record NodeMemberContext(
   }
 
   @Override
+  public boolean may(Operation operation, String topic) {
+    return scope.caller().may(operation, Resource.RESOURCE_TOPIC, topic);
+  }
+
+  @Override
   public void update(
       List<GroupOffsets.OffsetUpdate> updates,
       Consumer<Map<PartitionId, GroupOffsets.Result>> listener) {
+    PartialResults results = new PartialResults(this, updates, listener);
     var unused =
         node.committedOffsets()
-            .updateAll(updates, scope.asking(ASKING_MAX))
-            .thenAcceptAsync(listener, serial);
+            .updateAll(
+                updates,
+                scope.asking(ASKING_MAX),
+                (id, result) -> serial.execute(() -> results.add(id, result)))
+            .thenAcceptAsync(results::end, serial);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.flotilla.node.grpc.group;
 
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
+import io.flotilla.node.grpc.call.Caller;
 import io.flotilla.node.grpc.call.FieldChecks;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.grpc.read.ReadChecks;
@@ -14,6 +15,8 @@ import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.CommitOffsetsResponse;
 import io.flotilla.proto.v1.CommittedOffset;
@@ -52,7 +55,8 @@ public final class OffsetCalls {
   /** Blocks while topics are looked up, so it must run on a call thread. */
   CompletableFuture<CommitOffsetsResponse> commit(CommitOffsetsRequest request, CallScope scope) {
     check(request);
-    List<Wanted> all = request.getOffsetsList().stream().map(this::wanted).toList();
+    List<Wanted> all =
+        request.getOffsetsList().stream().map(one -> wanted(one, scope.caller())).toList();
     if (all.stream().noneMatch(Wanted::isManual)) {
       return commit(request, all, ConsumerGroupOutcome.getDefaultInstance(), scope);
     }
@@ -93,7 +97,7 @@ public final class OffsetCalls {
     }
   }
 
-  private Wanted wanted(OffsetCommit one) {
+  private Wanted wanted(OffsetCommit one, Caller caller) {
     TopicPartition name =
         TopicPartition.newBuilder()
             .setTopic(one.getTopic())
@@ -101,6 +105,7 @@ public final class OffsetCalls {
             .setPartition(one.getPartition())
             .build();
     try {
+      caller.demand(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, one.getTopic());
       TopicInfo topic = router.topic(one.getTopic(), one.getTopicId());
       PartitionId id = router.partition(topic, one.getPartition());
       return new Wanted(one, name.toBuilder().setTopicId(topic.topicId()).build(), id, null);

@@ -14,8 +14,10 @@ import io.flotilla.proto.internal.v1.SessionPartition;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.ReceivedEvent;
-import io.flotilla.proto.v1.AssignedPartition;
+import io.flotilla.proto.v1.Assigned;
 import io.flotilla.proto.v1.CommitResult;
 import io.flotilla.proto.v1.EventPosition;
 import io.flotilla.proto.v1.JoinGroup;
@@ -43,6 +45,7 @@ class MemberPartitionsTest {
   private boolean fenced;
   private boolean permitted = true;
   private boolean leaderIsSlow;
+  private Consumer<FlotillaException> endRead = why -> {};
   private Runnable answer = () -> {};
 
   /** A member that gets events pushed to it, and has no time limit to process them. */
@@ -156,6 +159,36 @@ class MemberPartitionsTest {
   }
 
   @Test
+  void aDeniedPartitionIsClaimedWhenItIsAllowed() {
+    permitted = false;
+    member.assigned(owned(2));
+    clock.pass(LIMIT_MS);
+    sees();
+
+    permitted = true;
+    clock.pass(LIMIT_MS);
+    clock.pass(LIMIT_MS);
+    sees("leader: claim", "member: assigned from 5");
+  }
+
+  @Test
+  void aPartitionThatIsRevokedBeforeItIsClaimedIsLost() {
+    leaderIsSlow = true;
+    member.assigned(owned(2));
+    member.assigned(revoked(2));
+    sees("leader: claim", "member: lost", "coordinator: let go");
+  }
+
+  @Test
+  void aPartitionThatIsLostThroughATemporaryErrorComesBack() {
+    memberWorksOnThreeEvents();
+    endRead.accept(new FlotillaException(ErrorReason.ERROR_REASON_INTERNAL, "the read failed"));
+    sees("member: lost");
+    clock.pass(LIMIT_MS);
+    sees("leader: claim", "member: assigned from 5");
+  }
+
+  @Test
   void anAcknowledgementWithTooManyRejectedPositionsIsInvalid() {
     List<EventPosition> foreign =
         Collections.nCopies(MemberPartitions.REFUSALS_MAX + 1, EventPosition.getDefaultInstance());
@@ -208,11 +241,13 @@ class MemberPartitionsTest {
     return new MemberPartitions(new Node(), join, () -> {}, new Member());
   }
 
-  private final class Member implements MemberPartitions.Listener {
+  private final class Member implements MemberListener {
 
     @Override
-    public void assigned(long generation, List<AssignedPartition> partitions) {
-      partitions.forEach(one -> told.add("member: assigned from " + one.getStartOffset()));
+    public void assigned(Assigned assigned) {
+      assigned
+          .getPartitionsList()
+          .forEach(one -> told.add("member: assigned from " + one.getStartOffset()));
     }
 
     @Override
@@ -240,6 +275,11 @@ class MemberPartitionsTest {
 
     @Override
     public boolean mayRead(String topic) {
+      return permitted;
+    }
+
+    @Override
+    public boolean may(Operation operation, String topic) {
       return permitted;
     }
 
@@ -273,6 +313,7 @@ class MemberPartitionsTest {
     @Override
     public EventSource read(
         HeldPartition partition, int aheadBytes, Consumer<FlotillaException> onEnd) {
+      endRead = onEnd;
       return new Log(partition);
     }
 

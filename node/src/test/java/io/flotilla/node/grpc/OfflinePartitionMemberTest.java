@@ -1,0 +1,56 @@
+package io.flotilla.node.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.GroupConsumer;
+import io.flotilla.client.GroupOptions;
+import io.flotilla.client.StartPosition;
+import io.flotilla.proto.v1.Topic;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A new member of a group gets a partition whose only replica is down. */
+@Tag("long")
+class OfflinePartitionMemberTest extends ClusterFixture {
+
+  private static final Duration SOON = Duration.ofSeconds(60);
+
+  /** A claim of the offline partition is given up after 10 s. */
+  private static final Duration WITHOUT_WAITING = Duration.ofSeconds(8);
+
+  @Test
+  void theOtherPartitionsAreProcessedAndTheOfflineOneFollows() {
+    Topic topic = topic();
+    int away = leader(topic, 0);
+    for (int partition = 0; partition < 3; partition++) {
+      publish(away, topic, partition, "event");
+    }
+    GroupOptions options =
+        GroupOptions.builder()
+            .group("g")
+            .topics(topic.getName())
+            .from(StartPosition.earliest())
+            .build();
+    try (FlotillaClient client = FlotillaClient.connect(String.join(",", cluster.servers()))) {
+      // The coordinators are created while all nodes run.
+      client.admin().resetGroup("g", topic.getName(), List.of(), StartPosition.earliest(), false);
+      cluster.stop(away);
+      GroupConsumer member = client.join(options);
+      await().atMost(SOON).until(() -> !member.memberId().isEmpty());
+
+      assertThat(member.poll(WITHOUT_WAITING)).isNotEmpty();
+      member.commit();
+
+      cluster.begin(away).join();
+      await()
+          .pollInSameThread()
+          .atMost(SOON)
+          .until(
+              () -> member.poll(Duration.ofMillis(100)).stream().anyMatch(e -> e.partition() == 0));
+    }
+  }
+}

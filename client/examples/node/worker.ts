@@ -20,18 +20,25 @@ async function handle(event: Event): Promise<void> {
 }
 
 const join = { group, topics: [topic], from: { from: 'START_FROM_EARLIEST' }, maxUnackedEvents: 50 }; // low, for slow work
+const permanent = [grpc.status.INVALID_ARGUMENT, grpc.status.FAILED_PRECONDITION]; // other errors can pass
 for (;;) {
   const session = client.Consume();
   session.write({ join });
   try {
-    for await (const { delivery } of session) {
+    for await (const { joined, lost, missing, delivery } of session) {
+      if (joined) console.error(`joined group ${group} on ${server}`);
+      if (lost) console.error(`lost partitions: ${lost.failure?.message}`);
+      if (missing) console.error(`waiting for topic ${topic}`);
       for (const { partition = 0, offset = '0', event } of (delivery?.events ?? []) as Received[]) {
-        await handle(event);
-        session.write({ ack: { processed: [{ topic, partition, offset }] } });
+        await handle(event).catch((cause) => { // ends the worker; the event is not acknowledged, so it comes again
+          throw new Error(`cannot handle offset ${offset} of partition ${partition}`, { cause });
+        });
+        session.write({ ack: { processed: [{ topic: delivery.topic, partition, offset }] } });
       }
     }
   } catch (end: any) {
-    if (end.code !== grpc.status.UNAVAILABLE && end.code !== grpc.status.ABORTED) throw end;
+    if (typeof end.code !== 'number' || permanent.includes(end.code)) throw end;
+    console.error(`cannot consume from ${server}, retrying: ${end.details}`);
     await setTimeout(1000);
   }
 }

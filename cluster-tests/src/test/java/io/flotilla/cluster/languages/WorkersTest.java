@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -104,6 +105,35 @@ class WorkersTest {
     } finally {
       cluster.resume(1);
       workers.forEach(worker -> worker.process().destroy());
+    }
+  }
+
+  @Test
+  void workersSayWhenAllNodesAreDownAndWhenTheyAreBack() throws IOException {
+    List<Worker> workers = workers("outage");
+    try {
+      awaitLastLine(workers, "joined group workers");
+      IntStream.rangeClosed(1, cluster.size()).forEach(cluster::kill);
+      awaitLastLine(workers, "cannot consume from ipv4:" + cluster.servers());
+      IntStream.rangeClosed(1, cluster.size()).forEach(cluster::start);
+      cluster.awaitReady();
+      awaitLastLine(workers, "joined group workers");
+    } finally {
+      workers.forEach(worker -> worker.process().destroy());
+    }
+  }
+
+  private static void awaitLastLine(List<Worker> workers, String text) {
+    for (Worker worker : workers) {
+      await()
+          .atMost(SOON)
+          .untilAsserted(
+              () ->
+                  assertThat(Files.readAllLines(worker.said().toPath()))
+                      .filteredOn(line -> line.contains(cluster.servers()))
+                      .last()
+                      .asString()
+                      .contains(text));
     }
   }
 

@@ -6,6 +6,7 @@ import io.flotilla.client.GroupOptions;
 import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.StartPosition;
 import java.time.Duration;
+import java.util.List;
 
 /** Processes the topic "orders" as one of "billing", until no more comes. Arguments: servers. */
 public final class GroupExample {
@@ -21,15 +22,16 @@ public final class GroupExample {
             .build();
     try (FlotillaClient client = FlotillaClient.connect(args[0]);
         GroupConsumer consumer = client.join(options)) {
-      var events = consumer.poll(Duration.ofSeconds(5));
-      while (!events.isEmpty()) {
-        for (ReceivedEvent event : events) {
-          System.out.println(event + " " + event.keyText() + ": " + event.valueText());
-        }
-        consumer.commit(); // they are processed: this group will not get them again
-        events = consumer.poll(Duration.ofSeconds(5));
+      while (consumer.process(Duration.ofSeconds(5), 100, GroupExample::print) > 0) {
+        // Events are committed after print has returned. If it throws, they are delivered again.
       }
       System.out.println("next: " + consumer.positions());
+    }
+  }
+
+  private static void print(List<ReceivedEvent> events) {
+    for (ReceivedEvent event : events) {
+      System.out.println(event + " " + event.keyText() + ": " + event.valueText());
     }
   }
 }

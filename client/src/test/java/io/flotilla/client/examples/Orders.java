@@ -28,11 +28,15 @@ public class Orders {
       System.out.println(producer.publish("orders", Event.of("customer-7", "two books")).join());
 
       try (GroupConsumer consumer = client.join(billing)) {
-        for (ReceivedEvent event : consumer.poll(Duration.ofSeconds(10))) {
-          System.out.println(event + " " + event.keyText() + ": " + event.valueText());
-        }
-        consumer.commit(); // They are processed: this group will not get them again.
+        // Events are committed after print has returned. If it throws, they are delivered again.
+        consumer.process(Duration.ofSeconds(10), 1_000, Orders::print);
       }
+    }
+  }
+
+  static void print(List<ReceivedEvent> events) {
+    for (ReceivedEvent event : events) {
+      System.out.println(event + " " + event.keyText() + ": " + event.valueText());
     }
   }
 }

@@ -6,7 +6,6 @@ import io.flotilla.client.GroupOptions;
 import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.StartPosition;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -29,16 +28,21 @@ public final class ParallelExample {
     ExecutorService threads = Executors.newFixedThreadPool(8);
     try (FlotillaClient client = FlotillaClient.connect(args[0]);
         GroupConsumer consumer = client.join(options)) {
-      List<ReceivedEvent> events = consumer.poll(Duration.ofSeconds(5), 100);
-      while (!events.isEmpty()) {
-        CompletableFuture.allOf(
-                events.stream()
-                    .map(event -> CompletableFuture.runAsync(() -> process(event), threads))
-                    .toArray(CompletableFuture[]::new))
-            .join(); // throws what failed: then nothing is committed, and all of it comes again
-        consumer.commit();
-        events = consumer.poll(Duration.ofSeconds(5), 100);
-      }
+      int processed;
+      do { // If one event fails, join() throws, and all events of that call are delivered again.
+        processed =
+            consumer.process(
+                Duration.ofSeconds(5),
+                100,
+                events ->
+                    CompletableFuture.allOf(
+                            events.stream()
+                                .map(
+                                    event ->
+                                        CompletableFuture.runAsync(() -> process(event), threads))
+                                .toArray(CompletableFuture[]::new))
+                        .join());
+      } while (processed > 0);
     } finally {
       threads.shutdown();
     }

@@ -59,6 +59,11 @@ public final class ToyCluster implements AutoCloseable {
   /** The partition whose batches get no response; -1: none. */
   public volatile int silent = -1;
 
+  /** Every new call but WatchTopology is rejected with this reason; null: none is. */
+  public volatile @Nullable ErrorReason rejectCalls;
+
+  public final AtomicInteger rejectedCalls = new AtomicInteger();
+
   public volatile int batchBytesMax = 1 << 20;
   public volatile int windowBatches = 64;
   public volatile int windowBytes = 8 << 20;

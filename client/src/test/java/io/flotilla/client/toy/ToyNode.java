@@ -120,6 +120,14 @@ public final class ToyNode {
     @Override
     public <A, B> ServerCall.Listener<A> interceptCall(
         ServerCall<A, B> call, Metadata headers, ServerCallHandler<A, B> next) {
+      ErrorReason reason = cluster.rejectCalls;
+      if (reason != null
+          && !call.getMethodDescriptor().getFullMethodName().endsWith("WatchTopology")) {
+        StatusRuntimeException rejection = status(reason, "rejected by the test");
+        call.close(rejection.getStatus(), rejection.getTrailers());
+        cluster.rejectedCalls.incrementAndGet();
+        return new ServerCall.Listener<>() {};
+      }
       boolean direct = "direct".equals(headers.get(ROUTE));
       (direct ? cluster.direct : cluster.proxied).incrementAndGet();
       return Contexts.interceptCall(

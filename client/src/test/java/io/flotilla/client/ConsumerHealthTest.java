@@ -1,0 +1,88 @@
+package io.flotilla.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.client.ConsumerHealth.State;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** A consumer that cannot work says so, and continues when it can. */
+class ConsumerHealthTest extends ConsumerFixture {
+
+  @Test
+  void anOutageIsLoggedOnceWithAddressAndCauseAndSoIsItsEnd() {
+    Subscriber subscriber = client.subscribe(subscription().build());
+    until(() -> subscriber.health().state() == State.WORKING);
+    cluster.node(1).stop();
+    GroupConsumer member = client.join(member().build());
+
+    until(() -> log.size() == 2);
+    assertThat(log)
+        .allSatisfy(line -> assertThat(line).contains("WARN cannot", cluster.servers(), "refused"));
+    for (EventReader each : List.of(subscriber, member)) {
+      assertThat(each.poll(SHORT)).isEmpty();
+      assertThat(each.health().state()).isEqualTo(State.RETRYING);
+      assertThat(each.health().problem()).contains(cluster.servers());
+    }
+
+    cluster.node(1).start();
+    until(
+        () ->
+            subscriber.health().state() == State.WORKING
+                && member.health().state() == State.WORKING);
+    assertThat(log)
+        .hasSize(4)
+        .contains("INFO can read again topic=t", "INFO can join again consumerGroup=g");
+  }
+
+  @Test
+  void aRejectedCommitIsRepeatedAndDoesNotEndTheRun() {
+    publish(0, 1);
+    GroupConsumer member = client.join(member().build());
+    var running =
+        inThread(
+            () ->
+                member.run(
+                    event -> cluster.rejectCalls = ErrorReason.ERROR_REASON_UNAUTHENTICATED));
+    until(() -> member.health().problem().startsWith("cannot commit t-0"));
+
+    cluster.rejectCalls = null;
+    until(() -> committed(0) == 1 && member.health().state() == State.WORKING);
+    assertThat(running).isNotDone();
+    member.close();
+    running.join();
+  }
+
+  @Test
+  void aMemberThatDoesNotPollLeavesAndJoinsAgainAtItsNextPoll() {
+    publish(0, 3);
+    GroupConsumer member = client.join(member().maxPollInterval(Duration.ofMillis(300)).build());
+    assertThat(member.poll(LONG)).hasSize(3);
+
+    until(() -> cluster.members("g").isEmpty());
+    assertThat(log)
+        .anyMatch(line -> line.startsWith("WARN the application has not polled for 300 ms"));
+    assertThat(member.health().state()).isEqualTo(State.STALLED);
+    assertThatThrownBy(member::commit).hasMessageContaining("no longer assigned");
+    assertThat(member.poll(LONG)).hasSize(3);
+  }
+
+  @Test
+  void waitingInAPollCountsAsPolling() {
+    GroupConsumer member = client.join(member().maxPollInterval(Duration.ofSeconds(1)).build());
+    assertThat(member.poll(Duration.ofMillis(1_500))).isEmpty();
+    assertThat(log).noneMatch(line -> line.contains("has not polled"));
+  }
+
+  @Test
+  void aSubscriberThatCannotStartKeepsItsSavedPositions() {
+    cluster.rejectCalls = ErrorReason.ERROR_REASON_PERMISSION_DENIED;
+    Subscriber subscriber = client.subscribe(subscription().resume(Map.of(0, 7L)).build());
+    assertThatThrownBy(() -> subscriber.forEach(event -> {})).hasMessage("rejected by the test");
+    assertThat(subscriber.positions().offsets()).isEqualTo(Map.of(0, 7L));
+  }
+}

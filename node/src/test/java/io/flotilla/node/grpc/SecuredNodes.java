@@ -108,6 +108,14 @@ final class SecuredNodes implements AutoCloseable {
         });
   }
 
+  /** Ends a node without notice, runs the action, and starts the node again. */
+  void whileKilled(int id, Runnable action) throws Exception {
+    nodes.get(id - 1).kill();
+    nodes.set(id - 1, node(id, Map.of()));
+    action.run();
+    LocalCluster.begin(nodes.get(id - 1)).get(60, TimeUnit.SECONDS);
+  }
+
   /** Stops a node, and starts it with other settings; returns when it serves. */
   void restart(int id, Map<String, String> settings) throws Exception {
     nodes.get(id - 1).close();

@@ -250,7 +250,8 @@ final class GroupMembership {
       return;
     }
     LOG.warn(
-        "{}; this member gives up its partitions, and joins again at its next poll consumerGroup={} member={}",
+        "{}; this member gives up its partitions, and joins again at its next poll"
+            + " consumerGroup={} member={}",
         why,
         options.group(),
         memberId);

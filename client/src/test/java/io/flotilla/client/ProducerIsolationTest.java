@@ -84,6 +84,9 @@ class ProducerIsolationTest {
       var unused = producer.publish("t", 0, EVENT);
     }
 
+    assertThat(producer.stats().batchesSent())
+        .as("the first, and three of four in flight")
+        .isEqualTo(4);
     assertThat(producer.publish("t", 1, EVENT)).succeedsWithin(SOON);
 
     cluster.silent = -1;

@@ -329,6 +329,7 @@ class ProducerTest {
               case 3 -> new Fault.WriteAndSayUnknown();
               case 4 -> new Fault.Refuse(ErrorReason.ERROR_REASON_THROTTLED);
               case 5 -> new Fault.Refuse(ErrorReason.ERROR_REASON_DISK_FULL);
+              case 6 -> new Fault.Refuse(ErrorReason.ERROR_REASON_EVENT_TOO_LARGE);
               default -> null;
             };
           }

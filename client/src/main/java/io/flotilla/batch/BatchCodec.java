@@ -88,20 +88,13 @@ public final class BatchCodec {
    * batchBytesMax}, which may have been higher when the batch was published.
    */
   public static List<Event> decode(EventBatch batch, BatchLimits limits) {
-    checkHeader(batch, limits);
-    checkCrc(batch);
-    ByteString plain = PayloadCompression.decompress(batch);
-    // Validate before allocating: a few bytes can declare millions of events or headers.
-    new PayloadCheck(
-            plain, batch.getEventCount(), limits.withBatchBytesMax(limits.uncompressedBytesMax()))
-        .run();
-    CodedInputStream in = plain.newCodedInput();
+    CodedInputStream in = checkedPayload(batch, limits).newCodedInput();
     in.enableAliasing(true);
     List<Event> events = new ArrayList<>(batch.getEventCount());
     try {
       while (in.readTag() != 0) {
         int end = in.pushLimit(in.readRawVarint32());
-        events.add(Event.parseFrom(in));
+        events.add(EncodedEvents.PARSER.parseFrom(in));
         in.popLimit(end);
       }
     } catch (IOException e) {
@@ -109,6 +102,25 @@ public final class BatchCodec {
           "event " + events.size() + " of the payload cannot be read: " + e.getMessage());
     }
     return events;
+  }
+
+  /**
+   * Like {@link #decode}, but parses an event each time it is asked for. The list takes only the
+   * uncompressed size, while a million headers of a batch take over 100 MB as objects.
+   */
+  public static List<Event> view(EventBatch batch, BatchLimits limits) {
+    return new EncodedEvents(checkedPayload(batch, limits), batch.getEventCount());
+  }
+
+  static ByteString checkedPayload(EventBatch batch, BatchLimits limits) {
+    checkHeader(batch, limits);
+    checkCrc(batch);
+    ByteString plain = PayloadCompression.decompress(batch);
+    // Validate before allocating: a few bytes can declare millions of events or headers.
+    new PayloadCheck(
+            plain, batch.getEventCount(), limits.withBatchBytesMax(limits.uncompressedBytesMax()))
+        .run();
+    return plain;
   }
 
   /** Validates an event before it is published. */

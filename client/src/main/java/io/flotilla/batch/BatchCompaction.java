@@ -1,10 +1,8 @@
 package io.flotilla.batch;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import io.flotilla.proto.types.v1.Compression;
-import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.io.ByteArrayOutputStream;
@@ -33,17 +31,17 @@ public final class BatchCompaction {
   public static @Nullable StoredBatch without(
       StoredBatch stored, LongPredicate removed, BatchLimits limits) {
     EventBatch batch = stored.getBatch();
-    List<Event> events = BatchCodec.decode(batch, limits);
-    List<ByteString> slices = slices(PayloadCompression.decompress(batch));
+    EncodedEvents events =
+        new EncodedEvents(BatchCodec.checkedPayload(batch, limits), batch.getEventCount());
     ByteArrayOutputStream plain = new ByteArrayOutputStream(batch.getUncompressedBytes());
     List<Integer> deltas = new ArrayList<>();
     long maxTimestamp = 0;
-    for (int i = 0; i < slices.size(); i++) {
+    for (int i = 0; i < events.size(); i++) {
       long offset = BatchOffsets.of(stored, i);
       if (!removed.test(offset)) {
         deltas.add((int) (offset - stored.getBaseOffset()));
         maxTimestamp = Math.max(maxTimestamp, events.get(i).getTimestampUnixMs());
-        write(slices.get(i), plain);
+        write(events.bytes(i), plain);
       }
     }
     return deltas.isEmpty()
@@ -60,21 +58,6 @@ public final class BatchCompaction {
             .clearOffsetDeltas()
             .addAllOffsetDeltas(deltas)
             .build();
-  }
-
-  /** The serialised events, each without tag and length. */
-  private static List<ByteString> slices(ByteString plain) {
-    List<ByteString> slices = new ArrayList<>();
-    CodedInputStream in = plain.newCodedInput();
-    in.enableAliasing(true);
-    try {
-      while (in.readTag() != 0) {
-        slices.add(in.readBytes());
-      }
-    } catch (IOException e) {
-      throw BadBatchException.corrupt("the payload is truncated: " + e.getMessage());
-    }
-    return slices;
   }
 
   private static void write(ByteString slice, ByteArrayOutputStream plain) {

@@ -116,6 +116,9 @@ final class PayloadCheck {
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       if (tag == HEADER_KEY_TAG) {
         name = in.readBytes();
+        if (!name.isValidUtf8()) { // Parsers also check a value that a later one replaces.
+      throw BadBatchException.corrupt("a header's key of event " + events + " is not UTF-8");
+    }
       } else if (tag == HEADER_VALUE_TAG) {
         valueBytes = in.readRawVarint32();
         in.skipRawBytes(valueBytes);
@@ -124,9 +127,7 @@ final class PayloadCheck {
       }
     }
     in.popLimit(end);
-    if (!name.isValidUtf8()) {
-      throw BadBatchException.corrupt("a header's key of event " + events + " is not UTF-8");
-    }
+    
     EventCheck.headerName(name.toStringUtf8());
     return name.size() + valueBytes;
   }

@@ -243,9 +243,10 @@ class BatchCodecTest {
   @Test
   void eventsThatAParserWouldRejectAreRefused() {
     byte[] name = {0x0a, 0x05, 0x1a, 0x03, 0x0a, 0x01, (byte) 0xff};
-    byte[] group = {0x0a, 0x02, 0x7b, 0x7c};
+    byte[] replaced = {0x0a, 0x08, 0x1a, 0x06, 0x0a, 0x01, (byte) 0xff, 0x0a, 0x01, 'a'};
+byte[] group = {0x0a, 0x02, 0x7b, 0x7c};
     byte[] beyond = {0x0a, 0x02, 0x12, 0x05};
-    for (byte[] plain : new byte[][] {name, group, beyond}) {
+    for (byte[] plain : new byte[][] {name, replaced, group, beyond}) {
       byte[] payload = compress(Compression.COMPRESSION_ZSTD, plain);
       assertRefused(
           ErrorReason.ERROR_REASON_CORRUPT_BATCH,

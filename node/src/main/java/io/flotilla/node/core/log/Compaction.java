@@ -126,7 +126,7 @@ final class Compaction {
     }
     List<Event> events;
     try {
-      events = BatchCodec.decode(stored.getBatch(), LIMITS);
+      events = BatchCodec.view(stored.getBatch(), LIMITS);
     } catch (BadBatchException encodedSoByItsProducer) {
       return;
     }

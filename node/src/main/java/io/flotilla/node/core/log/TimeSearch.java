@@ -109,7 +109,7 @@ final class TimeSearch {
       if (Math.min(batch.getMaxTimestampUnixMs(), stored.getAppendTimeUnixMs()) < wanted) {
         return null;
       }
-      events = BatchCodec.decode(batch, limits);
+      events = BatchCodec.view(batch, limits);
     } catch (FlotillaException | BadBatchException passedOver) {
       // Skip the batch. Its events cannot be delivered individually either, but later ones can.
       return null;

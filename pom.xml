@@ -67,6 +67,7 @@
     <assertj.version>3.27.7</assertj.version>
     <byte-buddy.version>1.18.3</byte-buddy.version>
     <bouncycastle.version>1.87</bouncycastle.version>
+    <jazzer.version>0.30.0</jazzer.version>
     <archunit.version>1.5.0</archunit.version>
 
     <errorprone.version>2.52.0</errorprone.version>
@@ -250,6 +251,11 @@
         <groupId>org.bouncycastle</groupId>
         <artifactId>bcpkix-jdk18on</artifactId>
         <version>${bouncycastle.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.code-intelligence</groupId>
+        <artifactId>jazzer</artifactId>
+        <version>${jazzer.version}</version>
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>

@@ -26,6 +26,10 @@ public final class IdentityProviders implements AutoCloseable {
 
   private final List<IdentityProvider> providers = new ArrayList<>();
 
+  IdentityProviders(IdentityProvider only) {
+    providers.add(only);
+  }
+
   IdentityProviders(SecurityConfig config, Time time) {
     OidcConfig oidc = config.oidc();
     if (!oidc.issuer().isEmpty()) {

@@ -76,7 +76,7 @@ final class ClientCertificates extends ServerTransportFilter {
    * The certificate's URI name, as in SPIFFE, or else its common name. Empty if it has none, or two
    * of a kind: its CA may have checked only one of them.
    */
-  private static String name(X509Certificate certificate) {
+  static String name(X509Certificate certificate) {
     List<String> uris = NodeTrust.names(certificate, NodeTrust.URI_NAME);
     List<Object> common = commonNames(certificate);
     List<?> names = uris.isEmpty() ? common : uris;

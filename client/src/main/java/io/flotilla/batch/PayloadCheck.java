@@ -117,8 +117,8 @@ final class PayloadCheck {
       if (tag == HEADER_KEY_TAG) {
         name = in.readBytes();
         if (!name.isValidUtf8()) { // Parsers also check a value that a later one replaces.
-      throw BadBatchException.corrupt("a header's key of event " + events + " is not UTF-8");
-    }
+          throw BadBatchException.corrupt("a header's key of event " + events + " is not UTF-8");
+        }
       } else if (tag == HEADER_VALUE_TAG) {
         valueBytes = in.readRawVarint32();
         in.skipRawBytes(valueBytes);
@@ -127,7 +127,7 @@ final class PayloadCheck {
       }
     }
     in.popLimit(end);
-    
+
     EventCheck.headerName(name.toStringUtf8());
     return name.size() + valueBytes;
   }

@@ -51,15 +51,17 @@ class FuzzTest {
     ProcessBuilder command =
         new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC",
+            "-Xmx256m",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+UseSerialGC",
             "com.code_intelligence.jazzer.Jazzer",
             "--target_class=" + target.getName(),
             "--instrumentation_includes=io.flotilla.**:com.nimbusds.**:net.jpountz.**"
                 + ":sun.security.x509.**",
             "--instrumentation_excludes=io.flotilla.proto.**",
-"--custom_hook_includes=io.flotilla.**:com.nimbusds.**",
-"--custom_hook_excludes=io.flotilla.proto.**",
-"-max_total_time=" + SECONDS,
+            "--custom_hook_includes=io.flotilla.**:com.nimbusds.**",
+            "--custom_hook_excludes=io.flotilla.proto.**",
+            "-max_total_time=" + SECONDS,
             "-timeout=60",
             "-seed=" + seed,
             corpus.toString());

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.TestCluster;
 import io.flotilla.cluster.workload.Refusal;
 import io.flotilla.cluster.workload.Seeds;
@@ -14,6 +15,7 @@ import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.PublishRequest;
 import io.grpc.CallOptions;
 import io.grpc.ClientInterceptors;
+import io.grpc.ManagedChannelBuilder;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -27,10 +29,14 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;
+import java.time.Duration;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -78,6 +84,25 @@ class BadWireTest {
         Refusal.of(() -> cluster.wire(1).producer().withCompression("gzip").publish(huge));
 
     assertThat(refusal.code()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+  }
+
+  @Test
+  @Tag("long")
+  void manyStreamsThatInflateToTheLimitDoNotFillTheHeap() {
+    ByteString zeros = ExpensiveInput.gzip(ExpensiveInput.zeros(16_000_000));
+    List<ExpensiveInput> bombs =
+        IntStream.range(0, 60)
+            .mapToObj(
+                i ->
+                    new ExpensiveInput(
+                        "flotilla.v1.ProducerService/PublishStream", "bomb " + i, zeros))
+            .toList();
+    var node = ManagedChannelBuilder.forAddress("127.0.0.1", cluster.node(1).clientPort());
+
+    try (Flood flood = new Flood(node.usePlaintext(), bombs, bombs.size())) {
+      Await.until(
+          "all are rejected", Duration.ofMinutes(2), () -> flood.results().size() == bombs.size());
+    }
   }
 
   @Test

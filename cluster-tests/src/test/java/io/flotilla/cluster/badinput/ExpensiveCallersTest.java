@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
+import io.flotilla.batch.BatchCodec;
 import io.flotilla.certs.ClusterFile;
 import io.flotilla.client.AccessRule;
 import io.flotilla.client.FlotillaClient;
@@ -13,23 +14,31 @@ import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.Night;
 import io.flotilla.cluster.harness.SecuredNode;
 import io.flotilla.cluster.workload.Seeds;
+import io.flotilla.proto.types.v1.Compression;
+import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.proto.types.v1.StartFrom;
+import io.flotilla.proto.v1.OpenPublish;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.PublishRequest;
+import io.flotilla.proto.v1.PublishStreamRequest;
 import io.flotilla.proto.v1.SubscribeRequest;
+import io.grpc.CallOptions;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.TlsChannelCredentials;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.Socket;
 import java.net.SocketException;
 import java.net.URI;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,9 +49,12 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -65,8 +77,8 @@ class ExpensiveCallersTest {
   private static final Duration WINDOW = Duration.ofMillis(Night.ON ? 3_000 : 700);
   private static final int ROUNDS = Night.ON ? 9 : 5;
   private static final String PUBLISH = "flotilla.v1.ProducerService/Publish";
-  private static final String FETCH = "flotilla.v1.ConsumerService/Fetch";
-  private static final String FETCH_STREAM = FETCH + "Stream";
+  private static final String SUBSCRIBE = "flotilla.v1.ConsumerService/Subscribe";
+  private static final String FETCH_STREAM = "flotilla.v1.ConsumerService/FetchStream";
 
   @TempDir static Path folder;
   private static SecuredNode node;
@@ -121,6 +133,38 @@ class ExpensiveCallersTest {
   }
 
   @Test
+  void aFloodOfHandshakesIsDelayedAndANewLoginGetsThrough() throws Exception {
+    SSLEngine engine = SSLContext.getDefault().createSSLEngine();
+    engine.setUseClientMode(true);
+    ByteBuffer hello = ByteBuffer.allocate(engine.getSession().getPacketBufferSize());
+    engine.wrap(ByteBuffer.allocate(0), hello);
+    ExecutorService strangers = Executors.newCachedThreadPool();
+    for (int i = 0; i < 20; i++) {
+      var unused =
+          strangers.submit(
+              () -> {
+                while (!strangers.isShutdown()) {
+                  try (Socket socket =
+                      new Socket("localhost", URI.create("//" + node.server()).getPort())) {
+                    socket.getOutputStream().write(hello.array(), 0, hello.position());
+                    socket.getInputStream().skipNBytes(1);
+                  }
+                }
+                return null;
+              });
+    }
+    ManagedChannel newLogin = channel(publisherToken).build();
+    try {
+      Await.until("they are delayed", SOON, () -> metric("flotilla_budget_callers_delayed") > 0);
+
+      publish(newLogin);
+    } finally {
+      strangers.shutdown();
+      newLogin.shutdownNow();
+    }
+  }
+
+  @Test
   void streamsThatInflateToSixteenMegabytesAreRejected() {
     var bomb =
         new ExpensiveInput(
@@ -154,9 +198,38 @@ class ExpensiveCallersTest {
     own.shutdownNow();
     byte[] subscribe = subscribe("unread");
 
+    assertEvicted(new Frames(token).repeat(900, f -> f.call(SUBSCRIBE).message(subscribe)));
+  }
+
+  @Test
+  void stalledReadersOfABatchWithAMillionHeadersCostOnlyTheirConnection() throws Exception {
+    String token = owner("headers");
+    Event.Builder event = Event.newBuilder().setValue(ByteString.copyFrom(new byte[1_000]));
+    for (int i = 0; i < 100; i++) {
+      event.addHeadersBuilder().setKey("h");
+    }
+    PublishStreamRequest.Builder batch = PublishStreamRequest.newBuilder();
+    batch
+        .getBatchBuilder()
+        .setTopic("headers")
+        .setEncoded(
+            BatchCodec.encode(
+                Collections.nCopies(10_000, event.build()), Compression.COMPRESSION_ZSTD));
+    ManagedChannel own = channel(token).build();
+    var stream =
+        ClientCalls.blockingBidiStreamingCall(
+            own,
+            ProducerServiceGrpc.getPublishStreamMethod(),
+            CallOptions.DEFAULT.withDeadlineAfter(SOON));
+    stream.write(
+        PublishStreamRequest.newBuilder().setOpen(OpenPublish.getDefaultInstance()).build());
+    assertThat(stream.read().hasOpened()).isTrue();
+    stream.write(batch.build());
+    Await.until("it is stored", SOON, () -> stream.read().hasAck());
+    own.shutdownNow();
+
     assertEvicted(
-        new Frames(token)
-            .repeat(900, f -> f.call("flotilla.v1.ConsumerService/Subscribe").message(subscribe)));
+        new Frames(token).repeat(100, f -> f.call(SUBSCRIBE).message(subscribe("headers"))));
   }
 
   private static byte[] subscribe(String topic) {

@@ -56,7 +56,7 @@ final class Ledger {
   synchronized boolean tryAdd(Share leaf, Pool pool, long amount) { // guards held
     boolean large = amount > SMALL_BYTES_MAX;
     long limit = large ? limit(pool) / 4 * 3 : limit(pool);
-    boolean fits = !leaf.closed && !(large && leaf.caller.orphanedBytes > bytesMax / 4);
+    boolean fits = !leaf.closed && leaf.caller.orphanedBytes <= (large ? bytesMax / 4 : bytesMax);
     while (fits) {
       Share full = full(leaf, pool, amount, limit);
       if (full == null) {

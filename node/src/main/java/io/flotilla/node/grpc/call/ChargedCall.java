@@ -226,6 +226,11 @@ public final class ChargedCall implements Executor {
     heap.add(bytes);
   }
 
+  /** Whether the call's connection is closed. gRPC cancels the call a little later. */
+  public boolean isDisconnected() {
+    return account.isClosed();
+  }
+
   /** Whether the caller holds over half of the pool. The call should then take less at a time. */
   public boolean holdsMost(Pool pool) {
     return account.holdsMost(pool);

@@ -167,7 +167,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
             serial,
             new SessionListener());
     session = opened;
-    MemberContext served = new NodeMemberContext(context, opened, scope, serial, this::pump);
+    var served = new NodeMemberContext(context, opened, scope, charged, serial, this::pump);
     partitions = new MemberPartitions(served, wanted, this::pump, this);
     opened.open();
   }

@@ -1,17 +1,11 @@
 package io.flotilla.node.grpc.group;
 
-import static io.flotilla.proto.types.v1.Operation.OPERATION_DESCRIBE;
-import static io.flotilla.proto.types.v1.Resource.RESOURCE_GROUP;
-
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
+import io.flotilla.node.grpc.call.ChargedCall;
 import io.flotilla.node.grpc.call.PageToken;
-import io.flotilla.node.grpc.call.PeerCalls;
 import io.flotilla.node.grpc.call.UnaryAnswer;
-import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.router.Router;
-import io.flotilla.proto.internal.v1.GroupSnapshot;
-import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.DeleteGroup;
 import io.flotilla.proto.v1.ConsumerGroup;
@@ -27,8 +21,6 @@ import io.flotilla.proto.v1.RemoveGroupMemberResponse;
 import io.flotilla.proto.v1.ResetGroupRequest;
 import io.flotilla.proto.v1.ResetGroupResponse;
 import io.grpc.stub.StreamObserver;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
@@ -70,49 +62,10 @@ public final class GroupAdminService extends GroupAdminServiceGrpc.GroupAdminSer
     int size = PageToken.size(request.getPageSize());
     String after = pages.name(request.getPageToken());
     CallScope scope = CallScope.current();
-    var visible = visible(request.getPrefix(), after, size + 1, new ArrayList<>(), scope);
+    var listing =
+        new GroupListing(calls, describer, request.getPrefix(), scope, ChargedCall.current());
+    var visible = listing.visible(after, size + 1);
     UnaryAnswer.answer(observer, visible.thenApply(all -> page(all, size)), scope, threads);
-  }
-
-  /** The next groups that the caller may describe, sorted by name. */
-  private CompletableFuture<List<ConsumerGroup>> visible(
-      String prefix, String after, int count, List<ConsumerGroup> visible, CallScope scope) {
-    return next(prefix, after, count, scope)
-        .thenCompose(
-            found -> {
-              found.stream()
-                  .filter(
-                      group ->
-                          scope.caller().may(OPERATION_DESCRIBE, RESOURCE_GROUP, group.getName()))
-                  .forEach(visible::add);
-              return visible.size() >= count || found.size() < count
-                  ? CompletableFuture.completedFuture(visible)
-                  : visible(prefix, found.get(count - 1).getName(), count, visible, scope);
-            });
-  }
-
-  private CompletableFuture<List<ConsumerGroup>> next(
-      String prefix, String after, int count, CallScope scope) {
-    List<CompletableFuture<List<GroupSnapshot>>> asked = new ArrayList<>();
-    for (int i = 0; i < Coordinators.COUNT; i++) {
-      ReadGroupsRequest read =
-          ReadGroupsRequest.newBuilder()
-              .setCoordinator(i)
-              .setAfter(after)
-              .setPrefix(prefix)
-              .setLimit(count)
-              .build();
-      asked.add(calls.read(read, scope));
-    }
-    return PeerCalls.all(asked)
-        .thenApply(
-            found ->
-                found.stream()
-                    .flatMap(List::stream)
-                    .map(describer::brief)
-                    .sorted(Comparator.comparing(ConsumerGroup::getName))
-                    .limit(count)
-                    .toList());
   }
 
   private ListGroupsResponse page(List<ConsumerGroup> found, int size) {

@@ -4,6 +4,7 @@ import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.CallThreads.Alarm;
+import io.flotilla.node.grpc.call.ChargedCall;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.grpc.read.EventSource;
 import io.flotilla.node.grpc.read.TopicReader;
@@ -23,7 +24,12 @@ import java.util.function.Consumer;
  * @param pump a callback that runs on the serial executor when there may be more events to deliver
  */
 record NodeMemberContext(
-    GroupContext node, MemberSession session, CallScope scope, Executor serial, Runnable pump)
+    GroupContext node,
+    MemberSession session,
+    CallScope scope,
+    ChargedCall charged,
+    Executor serial,
+    Runnable pump)
     implements MemberContext {
 
   private static final Duration ASKING_MAX = Duration.ofSeconds(10);
@@ -72,6 +78,7 @@ record NodeMemberContext(
             scope.direct(),
             node.limits(),
             Math.min(aheadBytes, TopicReader.READ_BYTES),
+            charged,
             serial,
             pump,
             why -> onEnd.accept(StatusMapper.refusal(why)));

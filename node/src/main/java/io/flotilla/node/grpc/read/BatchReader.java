@@ -6,6 +6,7 @@ import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.grpc.call.StatusMapper;
+import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.ReceivedEvent;
 import io.flotilla.proto.types.v1.StoredBatch;
@@ -21,6 +22,12 @@ import org.jspecify.annotations.Nullable;
  * decoded is skipped, and the reader is notified. Not thread-safe.
  */
 final class BatchReader {
+
+  /** Headers can be far larger as objects than as bytes, so each counts this much more. */
+  private static final int HEADER_BYTES = 32;
+
+  /** The estimated heap of an event or a batch, without its content. */
+  private static final int OBJECT_BYTES = 128;
 
   private final int partition;
   private final long end;
@@ -41,6 +48,11 @@ final class BatchReader {
 
   private long position;
 
+  /** The estimated heap of {@link #events}. */
+  private long eventBytes;
+
+  private long decodedBytes;
+
   /**
    * @param batches in order; the first may start before the position
    * @param position the first offset to read
@@ -60,16 +72,39 @@ final class BatchReader {
     List<ReceivedEvent> taken = new ArrayList<>();
     List<Skipped> skipped = new ArrayList<>();
     int bytes = 0;
+    // Events keep their whole batch in memory, however small they are.
+    long decodedMax = decodedBytes + Math.max(bytesMax, Fetches.READ_BYTES_MAX);
     while (bytes < bytesMax && taken.size() < eventsMax && hasNext()) {
       if (open == null) {
+        if (decodedBytes > decodedMax && !taken.isEmpty()) {
+          break;
+        }
         openNext(skipped);
       } else {
         ReceivedEvent event = take(open);
-        bytes += event.getSerializedSize();
+        bytes += event.getSerializedSize() + event.getEvent().getHeadersCount() * HEADER_BYTES;
         taken.add(event);
       }
     }
     return new EventChunk(taken, skipped);
+  }
+
+  /** The estimated heap that this reader keeps. */
+  long heldBytes() {
+    long bytes = open == null ? 0 : open.getBatch().getPayload().size() + eventBytes;
+    for (StoredBatch batch : stored) {
+      bytes += OBJECT_BYTES + batch.getBatch().getPayload().size();
+    }
+    return bytes;
+  }
+
+  /** The estimated heap of a chunk, if it is the only one that this reader has returned. */
+  long heapBytes(EventChunk only) {
+    return decodedBytes
+        + OBJECT_BYTES
+            * only.events().stream()
+                .mapToLong(each -> 1L + each.getEvent().getHeadersCount())
+                .sum();
   }
 
   boolean hasNext() {
@@ -94,11 +129,12 @@ final class BatchReader {
     int bytes = 0;
     for (int i = index; i < count && bytes < bytesMax; i++) {
       Event event = copy(events.get(i));
-      bytes += event.getSerializedSize();
+      bytes += event.getSerializedSize() + event.getHeadersCount() * HEADER_BYTES;
       kept.add(event);
     }
     first = index;
     events = kept;
+    eventBytes = bytes + (long) kept.size() * OBJECT_BYTES;
   }
 
   /** Copies an event. Decoded events share one array, and each of them keeps it in memory. */
@@ -113,7 +149,10 @@ final class BatchReader {
   private void openNext(List<Skipped> skipped) {
     StoredBatch batch = stored.remove();
     try {
-      events = BatchCodec.decode(batch.getBatch(), limits);
+      events = BatchCodec.view(batch.getBatch(), limits);
+      boolean copied = batch.getBatch().getCompression() != Compression.COMPRESSION_NONE;
+      eventBytes = copied ? batch.getBatch().getUncompressedBytes() : 0;
+      decodedBytes += eventBytes;
       first = 0;
       count = events.size();
       index = BatchOffsets.indexOf(batch, position);

@@ -3,6 +3,7 @@ package io.flotilla.node.grpc.read;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
+import io.flotilla.node.grpc.call.ChargedCall;
 import io.flotilla.node.grpc.call.EventTraces;
 import io.flotilla.node.grpc.call.PeerCalls;
 import io.flotilla.node.grpc.call.Retrying;
@@ -21,7 +22,6 @@ import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.FetchResponse;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -34,7 +34,7 @@ record FetchCall(
     BatchLimits limits,
     StartPositions positions,
     CallScope scope,
-    Executor executor,
+    ChargedCall charged,
     Traces traces) {
 
   CompletableFuture<FetchResponse> run(FetchRequest request) {
@@ -42,7 +42,7 @@ record FetchCall(
     TopicInfo topic = router.topic(request.getTopic(), request.getTopicId());
     PartitionId id = router.partition(topic, request.getPartition());
     LeaderCall call = new LeaderCall(router, scope.direct());
-    return new Retrying(scope, true, executor)
+    return new Retrying(scope, true, charged)
         .run(
             () ->
                 call.onReplica(
@@ -67,7 +67,7 @@ record FetchCall(
                 StartPositions.at(request.getOffset(), request.getHistory())),
             scope)
         .thenCompose(valid -> awaitData(local, request))
-        .thenApplyAsync(ready -> read(local, request), executor);
+        .thenApplyAsync(ready -> read(local, request), charged);
   }
 
   private CompletableFuture<FetchResponse> there(int node, PartitionId id, FetchRequest request) {
@@ -95,7 +95,9 @@ record FetchCall(
     }
     int asked = request.getMaxBytes() == 0 ? Fetches.READ_BYTES : request.getMaxBytes();
     int bytesMax = Math.min(asked, Fetches.READ_BYTES_MAX);
+    charged.reserve(bytesMax);
     ReadResult read = local.read(request.getOffset(), bytesMax);
+    charged.release(bytesMax); // The response is charged with its true size.
     FetchResponse.Builder response =
         FetchResponse.newBuilder()
             .setTopicId(local.id().topicId())
@@ -110,6 +112,7 @@ record FetchCall(
         new BatchReader(
             local.id().partition(), read.batches(), request.getOffset(), Long.MAX_VALUE, limits);
     EventChunk chunk = batches.next(bytesMax, Long.MAX_VALUE);
+    charged.reserve(batches.heapBytes(chunk));
     delivery.events(chunk.events());
     EventTraces.delivered(traces, request.getTopic(), "", chunk.events());
     response.addAllEvents(chunk.events()).addAllSkipped(chunk.skipped());

@@ -2,6 +2,7 @@ package io.flotilla.node.grpc.read;
 
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
+import io.flotilla.node.grpc.call.ChargedCall;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class FetchRelay implements FetchSource {
 
   private final Executor serial;
+  private final ChargedCall charged;
   private final int nodeId;
   private final Runnable signal;
   private final Set<Integer> fetchIds = new HashSet<>();
@@ -41,7 +43,8 @@ final class FetchRelay implements FetchSource {
   /**
    * @param signal run on the serial executor when there is something new
    */
-  FetchRelay(int nodeId, Executor serial, Runnable signal) {
+  FetchRelay(int nodeId, ChargedCall charged, Executor serial, Runnable signal) {
+    this.charged = charged;
     this.nodeId = nodeId;
     this.serial = serial;
     this.signal = signal;
@@ -82,6 +85,7 @@ final class FetchRelay implements FetchSource {
       return null;
     }
     long bytes = bytes(response);
+    charged.release(bytes);
     if (bytes > 0) {
       send(FetchStreamRequest.newBuilder().setCreditBytes(bytes).build());
     }
@@ -112,6 +116,7 @@ final class FetchRelay implements FetchSource {
 
   @Override
   public void close() {
+    held.forEach(response -> charged.release(bytes(response)));
     held.clear();
     ClientCallStreamObserver<FetchStreamRequest> open = call;
     if (open != null && !over) {
@@ -155,6 +160,7 @@ final class FetchRelay implements FetchSource {
 
     @Override
     public void onNext(FetchStreamResponse response) {
+      charged.add(bytes(response));
       serial.execute(
           () -> {
             if (response.hasGoAway()) {
@@ -162,6 +168,8 @@ final class FetchRelay implements FetchSource {
             } else if (!over && !response.equals(FetchStreamResponse.getDefaultInstance())) {
               held.add(response);
               signal.run();
+            } else {
+              charged.release(bytes(response));
             }
           });
     }

@@ -76,7 +76,8 @@ final class FetchStreamCall extends StreamCall<FetchStreamResponse>
             : FETCHES_MAX;
     this.throttle = new Throttle(serial, this::pump);
     this.fetches =
-        new Fetches(router, scope.direct(), Fetches.READ_BYTES, serial, this::pump, this::failed);
+        new Fetches(
+            router, scope.direct(), Fetches.READ_BYTES, charged, serial, this::pump, this::failed);
   }
 
   StreamObserver<FetchStreamRequest> begin() {

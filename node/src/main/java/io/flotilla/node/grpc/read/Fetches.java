@@ -1,6 +1,8 @@
 package io.flotilla.node.grpc.read;
 
+import io.flotilla.node.budget.Pool;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.grpc.call.ChargedCall;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
@@ -34,6 +36,12 @@ final class Fetches {
    */
   static final int READ_BYTES_MAX = 5 << 19;
 
+  /** Bytes of one read while the caller's unread responses fill half of the buffers. */
+  private static final int SMALL_READ_BYTES = 64 << 10;
+
+  /** The estimated heap of one fetch. */
+  private static final int FETCH_BYTES = 512;
+
   /** A fetch. It has no source until its offset is known. */
   private static final class Fetch {
     private final int fetchId;
@@ -59,6 +67,8 @@ final class Fetches {
   private final Map<Integer, Fetch> fetches = new HashMap<>();
   private final Map<Integer, FetchRelay> relays = new HashMap<>();
   private final List<FetchSource> sources = new ArrayList<>();
+  private final ChargedCall charged;
+  private long chargedBytes;
   private int turn;
 
   /**
@@ -71,12 +81,14 @@ final class Fetches {
       Router router,
       boolean direct,
       int bufferBytes,
+      ChargedCall charged,
       Executor serial,
       Runnable pump,
       BiConsumer<Integer, FlotillaException> failed) {
     this.router = router;
     this.direct = direct;
     this.bufferBytes = bufferBytes;
+    this.charged = charged;
     this.serial = serial;
     this.pump = pump;
     this.failed = failed;
@@ -99,6 +111,7 @@ final class Fetches {
       int fetchId, TopicInfo topic, PartitionId id, long history, CompletableFuture<Long> offset) {
     Fetch fetch = new Fetch(fetchId, topic, id, history);
     fetches.put(fetchId, fetch);
+    charge();
     var unused =
         offset.whenComplete(
             (found, thrown) ->
@@ -125,7 +138,13 @@ final class Fetches {
   }
 
   /** The next response of the next source that has one. Null if none has; pump then runs later. */
-  @Nullable FetchStreamResponse next(int bytesMax) {
+  @Nullable FetchStreamResponse next(int wantedBytes) {
+    charge();
+    if (charged.isDisconnected()) { // What it would read could not be charged any more.
+      return null;
+    }
+    boolean small = wantedBytes > SMALL_READ_BYTES && charged.holdsMost(Pool.BUFFERS);
+    int bytesMax = small ? SMALL_READ_BYTES : wantedBytes;
     for (int i = sources.size(); i > 0 && !sources.isEmpty(); i--) {
       turn = (turn + 1) % sources.size();
       FetchSource source = sources.get(turn);
@@ -148,7 +167,7 @@ final class Fetches {
   }
 
   boolean mayHaveMore() {
-    return sources.stream().anyMatch(FetchSource::mayHaveMore);
+    return !charged.isDisconnected() && sources.stream().anyMatch(FetchSource::mayHaveMore);
   }
 
   void close() {
@@ -156,6 +175,13 @@ final class Fetches {
     sources.clear();
     fetches.clear();
     relays.clear();
+    charge();
+  }
+
+  private void charge() {
+    long now = (long) fetches.size() * FETCH_BYTES;
+    charged.add(now - chargedBytes);
+    chargedBytes = now;
   }
 
   private void place(Fetch fetch, long offset) {
@@ -192,7 +218,7 @@ final class Fetches {
     if (known != null) {
       return known;
     }
-    FetchRelay relay = new FetchRelay(nodeId, serial, pump);
+    FetchRelay relay = new FetchRelay(nodeId, charged, serial, pump);
     relay.open(router.channel(nodeId), bufferBytes);
     relays.put(nodeId, relay);
     sources.add(relay);

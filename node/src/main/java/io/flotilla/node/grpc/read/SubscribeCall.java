@@ -71,7 +71,15 @@ final class SubscribeCall extends StreamCall<SubscribeResponse> {
     this.throttle = new Throttle(serial, this::pump);
     this.reader =
         new TopicReader(
-            router, topic, scope.direct(), limits, READ_BYTES, serial, this::pump, this::fail);
+            router,
+            topic,
+            scope.direct(),
+            limits,
+            READ_BYTES,
+            charged,
+            serial,
+            this::pump,
+            this::fail);
   }
 
   /** Looks up the topic. A resuming client may name partitions that are still unknown here. */

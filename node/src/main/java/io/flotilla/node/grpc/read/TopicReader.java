@@ -4,6 +4,7 @@ import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
+import io.flotilla.node.grpc.call.ChargedCall;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
@@ -51,6 +52,7 @@ public final class TopicReader implements EventSource {
   private final Executor serial;
   private final Consumer<Throwable> fail;
   private final Fetches fetches;
+  private final ChargedCall charged;
   private final Router router;
 
   /** The history of each position, if it is known. Checked whenever a fetch starts again. */
@@ -64,6 +66,7 @@ public final class TopicReader implements EventSource {
   private final List<Skipped> skipped = new ArrayList<>();
   private Map<Integer, Long> ends = Map.of();
   private @Nullable BatchReader batches;
+  private long chargedBytes;
 
   /**
    * Reads nothing before {@link #open}.
@@ -79,6 +82,7 @@ public final class TopicReader implements EventSource {
       boolean direct,
       BatchLimits limits,
       int readBytes,
+      ChargedCall charged,
       Executor serial,
       Runnable pump,
       Consumer<Throwable> fail) {
@@ -87,9 +91,10 @@ public final class TopicReader implements EventSource {
     this.limits = limits;
     this.readBytes = readBytes;
     this.fail = fail;
+    this.charged = charged;
     this.router = router;
     this.serial = serial;
-    this.fetches = new Fetches(router, direct, readBytes, serial, pump, this::failed);
+    this.fetches = new Fetches(router, direct, readBytes, charged, serial, pump, this::failed);
   }
 
   /** Sets the history of a partition's position. Fetches that start from now on require it. */
@@ -120,6 +125,21 @@ public final class TopicReader implements EventSource {
    */
   @Override
   public EventChunk next(int bytesMax, long eventsMax) {
+    EventChunk chunk = read(bytesMax, eventsMax);
+    charge();
+    return chunk;
+  }
+
+  private void charge() {
+    long now = batches == null ? 0 : batches.heldBytes();
+    charged.add(now - chargedBytes);
+    chargedBytes = now;
+  }
+
+  private EventChunk read(int bytesMax, long eventsMax) {
+    if (charged.isDisconnected()) { // What it would read could not be charged any more.
+      return NOTHING;
+    }
     while (skipped.isEmpty()) {
       EventChunk chunk = batches == null ? NOTHING : batches.next(bytesMax, eventsMax);
       if (batches != null && readBytes < READ_BYTES) {
@@ -142,7 +162,8 @@ public final class TopicReader implements EventSource {
 
   @Override
   public boolean mayHaveMore() {
-    return holdsEvents() || !skipped.isEmpty() || fetches.mayHaveMore();
+    return !charged.isDisconnected()
+        && (holdsEvents() || !skipped.isEmpty() || fetches.mayHaveMore());
   }
 
   /** Whether all available events have been returned. */
@@ -160,6 +181,7 @@ public final class TopicReader implements EventSource {
     fetches.close();
     positions.clear();
     batches = null;
+    charge();
   }
 
   private boolean holdsEvents() {

@@ -27,7 +27,8 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
  */
 public final class CertificateFuzzer {
 
-  private static final NodeTrust TRUST = ClusterFile.create(Instant.parse("2026-01-01T00:00:00Z")).trust();
+  private static final NodeTrust TRUST =
+      ClusterFile.create(Instant.parse("2026-01-01T00:00:00Z")).trust();
 
   private CertificateFuzzer() {}
 

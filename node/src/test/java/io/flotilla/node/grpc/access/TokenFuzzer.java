@@ -12,9 +12,8 @@ import java.util.stream.Stream;
 /** A target of FuzzTest. No text makes a parser of Flotilla's tokens throw, or logs anybody in. */
 public final class TokenFuzzer {
 
-  
   private static final Instant NOW = Instant.parse("2030-01-01T00:00:00Z");
-private static final ClusterFile CLUSTER = ClusterFile.create(NOW);
+  private static final ClusterFile CLUSTER = ClusterFile.create(NOW);
 
   private TokenFuzzer() {}
 

@@ -205,7 +205,7 @@ class SecuredClusterTest {
     try (FlotillaClient admin = nodes.admin()) {
       String token = admin.access().createUser("loud", List.of(), List.of());
       var stub = SecuredNodes.with(token, ConsumerServiceGrpc.newBlockingStub(nodes.channel(1)));
-      FetchRequest request = FetchRequest.newBuilder().setTopic("x".repeat(1 << 20)).build();
+      FetchRequest request = FetchRequest.newBuilder().setTopic("x".repeat(1_000_000)).build();
       await()
           .atMost(SOON)
           .untilAsserted(

@@ -76,6 +76,7 @@ class ExpensiveCallersTest {
   private static final Duration SOON = Duration.ofMinutes(Night.ON ? 20 : 4);
   private static final Duration WINDOW = Duration.ofMillis(Night.ON ? 3_000 : 700);
   private static final int ROUNDS = Night.ON ? 9 : 5;
+  private static final String EVICTED = "flotilla_connections_evicted_total";
   private static final String PUBLISH = "flotilla.v1.ProducerService/Publish";
   private static final String SUBSCRIBE = "flotilla.v1.ConsumerService/Subscribe";
   private static final String FETCH_STREAM = "flotilla.v1.ConsumerService/FetchStream";
@@ -114,8 +115,8 @@ class ExpensiveCallersTest {
 
   @AfterEach
   void theNodeLives() {
-    publish(publisher);
     assertThat(folder.resolve("data/node-1/log.txt")).content().doesNotContain("OutOf", "ERROR");
+    publish(publisher);
   }
 
   @Test
@@ -185,7 +186,7 @@ class ExpensiveCallersTest {
         220,
         f -> f.call(PUBLISH).announce(10 << 20).repeat(30, g -> g.onStream(Frames.DATA, piece)));
 
-    assertEvicted(frames);
+    assertStopped(EVICTED, frames);
   }
 
   @Test
@@ -198,11 +199,12 @@ class ExpensiveCallersTest {
     own.shutdownNow();
     byte[] subscribe = subscribe("unread");
 
-    assertEvicted(new Frames(token).repeat(900, f -> f.call(SUBSCRIBE).message(subscribe)));
+    assertStopped(
+        EVICTED, new Frames(token).repeat(900, f -> f.call(SUBSCRIBE).message(subscribe)));
   }
 
   @Test
-  void stalledReadersOfABatchWithAMillionHeadersCostOnlyTheirConnection() throws Exception {
+  void stalledReadersOfABatchWithAMillionHeadersAreRejected() throws Exception {
     String token = owner("headers");
     Event.Builder event = Event.newBuilder().setValue(ByteString.copyFrom(new byte[1_000]));
     for (int i = 0; i < 100; i++) {
@@ -228,7 +230,8 @@ class ExpensiveCallersTest {
     Await.until("it is stored", SOON, () -> stream.read().hasAck());
     own.shutdownNow();
 
-    assertEvicted(
+    assertStopped(
+        "flotilla_budget_rejections_total",
         new Frames(token).repeat(100, f -> f.call(SUBSCRIBE).message(subscribe("headers"))));
   }
 
@@ -273,10 +276,10 @@ class ExpensiveCallersTest {
   }
 
   /** Sends the frames, and reads nothing. */
-  private static void assertEvicted(Frames frames) throws Exception {
+  private static void assertStopped(String counter, Frames frames) throws Exception {
     SSLContext tls = SSLContext.getInstance("TLS");
     tls.init(null, new TrustManager[] {cluster.trust()}, null);
-    double before = metric("flotilla_connections_evicted_total");
+    double before = metric(counter);
     int port = URI.create("//" + node.server()).getPort();
     try (SSLSocket socket = (SSLSocket) tls.getSocketFactory().createSocket("localhost", port)) {
       SSLParameters parameters = socket.getSSLParameters();
@@ -287,8 +290,7 @@ class ExpensiveCallersTest {
       } catch (SocketException | SSLException closed) {
         // The node may close the connection early.
       }
-      Await.until(
-          "it is evicted", SOON, () -> metric("flotilla_connections_evicted_total") > before);
+      Await.until(counter + " grows", SOON, () -> metric(counter) > before);
     }
     Await.until("all is released", SOON, () -> metric("flotilla_budget_used_ratio") < 0.01);
   }

@@ -8,6 +8,7 @@ import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.Event;
+import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.ReceivedEvent;
 import io.flotilla.proto.types.v1.StoredBatch;
 import io.flotilla.proto.v1.Skipped;
@@ -15,6 +16,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +34,7 @@ final class BatchReader {
   private final int partition;
   private final long end;
   private final BatchLimits limits;
+  private final LongConsumer reserve;
   private final Deque<StoredBatch> stored;
   private @Nullable StoredBatch open;
 
@@ -57,9 +60,16 @@ final class BatchReader {
    * @param batches in order; the first may start before the position
    * @param position the first offset to read
    * @param end stop before this offset; Long.MAX_VALUE = never
+   * @param reserve charges the bytes of a batch before it is decompressed, or throws
    */
   BatchReader(
-      int partition, List<StoredBatch> batches, long position, long end, BatchLimits limits) {
+      int partition,
+      List<StoredBatch> batches,
+      long position,
+      long end,
+      BatchLimits limits,
+      LongConsumer reserve) {
+    this.reserve = reserve;
     this.partition = partition;
     this.stored = new ArrayDeque<>(batches);
     this.position = position;
@@ -98,13 +108,10 @@ final class BatchReader {
     return bytes;
   }
 
-  /** The estimated heap of a chunk, if it is the only one that this reader has returned. */
-  long heapBytes(EventChunk only) {
-    return decodedBytes
-        + OBJECT_BYTES
-            * only.events().stream()
-                .mapToLong(each -> 1L + each.getEvent().getHeadersCount())
-                .sum();
+  /** The estimated heap of a chunk's objects, without their content. */
+  static long objectBytes(EventChunk chunk) {
+    return OBJECT_BYTES
+        * chunk.events().stream().mapToLong(each -> 1L + each.getEvent().getHeadersCount()).sum();
   }
 
   boolean hasNext() {
@@ -147,12 +154,17 @@ final class BatchReader {
   }
 
   private void openNext(List<Skipped> skipped) {
+    EventBatch next = stored.element().getBatch();
+    boolean copied = next.getCompression() != Compression.COMPRESSION_NONE;
+    eventBytes = copied ? Math.min(next.getUncompressedBytes(), limits.uncompressedBytesMax()) : 0;
+    if (eventBytes > 0) {
+      reserve.accept(eventBytes);
+      decodedBytes += eventBytes;
+    }
     StoredBatch batch = stored.remove();
     try {
       events = BatchCodec.view(batch.getBatch(), limits);
-      boolean copied = batch.getBatch().getCompression() != Compression.COMPRESSION_NONE;
-      eventBytes = copied ? batch.getBatch().getUncompressedBytes() : 0;
-      decodedBytes += eventBytes;
+
       first = 0;
       count = events.size();
       index = BatchOffsets.indexOf(batch, position);

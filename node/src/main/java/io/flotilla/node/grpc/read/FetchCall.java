@@ -110,9 +110,14 @@ record FetchCall(
     }
     BatchReader batches =
         new BatchReader(
-            local.id().partition(), read.batches(), request.getOffset(), Long.MAX_VALUE, limits);
+            local.id().partition(),
+            read.batches(),
+            request.getOffset(),
+            Long.MAX_VALUE,
+            limits,
+            charged::reserve);
     EventChunk chunk = batches.next(bytesMax, Long.MAX_VALUE);
-    charged.reserve(batches.heapBytes(chunk));
+    charged.reserve(BatchReader.objectBytes(chunk));
     delivery.events(chunk.events());
     EventTraces.delivered(traces, request.getTopic(), "", chunk.events());
     response.addAllEvents(chunk.events()).addAllSkipped(chunk.skipped());

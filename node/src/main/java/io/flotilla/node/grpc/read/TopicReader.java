@@ -130,6 +130,11 @@ public final class TopicReader implements EventSource {
     return chunk;
   }
 
+  private void reserve(long bytes) {
+    charged.reserve(bytes);
+    chargedBytes += bytes;
+  }
+
   private void charge() {
     long now = batches == null ? 0 : batches.heldBytes();
     charged.add(now - chargedBytes);
@@ -196,7 +201,7 @@ public final class TopicReader implements EventSource {
     }
     long position = positions.getOrDefault(partition, 0L);
     List<StoredBatch> read = response.getBatchesList();
-    batches = new BatchReader(partition, read, position, end(partition), limits);
+    batches = new BatchReader(partition, read, position, end(partition), limits, this::reserve);
     long next = read.isEmpty() ? position : BatchOffsets.next(read.get(read.size() - 1));
     if (response.getCaughtUp()) {
       behind.remove(partition);

@@ -30,7 +30,8 @@ class BatchReaderTest {
   void aReaderThatFreesItsBatchAfterEachChunkGoesOnWhereItWas() {
     for (int keptBytes : List.of(1, 500, 1_000_000)) {
       BatchReader reader =
-          new BatchReader(0, List.of(batch(0, 50), batch(50, 50)), 7, 93, BatchLimits.defaults());
+          new BatchReader(
+              0, List.of(batch(0, 50), batch(50, 50)), 7, 93, BatchLimits.defaults(), bytes -> {});
       List<Long> offsets = new ArrayList<>();
       while (reader.hasNext()) {
         reader.next(1_000, 4).events().stream().map(ReceivedEvent::getOffset).forEach(offsets::add);

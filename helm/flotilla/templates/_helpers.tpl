@@ -170,12 +170,15 @@ terminationMessagePolicy: FallbackToLogsOnError
 securityContext: {{- include "flotilla.containerSecurity" . | nindent 2 }}
 {{- end -}}
 
-{{/* node.id is the ordinal of the pod's name plus one: docker/entrypoint. */}}
+{{/* node.id is the ordinal of the pod's name plus one: docker/entrypoint. The second address to join leads to
+all pods, also those that are not ready. There, founders with empty volumes find the rest of their cluster. */}}
 {{- define "flotilla.env" -}}
 - name: FLOTILLA_CLUSTER_NODES
   value: {{ include "flotilla.nodes" . | quote }}
 - name: FLOTILLA_CLUSTER_JOIN
-  value: {{ printf "%s.%s.svc:9095" (include "flotilla.fullname" .) .Release.Namespace | quote }}
+  value: {{ printf "%[1]s.%[2]s.svc:9095,%[1]s-nodes.%[2]s.svc:9095" (include "flotilla.fullname" .) .Release.Namespace | quote }}
+- name: FLOTILLA_NODE_INSTANCE
+  valueFrom: {fieldRef: {fieldPath: metadata.uid}}
 - name: POD_NAME
   valueFrom: {fieldRef: {fieldPath: metadata.name}}
 - name: FLOTILLA_NODE_HOST

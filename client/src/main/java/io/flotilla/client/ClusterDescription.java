@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * @param stuckMoves the replicas that are missing, or should move but cannot, with the reasons, as
  *     text; empty unless replicas were requested
  * @param securityWarnings such as an expiring certificate; empty unless replicas were requested
+ * @param mismatches what does not belong to the cluster's history; empty unless replicas were
+ *     requested
  */
 public record ClusterDescription(
     String clusterId,
@@ -43,7 +45,27 @@ public record ClusterDescription(
     FeatureLevels features,
     List<String> runningMoves,
     List<String> stuckMoves,
-    List<String> securityWarnings) {
+    List<String> securityWarnings,
+    Mismatches mismatches) {
+
+  /**
+   * Data and nodes of other histories or clusters, as text.
+   *
+   * @param divergedReplicas replicas that contradict their leaders, and have stopped
+   * @param rejectedNodes nodes of other clusters, and second processes with a node's id
+   * @param setAside folders with events that the cluster may lack
+   */
+  public record Mismatches(
+      List<String> divergedReplicas, List<String> rejectedNodes, List<String> setAside) {
+    /** No mismatch. */
+    public static final Mismatches NONE = new Mismatches(List.of(), List.of(), List.of());
+
+    public Mismatches {
+      divergedReplicas = List.copyOf(divergedReplicas);
+      rejectedNodes = List.copyOf(rejectedNodes);
+      setAside = List.copyOf(setAside);
+    }
+  }
 
   public ClusterDescription {
     nodes = List.copyOf(nodes);

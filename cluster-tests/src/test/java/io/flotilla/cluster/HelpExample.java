@@ -22,6 +22,8 @@ record HelpExample(String text) {
     NODES,
     /** It is about users, rules and logins, so it needs a cluster that has them. */
     SECURED,
+    /** It works on a node's data folder. */
+    FOLDER,
     /** It starts a cluster of its own, kills a leader, and ends. */
     THROW_AWAY
   }
@@ -51,6 +53,9 @@ record HelpExample(String text) {
 
   Kind kind() {
     List<String> words = words();
+    if (text.matches("flotilla (node (export|reset)|cluster clone) .*")) {
+      return Kind.FOLDER;
+    }
     return switch (words.get(0)) {
       case "up", "node" ->
           words.contains("token") || words.contains("tokens") ? Kind.SECURED : Kind.NODES;

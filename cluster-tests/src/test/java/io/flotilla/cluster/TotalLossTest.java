@@ -162,8 +162,7 @@ class TotalLossTest {
   /** Regression: a subscription that arrived while all nodes started got that error, and ended. */
   @Test
   void aNodeThatHasNotCaughtUpNeverSaysThatATopicDoesNotExist() {
-    cluster.terminate(1); // Its current state is on disk; later changes may not be.
-    cluster.start(1);
+    cluster.terminate(1); // It misses the new topic.
     cluster.awaitReady();
     cluster.createTopic("young", 1);
     cluster.killAll();

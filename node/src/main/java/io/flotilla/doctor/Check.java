@@ -31,6 +31,21 @@ public enum Check {
       "ReplicaDamaged",
       true,
       "wait for the rebuild; if it happens again on the same node, replace its disk"),
+  REPLICA_DIVERGED(
+      "ReplicaDiverged",
+      false,
+      "on that node, save the events: flotilla node export TOPIC --data DIR -o ndjson. Then run"
+          + " flotilla node reset --data DIR, and restart the node: the others rebuild it"),
+  DATA_SET_ASIDE(
+      "DataSetAside",
+      false,
+      "save the events that you need: flotilla node export TOPIC --data FOLDER -o ndjson. Then"
+          + " delete the folder"),
+  FOREIGN_NODE(
+      "ForeignNode",
+      false,
+      "stop that process, or correct its addresses; copies of a cluster need flotilla cluster"
+          + " clone"),
   UNDER_REPLICATED(
       "UnderReplicated",
       true,

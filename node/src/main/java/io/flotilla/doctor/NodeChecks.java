@@ -161,6 +161,19 @@ public final class NodeChecks {
     return found.orOk("no node warns of its certificates or of an identity provider");
   }
 
+  static List<Finding> mismatches(ClusterDescription.Mismatches reported) {
+    Finding.Collector diverged = new Finding.Collector(Check.REPLICA_DIVERGED);
+    Finding.Collector aside = new Finding.Collector(Check.DATA_SET_ASIDE);
+    Finding.Collector foreign = new Finding.Collector(Check.FOREIGN_NODE);
+    reported.divergedReplicas().forEach(each -> diverged.fail(DisplayFormat.printable(each)));
+    reported.setAside().forEach(each -> aside.warn(DisplayFormat.printable(each)));
+    reported.rejectedNodes().forEach(each -> foreign.warn(DisplayFormat.printable(each)));
+    return List.of(
+        diverged.orOk("no replica contradicts its leader"),
+        aside.orOk("no node has set events aside"),
+        foreign.orOk("no copy or node of another cluster was seen"));
+  }
+
   static Finding limits(ClusterDescription cluster) {
     Finding.Collector found = new Finding.Collector(Check.LIMITS_NEAR);
     for (NodeDescription node : cluster.nodes()) {

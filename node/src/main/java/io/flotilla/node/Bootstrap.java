@@ -1,68 +1,54 @@
 package io.flotilla.node;
 
-import com.google.common.util.concurrent.ListenableFuture;
 import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.core.metadata.MetadataImage;
-import io.flotilla.node.model.FeatureLevel;
+import io.flotilla.node.disk.DurableFiles;
+import io.flotilla.node.model.IdentityCheck;
 import io.flotilla.node.model.NodeIdentity;
-import io.flotilla.node.raft.group.AddressBook;
-import io.flotilla.node.router.PeerChannels;
-import io.flotilla.node.router.ReportExchange;
-import io.flotilla.proto.internal.v1.HelloRequest;
+import io.flotilla.node.model.Sender;
+import io.flotilla.node.router.Hellos;
 import io.flotilla.proto.internal.v1.HelloResponse;
-import io.flotilla.proto.internal.v1.NodeAddress;
-import io.flotilla.proto.internal.v1.PeerServiceGrpc;
-import io.flotilla.retry.GrowingPause;
-import io.flotilla.words.DisplayFormat;
-import io.grpc.Status;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collection;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * The checks that a starting node makes with the other nodes before it serves. Each start checks
  * whether another process has this node id, and whether the metadata was recovered from another
- * node's copy while this node was down. The first start also waits for all other nodes to answer.
- * From the answers, each node computes and stores the same founding members and the same cluster
- * id. Blocks the starting thread.
- *
- * <p>A node with a new disk joins an existing cluster under its new incarnation. It has no vote
- * until it is added as a member. A majority of the other nodes must report the same cluster id. So
- * one stray node cannot make it join the wrong cluster, and the loss of most disks cannot go
- * unnoticed.
+ * node's copy while this node was down. A node with an empty disk first finds or forms its cluster
+ * ({@link Founding}). Blocks the starting thread.
  */
 final class Bootstrap {
-
   private static final Logger LOG = LoggerFactory.getLogger(Bootstrap.class);
-  private static final long ASK_TIMEOUT_MS = 1_000;
-  private static final GrowingPause PAUSE = new GrowingPause(100, 250);
-  private static final long LOG_INTERVAL_MS = 10_000;
 
-  private final NodeIdentity self;
+  /** The first call of a process is slow on a busy machine, and a copy must find its original. */
+  private static final Duration ORIGINAL_TIMEOUT = Duration.ofSeconds(10);
+
+  private final NodeConfig config;
   private final List<ClusterNode> nodes;
-  private final AddressBook addresses;
-  private final PeerChannels channels;
-  private long loggedAt = System.nanoTime();
-  private int recoveries;
-  private int retries;
+  private final NodeProbe probe;
+  private final IdentityCheck identity;
 
-  Bootstrap(
-      NodeIdentity self, List<ClusterNode> nodes, AddressBook addresses, PeerChannels channels) {
-    this.self = self;
-    this.nodes = nodes;
-    this.addresses = addresses;
-    this.channels = channels;
+  /**
+   * @param known the metadata on this node's disk
+   */
+  Bootstrap(NodeConfig config, MetadataImage known, NodeProbe probe) {
+    this.config = config;
+    this.nodes = nodes(config, known);
+    this.probe = probe;
+    this.identity = probe.identity();
   }
 
   /**
@@ -79,10 +65,7 @@ final class Bootstrap {
                 config.nodes().stream()
                     .filter(configured -> configured.id() == node.nodeId())
                     .findFirst()
-                    .orElseGet(
-                        () ->
-                            new ClusterNode(
-                                node.nodeId(), node.host(), node.grpcPort(), node.raftPort())))
+                    .orElseGet(() -> Hellos.address(node)))
         .toList();
   }
 
@@ -114,109 +97,104 @@ final class Bootstrap {
   }
 
   /**
-   * Returns the identity with cluster id and founders. Waits while another process has this node's
-   * id. The first start also waits for all bootstrap nodes, and stores the identity.
+   * Returns when this node has a cluster, and no other process has its id. Stores the identity.
    *
-   * @param process this process's id
+   * @param calledBy the nodes of a cluster that call this node while it has none
    */
-  NodeIdentity enter(IdentityFile file, long process) throws InterruptedException {
-    if (self.formed()) {
-      awaitOwnId(process);
-      return self;
-    }
-    NodeIdentity formed = form(process);
-    file.write(formed);
-    return formed;
-  }
-
-  /** The number of forced metadata recoveries that other nodes reported. */
-  int recoveries() {
-    return recoveries;
-  }
-
-  /** With a copied disk two processes could vote as one member. Skips unreachable nodes. */
-  private void awaitOwnId(long process) throws InterruptedException {
-    Map<ClusterNode, HelloResponse> answers = askAll(false);
-    while (isIdTaken(answers, process)) {
-      pause();
-      answers = askAll(false);
-    }
-    noteRecoveries(answers.values(), self.clusterId());
-  }
-
-  /** Records the number of forced metadata recoveries. */
-  private void noteRecoveries(Collection<HelloResponse> answers, String clusterId) {
-    recoveries =
-        answers.stream()
-            .filter(answer -> answer.getClusterId().equals(clusterId))
-            .mapToInt(HelloResponse::getMetadataRecoveries)
-            .max()
-            .orElse(0);
-  }
-
-  /** Whether another process has this node's id. Logs where, every ten seconds. */
-  private boolean isIdTaken(Map<ClusterNode, HelloResponse> answers, long process) {
-    NodeAddress other = null;
-    for (Map.Entry<ClusterNode, HelloResponse> each : answers.entrySet()) {
-      HelloResponse answer = each.getValue();
-      boolean twin =
-          each.getKey().id() == self.nodeId()
-              && answer.getNodeId() == self.nodeId()
-              && answer.getClusterId().equals(self.clusterId())
-              && answer.getProcess() != process;
-      if (answer.hasIdTakenAt() || twin) {
-        other = twin ? answer.getAddress() : answer.getIdTakenAt();
+  void enter(IdentityFile file, Supplier<List<ClusterNode>> calledBy) throws InterruptedException {
+    Founding founding = new Founding(config, probe, calledBy);
+    while (!identity.self().formed()) {
+      NodeIdentity found = founding.attempt(others(greetOnceIdIsFree(true, List.of())));
+      if (found != null) {
+        file.write(found);
+        identity.become(found);
+        file.addAddresses(config.nodes());
+        return;
       }
     }
-    if (other == null) {
-      return false;
+    Path marker = new DataFolder(config.dir()).copyMarker();
+    if (Files.exists(marker)) {
+      waitAsCopy("this node has seen another process with its id");
     }
-    if (isLogDue()) {
-      LOG.warn(
-          "node {} is already running at {}: this process waits until the other one exits. Each"
-              + " node needs its own id and its own data folder",
-          self.nodeId(),
-          DisplayFormat.address(other.getHost(), other.getGrpcPort()));
-    }
-    return true;
+    List<ClusterNode> movedFrom =
+        file.addresses().stream()
+            .filter(node -> node.id() == config.id())
+            .limit(1)
+            .filter(node -> !node.equals(config.self()))
+            .toList();
+    greetOnceIdIsFree(false, movedFrom)
+        .values()
+        .forEach(response -> identity.learnRecoveries(response.getMetadataRecoveries()));
+    file.addAddresses(config.joins() ? List.of(config.self()) : config.nodes());
   }
 
-  private void pause() throws InterruptedException {
-    TimeUnit.MILLISECONDS.sleep(PAUSE.afterMs(++retries));
-  }
-
-  private boolean isLogDue() {
-    long now = System.nanoTime();
-    boolean isTime = now - loggedAt > TimeUnit.MILLISECONDS.toNanos(LOG_INTERVAL_MS);
-    if (isTime) {
-      loggedAt = now;
-    }
-    return isTime;
-  }
-
-  private NodeIdentity form(long process) throws InterruptedException {
+  /** Two processes with one id could vote as one member. Skips unreachable nodes. */
+  private Map<ClusterNode, HelloResponse> greetOnceIdIsFree(
+      boolean strict, List<ClusterNode> movedFrom) throws InterruptedException {
     while (true) {
-      Map<ClusterNode, HelloResponse> all = askAll(true);
-      if (isIdTaken(all, process)) {
-        pause();
-        continue;
+      String other = otherProcess(probe.look(movedFrom, ORIGINAL_TIMEOUT).values());
+      if (other.isEmpty()) {
+        Map<ClusterNode, HelloResponse> responses = probe.greet(nodes, strict);
+        if (responses.isEmpty()) { // Not even this node has responded: the first call was too slow.
+          responses = probe.greet(nodes, strict);
+        }
+        other = otherProcess(responses.values());
+        if (other.isEmpty()) {
+          return responses;
+        }
       }
-      List<Integer> silent = new ArrayList<>();
-      List<HelloResponse> answers = others(all, silent);
-      List<HelloResponse> formed =
-          answers.stream().filter(answer -> !answer.getClusterId().isEmpty()).toList();
-      NodeIdentity adopted = adopt(formed);
-      if (adopted != null) {
-        noteRecoveries(answers, adopted.clusterId());
-        return adopted;
+      probe.pause(
+          Level.WARN,
+          runningAt(other)
+              + ": this process waits until the other one exits. Each node needs its own id and its"
+              + " own data folder");
+    }
+  }
+
+  /** The address of another process with this node's id; empty if there is none. */
+  private String otherProcess(Collection<HelloResponse> responses) throws InterruptedException {
+    Sender self = identity.sender();
+    String address = "";
+    for (HelloResponse response : responses) {
+      Sender other = Hellos.sender(response);
+      if (other.nodeId() == self.nodeId()
+          && other.clusterId().equals(self.clusterId())
+          && other.run() != self.run()) {
+        address = other.address();
+        if (response.getReportsCount() > 0) { // It has passed this check itself.
+          waitAsCopy(runningAt(address));
+        }
+      } else if (!response.getIdTakenAt().isEmpty()) {
+        address = response.getIdTakenAt();
       }
-      if (silent.isEmpty() && formed.isEmpty()) {
-        return found(answers);
-      }
-      if (isLogDue()) {
-        logWaiting(silent, formed);
-      }
-      pause();
+    }
+    return address;
+  }
+
+  private String runningAt(String address) {
+    return "node " + config.id() + " is already running at " + address;
+  }
+
+  /**
+   * Never returns. A copy lacks what its original has acknowledged since. So it must not take over
+   * when the original restarts. The process stays, so that commands can run in its container.
+   */
+  private void waitAsCopy(String evidence) throws InterruptedException {
+    Path marker = new DataFolder(config.dir()).copyMarker();
+    String reason =
+        evidence
+            + ", so this folder is a copy. For a separate cluster, run flotilla cluster clone."
+            + " If the original is lost, delete "
+            + marker
+            + ". Then restart this node";
+    LOG.error("{}", reason);
+    try {
+      DurableFiles.replace(marker, (reason + "\n").getBytes(StandardCharsets.UTF_8));
+    } catch (IOException e) {
+      throw new UncheckedIOException(marker + " cannot be written", e);
+    }
+    while (true) {
+      probe.pause(Level.WARN, reason);
     }
   }
 
@@ -226,164 +204,39 @@ final class Bootstrap {
    */
   void awaitOthers() throws InterruptedException {
     while (true) {
-      List<Integer> silent = new ArrayList<>();
-      List<HelloResponse> answers = others(askAll(true), silent);
-      long agree = answers.stream().filter(a -> a.getClusterId().equals(self.clusterId())).count();
-      if (agree >= mostOthers() && answers.stream().allMatch(HelloResponse::getSettled)) {
+      List<HelloResponse> others = others(probe.greet(nodes, true));
+      long agree = others.stream().filter(each -> identity.isOwn(each.getClusterId())).count();
+      List<Integer> rebuilding =
+          others.stream().filter(each -> !each.getSettled()).map(HelloResponse::getNodeId).toList();
+      if (agree >= mostOthers(nodes) && rebuilding.isEmpty()) {
         return;
       }
-      if (isLogDue()) {
-        LOG.warn(
-            "rebuild is delayed until most other nodes respond and none is rebuilding"
-                + " unreachable={} rebuilding={}",
-            silent,
-            answers.stream().filter(a -> !a.getSettled()).map(HelloResponse::getNodeId).toList());
-      }
-      pause();
+      probe.pause(
+          Level.WARN,
+          "rebuild is delayed until most other nodes respond and none is rebuilding unreachable="
+              + silent(nodes, config.id(), others)
+              + " rebuilding="
+              + rebuilding);
     }
   }
 
-  private int mostOthers() {
+  private List<HelloResponse> others(Map<ClusterNode, HelloResponse> responses) {
+    return nodes.stream()
+        .filter(node -> node.id() != config.id())
+        .map(responses::get)
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
+  static int mostOthers(List<ClusterNode> nodes) {
     return (nodes.size() - 1) / 2 + 1;
   }
 
-  /**
-   * The responses of the other nodes.
-   *
-   * @param silent receives the ids of unresponsive nodes
-   */
-  private List<HelloResponse> others(
-      Map<ClusterNode, HelloResponse> answers, List<Integer> silent) {
-    List<HelloResponse> others = new ArrayList<>();
-    for (ClusterNode node : nodes) {
-      HelloResponse answer = answers.get(node);
-      if (node.id() != self.nodeId()) {
-        if (answer == null) {
-          silent.add(node.id());
-        } else {
-          others.add(answer);
-        }
-      }
-    }
-    return others;
-  }
-
-  /**
-   * Queries all nodes in parallel, even this one: its address may lead to another process.
-   *
-   * @param strict whether to fail if a node does not match the configuration
-   */
-  private Map<ClusterNode, HelloResponse> askAll(boolean strict) throws InterruptedException {
-    HelloRequest hello =
-        ReportExchange.hello(self, addresses).toBuilder().setStarting(true).build();
-    Map<ClusterNode, ListenableFuture<HelloResponse>> asked = new LinkedHashMap<>();
-    for (ClusterNode node : nodes) {
-      asked.put(
-          node,
-          PeerServiceGrpc.newFutureStub(channels.to(node.host(), node.grpcPort()))
-              .withDeadlineAfter(ASK_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-              .hello(hello));
-    }
-    Map<ClusterNode, HelloResponse> answers = new LinkedHashMap<>();
-    for (Map.Entry<ClusterNode, ListenableFuture<HelloResponse>> each : asked.entrySet()) {
-      ClusterNode node = each.getKey();
-      try {
-        HelloResponse answer = each.getValue().get();
-        if (answer.getRemoved()) {
-          throw new RemovedNodeException(
-              "node "
-                  + self.nodeId()
-                  + " was removed from its cluster. Its data folder can no longer be used. With an"
-                  + " empty folder it can join again as a new node");
-        }
-        FeatureLevel.demandKnown(answer.getFeatureLevel());
-        if (strict && node.id() != self.nodeId()) {
-          demandExpected(node, answer);
-          ReportExchange.onReport(answer, addresses);
-        }
-        answers.put(node, answer);
-      } catch (ExecutionException e) {
-        if (strict && Status.fromThrowable(e).getCode() == Status.Code.INVALID_ARGUMENT) {
-          throw new IllegalStateException(
-              "cluster.nodes: "
-                  + node
-                  + " refuses this node: "
-                  + Status.fromThrowable(e).getDescription()
-                  + ". List those nodes, or form another cluster of new nodes",
-              e);
-        }
-        LOG.debug("node {} does not answer", node.id(), e);
-      }
-    }
-    return answers;
-  }
-
-  private static void demandExpected(ClusterNode node, HelloResponse answer) {
-    if (answer.getNodeId() != node.id()) {
-      throw new IllegalStateException(
-          "cluster.nodes: the address "
-              + DisplayFormat.address(node.host(), node.grpcPort())
-              + " belongs to node "
-              + answer.getNodeId()
-              + ", expected node "
-              + node.id());
-    }
-  }
-
-  private NodeIdentity found(List<HelloResponse> answers) {
-    List<String> founders = new ArrayList<>();
-    founders.add(self.peerId());
-    answers.forEach(a -> founders.add(a.getNodeId() + "." + a.getIncarnation()));
-    founders.sort(Comparator.comparingInt(NodeIdentity::nodeIdOf));
-    UUID id = UUID.nameUUIDFromBytes(String.join(",", founders).getBytes(StandardCharsets.UTF_8));
-    LOG.info("cluster formed cluster={} founders={}", id, founders);
-    return new NodeIdentity(self.nodeId(), self.incarnation(), id.toString(), founders);
-  }
-
-  private static void logWaiting(List<Integer> silent, List<HelloResponse> formed) {
-    if (formed.isEmpty()) {
-      LOG.info("cluster is not formed yet, waiting for nodes={}", silent);
-    } else {
-      LOG.warn(
-          "this node has no data of the existing cluster; it joins once most other nodes report the"
-              + " same cluster id cluster={} reportedBy={} unreachable={}",
-          formed.get(0).getClusterId(),
-          formed.stream().map(HelloResponse::getNodeId).toList(),
-          silent);
-    }
-  }
-
-  /** The cluster that this node founded, or that most others belong to; null if none yet. */
-  private @Nullable NodeIdentity adopt(List<HelloResponse> formed) {
-    for (HelloResponse answer : formed) {
-      NodeIdentity identity = identity(answer);
-      long agree =
-          formed.stream().filter(a -> a.getClusterId().equals(answer.getClusterId())).count();
-      if (identity.founder()) {
-        LOG.info("cluster joined cluster={} founders={}", identity.clusterId(), founders(answer));
-        return identity;
-      }
-      // After a forced recovery, a single node may have all the data. The operator chose that node.
-      boolean recovered = answer.getMetadataRecoveries() > 0 && agree == formed.size();
-      if (agree >= mostOthers() || recovered) {
-        LOG.warn(
-            "this node has no data of the existing cluster; joining with a new peer id cluster={}"
-                + " peer={} founders={}",
-            identity.clusterId(),
-            identity.peerId(),
-            founders(answer));
-        return identity;
-      }
-    }
-    return null;
-  }
-
-  private NodeIdentity identity(HelloResponse formed) {
-    return new NodeIdentity(
-        self.nodeId(), self.incarnation(), formed.getClusterId(), founders(formed));
-  }
-
-  private static List<String> founders(HelloResponse formed) {
-    return List.copyOf(formed.getFoundersList());
+  /** The other nodes that did not respond. */
+  static List<Integer> silent(List<ClusterNode> nodes, int self, List<HelloResponse> responses) {
+    return nodes.stream()
+        .map(ClusterNode::id)
+        .filter(id -> id != self && responses.stream().noneMatch(each -> each.getNodeId() == id))
+        .toList();
   }
 }

@@ -12,6 +12,7 @@ import io.flotilla.node.grpc.access.ConsoleLogins;
 import io.flotilla.node.grpc.admin.NodeFacts;
 import io.flotilla.node.grpc.call.Caller;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.IdentityCheck;
 import io.flotilla.node.observe.LeaderChanges;
 import io.flotilla.node.raft.ratis.RatisMetrics;
 import io.flotilla.proto.types.v1.Operation;
@@ -91,11 +92,15 @@ final class Consoles {
   }
 
   /** The information that this node reports to other nodes for their consoles. */
-  static NodeFacts facts(NodeConfig config, LeaderChanges changes) {
+  static NodeFacts facts(
+      NodeConfig config, LeaderChanges changes, IdentityCheck identity, LostHistories lost) {
     return new NodeFacts(
         address(config.http(), config.security().secured(), config.self().host()),
         RatisMetrics::elections,
-        changes::takenHere);
+        changes::takenHere,
+        lost::divergedReplicas,
+        identity::mismatches,
+        lost::setAsideFolders);
   }
 
   /**

@@ -16,7 +16,6 @@ import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.core.log.LogListener;
 import io.flotilla.node.core.log.PartitionRaftGroupMachine;
 import io.flotilla.node.core.metadata.MetadataImage;
-import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.SettingRules;
 import io.flotilla.node.disk.DiskGuard;
 import io.flotilla.node.disk.FullDisks;
@@ -39,7 +38,6 @@ import io.flotilla.node.partition.PartitionSet;
 import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.node.raft.group.RaftGroupIds;
-import io.flotilla.node.raft.group.RaftListener;
 import io.flotilla.node.router.MetadataFeed;
 import io.flotilla.node.router.MetadataImages;
 import io.flotilla.node.router.MetadataObserver;
@@ -76,28 +74,19 @@ public final class FlotillaNode implements AutoCloseable {
   private static final Duration REPORT_MAX = Duration.ofSeconds(5);
   private static final Duration DRAIN_MAX = Duration.ofSeconds(6);
 
-  private static final String STORE = "store";
-  private static final String RAFT = "raft";
-
   private final NodeConfig config;
-  private final BiConsumer<String, Throwable> fatal;
   private final IdentityFile identityFile;
-  private final IdentityCheck identity;
 
   private final ServiceHealth health = new ServiceHealth();
   private final MetadataImages images = new MetadataImages();
-  private final LocalMetadata metadata = new LocalMetadata(images);
   private final DiskGuard diskGuard;
   private final Store store;
   private final RaftHost raft;
-  private final PartitionSet partitions;
-  private final CoordinatorSet coordinators;
   private final LeaderBalancer balancer;
   private final LogCleaner cleaner;
   private final PeerChannels channels;
   private final AddressBook book;
-  private final ReportExchange reports;
-  private final MetadataObserver observer;
+  private final NodeProbe probe;
   private final Router router;
   private final MemberRepair members;
   private final ReplicaBalancer replicas;
@@ -105,13 +94,23 @@ public final class FlotillaNode implements AutoCloseable {
   private final Registration registration;
   private final Scrubber scrubber;
   private final GrpcServer grpc;
-  private final LeaderChanges leaderChanges = new LeaderChanges(Time.SYSTEM);
   private final NodeMeters meters;
   private final MetricsSetup metricsSetup;
   private final Web web;
   private final NodeSecurity security;
   private final Traces traces;
   private volatile Stage stage = Stage.FORMING;
+
+  // RoleChanges uses these, too.
+  final BiConsumer<String, Throwable> fatal;
+  final IdentityCheck identity;
+  final LocalMetadata metadata = new LocalMetadata(images);
+  final PartitionSet partitions;
+  final CoordinatorSet coordinators;
+  final ReportExchange reports;
+  final MetadataObserver observer;
+  final LeaderChanges leaderChanges = new LeaderChanges(Time.SYSTEM);
+  final LostHistories lost;
 
   /**
    * @param fatal called, on any thread, when the process must stop
@@ -127,7 +126,8 @@ public final class FlotillaNode implements AutoCloseable {
     TrafficMeters traffic = new TrafficMeters(meters, config.metrics().topicsMax(), Time.SYSTEM);
     BatchLimits limits = BatchLimits.defaults().withBatchBytesMax(config.batchBytesMax());
     // First, since later steps may need the space it reserves.
-    diskGuard = new DiskGuard(config.disk(), config.dir(), List.of(STORE, RAFT));
+    diskGuard =
+        new DiskGuard(config.disk(), config.dir(), List.of(DataFolder.STORE, DataFolder.RAFT));
     MemoryPlan memory = MachineMemory.plan(config);
     RaftConfig raftConfig = config.raft().withCacheBytes(memory.raftCache());
     PartitionConfig partitionConfig = memory.partitions(config);
@@ -138,26 +138,28 @@ public final class FlotillaNode implements AutoCloseable {
     channels =
         new PeerChannels(config.grpc().messageBytesMax(), security, new SenderHeaders(identity));
     book = new AddressBook(config.nodes());
+    book.configuredEarlier(identityFile.addresses());
+    probe = new NodeProbe(identity, book, channels);
     StartupRecovery startup =
         new StartupRecovery(
             config,
             new RocksSettings(memory.store(), memory.writeBuffers(), memory.openFilesMax()),
             identityFile,
-            book,
-            channels,
+            probe,
             this.fatal);
     store = startup.openStore();
-    identity.become(startup.identity());
+
     raft =
         new RaftHost(
             raftConfig,
-            config.dir().resolve(RAFT),
-            identity.self().peerId(),
+            config.dir().resolve(DataFolder.RAFT),
+            identity,
             book,
             store,
             this::open,
-            new Roles(),
+            new RoleChanges(this),
             security);
+    lost = new LostHistories(config.dir(), store, raft, metadata::image);
     partitions =
         new PartitionSet(
             raft, store, raftConfig, partitionConfig, limits, Time.SYSTEM, images::get);
@@ -189,9 +191,9 @@ public final class FlotillaNode implements AutoCloseable {
     replicas = controller.balancer(new RaftGroupSizes(router, recovery));
     reports =
         new ReportExchange(
-            identity::self, diskGuard, book, router, channels, config.topics(), recovery, peers);
+            identity, diskGuard, book, router, channels, config.topics(), recovery, peers);
     raft.rebuildFrom(new PeerRaftGroupSource(router));
-    router.readiness().whenReady(health::whole);
+    router.readiness().whenReady(this::becameReady);
     registration =
         new Registration(router, config.self(), identity.self(), config.rack(), Version.get());
     StoredTopicSettings defaults =
@@ -212,7 +214,7 @@ public final class FlotillaNode implements AutoCloseable {
             identity,
             reports,
             diskGuard::status,
-            Consoles.facts(config, leaderChanges),
+            Consoles.facts(config, leaderChanges, identity, lost),
             peers::silence,
             limits,
             meters,
@@ -241,9 +243,16 @@ public final class FlotillaNode implements AutoCloseable {
             config,
             security,
             grpc,
-            () -> stage.obstacle(raft, router),
+            () -> stage.obstacle(raft, router, probe, recovery),
             meters::scrape,
             metricsSetup::partitions);
+  }
+
+  private void becameReady() {
+    if (config.joins()) {
+      identityFile.writeInstance(config.advertised().instance());
+    }
+    health.whole();
   }
 
   private StateMachine open(long group) {
@@ -270,13 +279,11 @@ public final class FlotillaNode implements AutoCloseable {
     web.start();
     MetadataImage known = observer.stored();
     FeatureLevel.demandKnown(known.featureLevel());
-    Bootstrap bootstrap =
-        new Bootstrap(identity.self(), Bootstrap.nodes(config, known), book, channels);
-    identity.become(bootstrap.enter(identityFile, reports.process()));
+    new Bootstrap(config, known, probe).enter(identityFile, reports::calledBy);
     stage = Stage.OPENING;
     reports.start(known);
     raft.start();
-    metadata.start(raft, observer, identity.self(), bootstrap.recoveries());
+    metadata.start(raft, observer, identity.self(), identity.recoveries());
     partitions.start();
     coordinators.start();
     balancer.start();
@@ -342,54 +349,12 @@ public final class FlotillaNode implements AutoCloseable {
     closing.step(coordinators::close);
     closing.step(partitions::close);
     closing.step(channels::close);
+    closing.step(lost::close);
     closing.step(raft::close);
     closing.step(killed ? () -> {} : store::flush);
     closing.step(store::close);
     closing.step(diskGuard::close);
     closing.end();
     LOG.info("node stopped node={}", config.id());
-  }
-
-  /** Notifies the components when this node's Raft roles change. */
-  private final class Roles implements RaftListener {
-    @Override
-    public void leaderReady(long group, long term) {
-      LOG.info("became leader raftGroup={} term={}", group, term);
-      leaderChanges.taken();
-      reports.rolesChanged();
-      coordinators.rolesChanged();
-    }
-
-    @Override
-    public void leaderChanged(long group) {
-      LOG.debug("leader changed raftGroup={}", group);
-      leaderChanges.changed(group);
-      coordinators.rolesChanged();
-    }
-
-    @Override
-    public void rebuilding(long group) {
-      partitions.suspend(group);
-    }
-
-    @Override
-    public void rebuilt(long group) {
-      if (group == RaftGroupIds.METADATA) {
-        metadata.publish(metadata.image());
-      }
-      partitions.resume(group);
-    }
-
-    @Override
-    public long votesFrom(long group) {
-      RaftGroupInfo info = metadata.image().group(group);
-      long placed = info == null ? -1 : info.votesFrom(identity.self().peerId());
-      return group == RaftGroupIds.METADATA ? observer.votesFrom() : placed;
-    }
-
-    @Override
-    public void fatal(String what, Throwable cause) {
-      fatal.accept(what, cause);
-    }
   }
 }

@@ -3,6 +3,7 @@ package io.flotilla.node;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.disk.DurableFiles;
 import io.flotilla.node.model.NodeIdentity;
 import java.io.IOException;
@@ -10,8 +11,10 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -25,14 +28,17 @@ final class IdentityFile {
   private static final ObjectMapper JSON =
       new ObjectMapper().configure(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES, false);
 
+  static final String NAME = "identity.json";
+
   private static final int INCARNATION_BYTES = 4;
+  private static final int ADDRESSES_MAX = 100;
 
   private final Path dir;
   private final Path file;
 
   IdentityFile(Path dir) {
     this.dir = dir;
-    this.file = dir.resolve("identity.json");
+    this.file = dir.resolve(NAME);
   }
 
   /**
@@ -94,16 +100,60 @@ final class IdentityFile {
   }
 
   void write(NodeIdentity identity) {
+    update(
+        fields ->
+            fields
+                .put("nodeId", identity.nodeId())
+                .put("incarnation", identity.incarnation())
+                .put("clusterId", identity.clusterId())
+                .putPOJO("founders", identity.founders()));
+  }
+
+  /** The addresses that were configured at earlier starts, the newest first. */
+  List<ClusterNode> addresses() {
+    List<ClusterNode> addresses = new ArrayList<>();
+    fields().path("addresses").forEach(each -> addresses.add(ClusterNode.parse(each.asText())));
+    return addresses;
+  }
+
+  void addAddresses(List<ClusterNode> configured) {
+    List<ClusterNode> all =
+        Stream.concat(configured.stream(), addresses().stream())
+            .distinct()
+            .limit(ADDRESSES_MAX)
+            .toList();
+    if (!all.equals(addresses())) {
+      update(
+          fields -> fields.putPOJO("addresses", all.stream().map(ClusterNode::toString).toList()));
+    }
+  }
+
+  /** The {@code node.instance} with which this node last was a member; empty if none. */
+  String instance() {
+    return fields().path("instance").asText();
+  }
+
+  void writeInstance(String instance) {
+    if (!instance.equals(instance())) {
+      update(fields -> fields.put("instance", instance));
+    }
+  }
+
+  private ObjectNode fields() {
+    try {
+      return Files.exists(file)
+          ? JSON.readValue(Files.readAllBytes(file), ObjectNode.class)
+          : JSON.createObjectNode();
+    } catch (IOException e) {
+      throw new UncheckedIOException(file + " cannot be read", e);
+    }
+  }
+
+  private void update(Consumer<ObjectNode> change) {
+    ObjectNode fields = fields();
+    change.accept(fields);
     try {
       Files.createDirectories(dir);
-      ObjectNode fields =
-          Files.exists(file)
-              ? JSON.readValue(Files.readAllBytes(file), ObjectNode.class)
-              : JSON.createObjectNode();
-      fields.put("nodeId", identity.nodeId());
-      fields.put("incarnation", identity.incarnation());
-      fields.put("clusterId", identity.clusterId());
-      fields.putPOJO("founders", identity.founders());
       DurableFiles.replace(file, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(fields));
     } catch (IOException e) {
       throw new UncheckedIOException(file + " cannot be written", e);

@@ -55,13 +55,15 @@ public final class Joining {
 
   /**
    * Returns the configuration with this node's id and the list of nodes filled in. Returns it
-   * unchanged if {@code cluster.join} is not set.
+   * unchanged if {@code cluster.join} is not set. First completes a reset of the data folder, if
+   * one was requested.
    *
    * @throws IllegalStateException if the cluster rejects this node
    */
   public static NodeConfig complete(NodeConfig config) throws InterruptedException {
     try {
-      return config.join().isEmpty() ? config : new Joining(config).run();
+      new DataFolder(config.dir()).finishReset();
+      return config.joins() ? new Joining(config).run() : config;
     } catch (IOException e) {
       throw new UncheckedIOException(config.dir() + " cannot be written", e);
     }
@@ -85,6 +87,13 @@ public final class Joining {
         LOG.warn("no response from {}; starting with the saved list of nodes", config.join());
         return config.joined(known.nodeId(), List.of(self(known.nodeId(), host())));
       }
+      String instance = config.advertised().instance();
+      if (answer.getRemoved() && !instance.isEmpty() && !instance.equals(file.instance())) {
+        LOG.warn(
+            "node {} was removed, and is deployed again; it joins as a new node", known.nodeId());
+        new DataFolder(config.dir()).requestReset(DataFolder.REMOVED);
+        return complete(config);
+      }
       NodeIdentity self =
           new NodeIdentity(
               answer.getNodeId(),
@@ -94,6 +103,7 @@ public final class Joining {
       if (!known.formed()) {
         // A member without a list of its Raft logs would be treated as damaged.
         new RaftGroupFolders(config.dir().resolve("raft")).forget(List.of());
+        file.writeInstance(instance);
         file.write(self);
         LOG.info("cluster joined cluster={} peer={}", self.clusterId(), self.peerId());
       }

@@ -47,9 +47,6 @@ public final class Main {
 
   private static final Pattern SIGNAL_HANDLER = Pattern.compile("SIG(TERM|INT|HUP) handler");
 
-  /** A marker file in the data folder. It shows the launcher that the node was removed. */
-  private static final String REMOVED = "removed";
-
   private static volatile boolean removed;
 
   private Main() {}
@@ -140,9 +137,10 @@ public final class Main {
 
   private static void note(Path dir) {
     try {
-      Files.writeString(dir.resolve(REMOVED), "This node was removed from its cluster.\n");
+      Files.writeString(
+          dir.resolve(DataFolder.REMOVED), "This node was removed from its cluster.\n");
     } catch (IOException e) {
-      LOG.warn("{} cannot be written", dir.resolve(REMOVED), e);
+      LOG.warn("{} cannot be written", dir.resolve(DataFolder.REMOVED), e);
     }
   }
 

@@ -1,11 +1,12 @@
 package io.flotilla.node;
 
 import io.flotilla.node.raft.RaftHost;
+import io.flotilla.node.router.Recovery;
 import io.flotilla.node.router.Router;
 
 /** A node's lifecycle stage before and after it serves, as {@code /ready} reports it. */
 enum Stage {
-  FORMING("starting: contacting the other nodes; see the log for details"),
+  FORMING("starting: "),
   OPENING("starting: opening Raft groups, "),
   REGISTERING("starting: waiting for a metadata leader and for this node's registration"),
   SERVING(""),
@@ -18,13 +19,18 @@ enum Stage {
   }
 
   /** Why the node is not ready; empty if it is ready. */
-  String obstacle(RaftHost raft, Router router) {
+  String obstacle(RaftHost raft, Router router, NodeProbe probe, Recovery recovery) {
     if (router.departure().begun()) {
       return LEAVING.text;
     }
+    if (!raft.histories().diverged().isEmpty()) {
+      return "replicas have diverged from the cluster's; run flotilla doctor";
+    }
     return switch (this) {
+      case FORMING -> text + probe.waitsFor();
       case OPENING -> text + raft.opened();
-      case SERVING -> router.readiness().obstacle();
+      case SERVING ->
+          recovery.obstacle().isEmpty() ? router.readiness().obstacle() : recovery.obstacle();
       default -> text;
     };
   }

@@ -9,11 +9,9 @@ import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.raft.disk.RaftGroupFolders;
 import io.flotilla.node.raft.disk.RaftGroupRows;
-import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.node.raft.group.DamagedReplica;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.router.MetadataCopyFile;
-import io.flotilla.node.router.PeerChannels;
 import io.flotilla.node.store.CorruptStoreException;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.WriteBatch;
@@ -51,8 +49,7 @@ final class StartupRecovery {
   private final RocksSettings settings;
   private final BiConsumer<String, Throwable> fatal;
   private final IdentityFile identityFile;
-  private final AddressBook addresses;
-  private final PeerChannels channels;
+  private final NodeProbe probe;
   private final RaftGroupFolders folders;
   private final MetadataCopyFile copy;
   private final Path storeDir;
@@ -66,21 +63,18 @@ final class StartupRecovery {
       NodeConfig config,
       RocksSettings settings,
       IdentityFile identityFile,
-      AddressBook addresses,
-      PeerChannels channels,
+      NodeProbe probe,
       BiConsumer<String, Throwable> fatal) {
     this.config = config;
     this.settings = settings;
     this.fatal = fatal;
     this.identityFile = identityFile;
-    this.addresses = addresses;
-    this.channels = channels;
+    this.probe = probe;
     this.folders = new RaftGroupFolders(config.dir().resolve("raft"));
     this.copy = new MetadataCopyFile(config.dir());
     this.storeDir = config.dir().resolve("store");
     this.aside = config.dir().resolve("damaged");
-    this.identity =
-        Bootstrap.checked(identityFile.open(config.id()), config.nodes(), !config.join().isEmpty());
+    this.identity = Bootstrap.checked(probe.identity().self(), config.nodes(), config.joins());
   }
 
   /** This node's identity. Valid after {@link #openStore}. */
@@ -214,7 +208,7 @@ final class StartupRecovery {
     List<ClusterNode> nodes = Bootstrap.nodes(config, known);
     require(RaftGroupIds.METADATA, nodes.size(), what);
     try {
-      new Bootstrap(identity, nodes, addresses, channels).awaitOthers();
+      new Bootstrap(config, known, probe).awaitOthers();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted while waiting for the other nodes", e);
@@ -222,6 +216,7 @@ final class StartupRecovery {
     String before = identity.peerId();
     identity = identity.withIncarnation(IdentityFile.newIncarnation());
     identityFile.write(identity);
+    probe.identity().become(identity);
     LOG.warn(
         "local Raft data was lost; rejoining with a new peer id peer={} previous={}",
         identity.peerId(),

@@ -8,7 +8,9 @@ import io.flotilla.node.config.ConfigLoader;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.metadata.MetadataMachine;
+import io.flotilla.node.model.IdentityCheck;
 import io.flotilla.node.model.NodeIdentity;
+import io.flotilla.node.model.Time;
 import io.flotilla.node.raft.disk.RaftGroupFolders;
 import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.node.raft.group.RaftGroupIds;
@@ -97,8 +99,10 @@ class StartupRecoveryTest {
         config,
         RocksSettings.defaults(),
         new IdentityFile(config.dir()),
-        new AddressBook(config.nodes()),
-        channels,
+        new NodeProbe(
+            new IdentityCheck(new IdentityFile(config.dir()).open(1), "here:1", Time.SYSTEM),
+            new AddressBook(config.nodes()),
+            channels),
         (what, cause) -> {});
   }
 

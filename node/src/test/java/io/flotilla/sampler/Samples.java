@@ -84,7 +84,8 @@ public final class Samples {
         new FeatureLevels(1, 1),
         List.of(),
         List.of(),
-        List.of());
+        List.of(),
+        ClusterDescription.Mismatches.NONE);
   }
 
   /** Two partitions led by node 1 and by another, both with this many events. */

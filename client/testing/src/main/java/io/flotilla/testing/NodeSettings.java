@@ -58,6 +58,7 @@ final class NodeSettings {
         "",
         addresses,
         List.of(),
+        false,
         AdvertisedConfig.defaults(),
         NodeConfig.BATCH_BYTES_MAX_DEFAULT,
         GrpcConfig.defaults().at(self.host(), self.grpcPort()),

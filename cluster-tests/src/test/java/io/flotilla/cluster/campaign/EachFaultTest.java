@@ -27,8 +27,8 @@ class EachFaultTest {
       EnumSet.of(Scenario.ROLLING_RESTART, Scenario.DISKS_IN_TURN, Scenario.ADDRESSES_CHANGED);
 
   /**
-   * Omitted: parts of POWER_LOSS_OF_ALL, mixed faults, and what DiskEndTest and CopiedNodeTest
-   * cover.
+   * Omitted: parts of POWER_LOSS_OF_ALL, mixed faults, and what DiskEndTest, OldDisksTest and
+   * CopiedNodeTest cover.
    */
   private static final Set<Scenario> AT_NIGHT =
       EnumSet.of(
@@ -36,7 +36,10 @@ class EachFaultTest {
           Scenario.POWER_LOSS_OF_ONE,
           Scenario.MIX,
           Scenario.DISK_FULL,
-          Scenario.STRANGERS);
+          Scenario.STRANGERS,
+          Scenario.SNAPSHOT_RESTORED,
+          Scenario.CLONE,
+          Scenario.FOREIGN_NODE);
 
   @RegisterExtension
   static final TestCluster cluster =

@@ -1,6 +1,10 @@
 package io.flotilla.cluster.campaign;
 
 import com.google.errorprone.annotations.Immutable;
+import io.flotilla.cluster.harness.Deployment;
+import io.flotilla.cluster.harness.NodeProcess;
+import io.flotilla.cluster.harness.Volumes;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
@@ -170,6 +174,48 @@ enum Scenario {
         stage.start(missing);
         stage.calm();
       }),
+  /** One node is put back to a snapshot of its disk. The others have all that it acknowledged. */
+  SNAPSHOT_RESTORED(
+      stage -> {
+        int node = stage.leader();
+        Path snapshot = stage.snapshot(node);
+        stage.awaitProgress();
+        stage.last(stage.about(3, 6));
+        stage.kill(node);
+        stage.last(stage.about(3, 6));
+        stage.awaitProgress();
+        Volumes.restore(snapshot, stage.cluster().node(node));
+        stage.start(node);
+        stage.calm();
+      }),
+
+  /** A copy of a node runs on other ports, while its original is down for some seconds. */
+  CLONE(
+      stage -> {
+        int node = stage.leader();
+        NodeProcess copy = stage.copyOf(node);
+        stage.startUntilItLogs(copy, "this folder is a copy");
+        stage.kill(node);
+        stage.last(stage.about(7, 10));
+        stage.start(node);
+        copy.kill();
+        stage.calm();
+      }),
+
+  /** A node of another cluster has the peer id of a node that is down, and calls the others. */
+  FOREIGN_NODE(
+      stage -> {
+        int node = stage.leader();
+        NodeProcess foreign = stage.copyOf(node);
+        Deployment.done("", "cluster clone foreign --data " + foreign.data());
+        stage.kill(node);
+        stage.startUntilItLogs(foreign, "belongs to another cluster");
+        stage.last(stage.about(7, 10));
+        stage.start(node);
+        foreign.kill();
+        stage.calm();
+      }),
+
   /** A clock is off by hours or days, and a disk is very slow. */
   CLOCKS_AND_SLOW_DISK(
       stage -> {

@@ -6,8 +6,10 @@ import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.Night;
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.TestCluster;
+import io.flotilla.cluster.harness.Volumes;
 import io.flotilla.cluster.workload.FullLoad;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -151,12 +153,28 @@ final class Stage {
   void holdBackTwin(int id) {
     hurt("a second node " + id + " wants to join");
     NodeProcess twin = cluster.stranger(id);
-    twin.start();
-    Await.until(
-        "the second node " + id + " says for what it waits",
-        STOP_MAX,
-        () -> Files.readString(twin.log()).contains("node " + id + " is already running at "));
+    startUntilItLogs(twin, "node " + id + " is already running at ");
     twin.kill();
+  }
+
+  void startUntilItLogs(NodeProcess process, String text) {
+    process.start();
+    Await.until(
+        "the second node " + process.id() + " logs: " + text,
+        STOP_MAX,
+        () -> Files.readString(process.log()).contains(text));
+  }
+
+  Path snapshot(int node) {
+    hurt("pause node " + node + " for a snapshot of its disk");
+    return Volumes.snapshot(cluster.node(node));
+  }
+
+  /** A copy of a running node, not started. It has other ports, and the other nodes' addresses. */
+  NodeProcess copyOf(int node) {
+    NodeProcess copy = cluster.stranger(node);
+    Volumes.restore(snapshot(node), copy);
+    return copy;
   }
 
   void start(int node) {

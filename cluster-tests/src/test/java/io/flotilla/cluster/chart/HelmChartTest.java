@@ -341,7 +341,7 @@ class HelmChartTest {
       NodeConfig config = ConfigLoader.load(file, environment);
 
       assertThat(config.nodes()).as("three form the cluster, two join").hasSize(node > 3 ? 1 : 3);
-      assertThat(config.join().isEmpty()).isEqualTo(node <= 3);
+      assertThat(config.joins()).isEqualTo(node > 3);
       assertThat(config.self().host())
           .isEqualTo(
               "%s-%d.%s.events.svc"

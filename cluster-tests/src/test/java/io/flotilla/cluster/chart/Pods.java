@@ -35,6 +35,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.testcontainers.DockerClientFactory;
 
@@ -183,12 +184,16 @@ final class Pods implements AutoCloseable {
         : command.withEntrypoint(container.getCommand());
   }
 
-  /** Resolves the pod's name, which other variables refer to, and the zone label. */
+  /** Resolves the pod's name, which other variables refer to, its UID and the zone label. */
   private static String variable(EnvVar variable, String pod) {
     String value = variable.getValue();
     if (value == null) {
-      boolean name = variable.getValueFrom().getFieldRef().getFieldPath().equals("metadata.name");
-      value = name ? pod : RACK;
+      value =
+          switch (variable.getValueFrom().getFieldRef().getFieldPath()) {
+            case "metadata.name" -> pod;
+            case "metadata.uid" -> UUID.randomUUID().toString();
+            default -> RACK;
+          };
     }
     return variable.getName() + "=" + value.replace("$(POD_NAME)", pod);
   }

@@ -86,7 +86,7 @@ public final class Wire implements AutoCloseable {
   }
 
   /** To a node, whether it is open or secured. */
-  static Wire to(NodeProcess node) {
+  public static Wire to(NodeProcess node) {
     Path clusterFile = node.clusterFile();
     try {
       return clusterFile == null

@@ -2,6 +2,7 @@ package io.flotilla.cli.cluster;
 
 import io.flotilla.cli.command.CommandTable;
 import io.flotilla.cli.doctor.HealthCommand;
+import io.flotilla.cli.local.ClusterCloneCommand;
 import java.util.List;
 
 /** {@code flotilla cluster}: the parent of its subcommands. */
@@ -32,6 +33,10 @@ public final class ClusterCommand {
         .with(
             "recover",
             "Recovers from the surviving replicas when a majority is permanently lost.",
-            () -> new RecoverCommand());
+            () -> new RecoverCommand())
+        .with(
+            "clone",
+            "Gives copies of nodes' data folders a new cluster id, without a server.",
+            () -> new ClusterCloneCommand());
   }
 }

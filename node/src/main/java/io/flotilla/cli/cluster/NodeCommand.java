@@ -1,6 +1,8 @@
 package io.flotilla.cli.cluster;
 
 import io.flotilla.cli.command.CommandTable;
+import io.flotilla.cli.local.NodeExportCommand;
+import io.flotilla.cli.local.NodeResetCommand;
 import io.flotilla.cli.local.NodeRunCommand;
 import java.util.List;
 
@@ -43,6 +45,14 @@ public final class NodeCommand {
             "replace",
             "Rebuilds the replicas of a lost node on other nodes now, and removes the node.",
             () -> new NodeReplaceCommand())
+        .with(
+            "export",
+            "Prints the events of a topic from a data folder, without a server.",
+            () -> new NodeExportCommand())
+        .with(
+            "reset",
+            "Makes a node set its data aside at its next start, and get the cluster's.",
+            () -> new NodeResetCommand())
         .defaultCommand("run");
   }
 }

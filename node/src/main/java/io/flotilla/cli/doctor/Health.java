@@ -30,14 +30,24 @@ record Health(
    */
   private static final Map<Check, Verdict> LIMITS =
       Map.of(
-          Check.CONNECTION, Verdict.FAIL,
-          Check.NODE_DOWN, Verdict.FAIL,
-          Check.METADATA_LEADERLESS, Verdict.WARN,
-          Check.PARTITIONS_LEADERLESS, Verdict.FAIL,
-          Check.REPLICA_DAMAGED, Verdict.FAIL,
-          Check.UNDER_REPLICATED, Verdict.WARN,
-          Check.FOLLOWERS_BEHIND, Verdict.WARN,
-          Check.DISK_FULL_SOON, Verdict.FAIL);
+          Check.CONNECTION,
+          Verdict.FAIL,
+          Check.NODE_DOWN,
+          Verdict.FAIL,
+          Check.METADATA_LEADERLESS,
+          Verdict.WARN,
+          Check.PARTITIONS_LEADERLESS,
+          Verdict.FAIL,
+          Check.REPLICA_DAMAGED,
+          Verdict.FAIL,
+          Check.REPLICA_DIVERGED,
+          Verdict.FAIL,
+          Check.UNDER_REPLICATED,
+          Verdict.WARN,
+          Check.FOLLOWERS_BEHIND,
+          Verdict.WARN,
+          Check.DISK_FULL_SOON,
+          Verdict.FAIL);
 
   static Health of(Evidence evidence) {
     List<Reason> problems =

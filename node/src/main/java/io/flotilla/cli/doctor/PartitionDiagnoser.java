@@ -96,7 +96,8 @@ final class PartitionDiagnoser {
         all.features(),
         about(group, all.runningMoves()),
         about(group, all.stuckMoves()),
-        all.securityWarnings());
+        all.securityWarnings(),
+        all.mismatches());
   }
 
   /** The descriptions of the moves of one Raft group. */

@@ -131,7 +131,7 @@ public final class NodeRunCommand extends Action {
     return ExitCode.DONE;
   }
 
-  private static @Nullable Object call(
+  static @Nullable Object call(
       String type, String method, Class<?>[] parameters, Object... arguments) throws Exception {
     try {
       return Class.forName(type).getMethod(method, parameters).invoke(null, arguments);

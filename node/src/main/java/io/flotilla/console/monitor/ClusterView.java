@@ -126,7 +126,11 @@ public final class ClusterView {
         all.features(),
         mask.texts(all.runningMoves()),
         mask.texts(all.stuckMoves()),
-        all.securityWarnings());
+        all.securityWarnings(),
+        new ClusterDescription.Mismatches(
+            mask.texts(all.mismatches().divergedReplicas()),
+            all.mismatches().rejectedNodes(),
+            all.mismatches().setAside()));
   }
 
   private ReplicaDescription masked(ReplicaDescription one) {

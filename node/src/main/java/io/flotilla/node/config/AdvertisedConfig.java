@@ -15,13 +15,16 @@ import java.util.List;
  *     together with {@code grpc.port} if the port is forwarded, as with containers.
  * @param raftPort Advertised Raft port of a node that joins. Default: {@code raft.port}. Set it
  *     together with {@code raft.port} if the port is forwarded, as with containers.
+ * @param instance Identifies this deployment of a node that joins, such as the UID of its pod. A
+ *     removed node that starts as another instance sets its data aside and joins again. Default:
+ *     empty, so a removed node exits. Set it if volumes outlive their nodes, as the chart does.
  */
-public record AdvertisedConfig(String host, int grpcPort, int raftPort) {
+public record AdvertisedConfig(String host, int grpcPort, int raftPort, String instance) {
 
   private static final int PORT_MAX = 65_535;
 
   public static AdvertisedConfig defaults() {
-    return new AdvertisedConfig("", 0, 0);
+    return new AdvertisedConfig("", 0, 0, "");
   }
 
   /** Returns all validation errors, given this node's entry in the node list. */

@@ -66,7 +66,7 @@ public record ClusterNode(int id, String host, int grpcPort, int raftPort) {
   }
 
   /** Whether a host, with or without a port, is a loopback address. Names are not looked up. */
-  static boolean isLoopback(String address) {
+  public static boolean isLoopback(String address) {
     return LOOPBACK.matcher(address).matches();
   }
 

@@ -77,10 +77,10 @@ public final class ConfigLoader {
         new AdvertisedConfig(
             s.text("node.host", ""),
             s.integer("node.grpc-port", 0),
-            s.integer("node.raft-port", 0));
-    if (nodes.stream().anyMatch(node -> node.id() == id)) {
-      join = List.of(); // This node is a founder, so it does not join.
-    } else if (!join.isEmpty()) {
+            s.integer("node.raft-port", 0),
+            s.text("node.instance", ""));
+    boolean joins = !join.isEmpty() && nodes.stream().noneMatch(node -> node.id() == id);
+    if (joins) {
       nodes = List.of(joining(s, id, join, advertised));
     }
     ClusterNode self = nodes.stream().filter(n -> n.id() == id).findFirst().orElse(null);
@@ -91,6 +91,7 @@ public final class ConfigLoader {
         s.text("node.rack", ""),
         List.copyOf(nodes),
         join,
+        joins,
         advertised,
         s.sizeInt("batch.max-bytes", NodeConfig.BATCH_BYTES_MAX_DEFAULT),
         grpc(s, self),

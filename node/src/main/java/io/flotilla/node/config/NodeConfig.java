@@ -24,9 +24,12 @@ import java.util.Set;
  *     Key {@code cluster.nodes}. Default: none, it must be set. Change it when nodes move to other
  *     addresses; nodes that join later are not named here.
  * @param join Nodes of a running cluster that this node is to join, as {@code host:port}, separated
- *     by commas. One is enough to discover the others. Nodes listed in {@code cluster.nodes} ignore
- *     this setting, so all nodes can share the same configuration. Key {@code cluster.join}.
- *     Default: empty. Set it to add a node to a cluster.
+ *     by commas. One is enough to discover the others. Nodes listed in {@code cluster.nodes} do not
+ *     join. They only ask there whether a cluster exists, before they form one. So all nodes can
+ *     share the same configuration. Key {@code cluster.join}. Default: empty. Set it to add a node
+ *     to a cluster.
+ * @param joins Whether this node joins: {@code cluster.nodes} does not list it. It is not a key of
+ *     its own.
  * @param batchBytesMax Largest payload of a batch, and largest event before compression. Use the
  *     same value on each node. Key {@code batch.max-bytes}. Default 1 MiB. Raise it together with
  *     {@code raft.entry-bytes-max} for larger events.
@@ -37,6 +40,7 @@ public record NodeConfig(
     String rack,
     List<ClusterNode> nodes,
     List<String> join,
+    boolean joins,
     AdvertisedConfig advertised,
     int batchBytesMax,
     GrpcConfig grpc,
@@ -62,6 +66,7 @@ public record NodeConfig(
         rack,
         all,
         join,
+        joins,
         advertised,
         batchBytesMax,
         grpc,
@@ -88,7 +93,7 @@ public record NodeConfig(
   /** Returns all validation errors; empty if there are none. */
   public List<String> validate() {
     List<String> faults = new ArrayList<>();
-    if (join.isEmpty() && nodes.size() != 1 && nodes.size() != 3 && nodes.size() != 5) {
+    if (!joins && nodes.size() != 1 && nodes.size() != 3 && nodes.size() != 5) {
       faults.add(
           "cluster.nodes names "
               + nodes.size()
@@ -102,7 +107,7 @@ public record NodeConfig(
       if (!seen.add(node.id())) {
         faults.add("cluster.nodes: id " + node.id() + " occurs twice");
       }
-      if (!join.isEmpty() && node.grpcPort() == node.raftPort()) {
+      if (joins && node.grpcPort() == node.raftPort()) {
         faults.add("this node would advertise port " + node.grpcPort() + " for both gRPC and Raft");
       } else if (!seen.add(DisplayFormat.address(node.host(), node.grpcPort()))
           || !seen.add(DisplayFormat.address(node.host(), node.raftPort()))) {

@@ -235,7 +235,7 @@ public final class GrpcServer {
             new GroupAdminService(router, pages, groupCalls, committedOffsets, threads),
             new AccessService(router, pages, report, threads, Time.SYSTEM),
             new CoordinatorService(groups.coordinators(), threads, streams),
-            new PeerService(router, identity::self, self, threads, local, reports))) {
+            new PeerService(router, identity, self, threads, local, reports))) {
       var guarded =
           Parsing.guarded(
               ServerInterceptors.interceptForward(
@@ -244,7 +244,7 @@ public final class GrpcServer {
                   new Charging(true),
                   gate,
                   Charging.LOGIN,
-                  new IdentityGate(identity),
+                  new IdentityGate(identity, reports.recovery()::obstacle),
                   new FaultBarrier(),
                   quotas,
                   authorization));

@@ -118,6 +118,11 @@ public final class IdentityCheck {
     }
   }
 
+  /** {@link #admit(Sender, long)} for a sender that is calling now. */
+  public synchronized boolean admit(Sender sender) {
+    return admit(sender, time.nanos());
+  }
+
   /**
    * Gives an authenticated sender its node id, or reports the mismatch.
    *

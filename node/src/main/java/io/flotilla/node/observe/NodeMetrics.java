@@ -68,7 +68,7 @@ final class NodeMetrics {
   /** The expected number of nodes. Bootstrap nodes count even before they have registered. */
   private static int expected(MetricSources of) {
     MetadataImage now = of.images().get();
-    boolean whole = !of.config().join().isEmpty() || !now.removed().isEmpty();
+    boolean whole = of.config().joins() || !now.removed().isEmpty();
     return whole ? now.nodes().size() : Math.max(now.nodes().size(), of.config().nodes().size());
   }
 

@@ -12,6 +12,7 @@ import io.flotilla.node.raft.group.RaftGroupStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Opens and closes this node's replicas of Raft groups to match the metadata. Confined to the
@@ -31,6 +32,16 @@ final class HostedRaftGroups {
   boolean isRecovered(RaftGroupInfo group) {
     return raft.replica(group.group()) != null
         && raft.recoveries(group.group()) < group.recoveries();
+  }
+
+  /**
+   * Whether the replica has diverged, or it or the image predates a forced recovery. Thread-safe.
+   */
+  boolean isStopped(long group, MetadataImage image) {
+    RaftGroupInfo known = image.group(group);
+    return raft.histories().isStopped(group)
+        || (known != null && isRecovered(known))
+        || image.recoveries() < raft.identity().recoveries();
   }
 
   /** Opens a replica unless it is open. */
@@ -78,12 +89,23 @@ final class HostedRaftGroups {
       if (isGone(image, group)) {
         raft.removeGroup(group);
         closed.add(group);
+      } else if (wasRecoveredElsewhere(image.group(group))) {
+        raft.copies().leaveRecovered(group);
+        closed.add(group);
       } else if (caughtUp && hasMoved(image, group) && !due.getAsBoolean()) {
         raft.copies().leave(group);
         closed.add(group);
       }
     }
     return closed;
+  }
+
+  /** Such a replica may still have a majority of lost members, so Raft never closes it. */
+  private boolean wasRecoveredElsewhere(@Nullable RaftGroupInfo group) {
+    return group != null
+        && isRecovered(group)
+        && !group.isPlacedOn(peerId)
+        && group.leaderNode() != 0;
   }
 
   /** Whether a group was deleted. The metadata's never is; its id is below all allocated ids. */

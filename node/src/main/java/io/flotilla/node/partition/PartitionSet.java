@@ -31,6 +31,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -149,8 +150,18 @@ public final class PartitionSet implements LogListener, AutoCloseable {
    */
   public synchronized void suspend(long group) {
     suspended.add(group); // guards suspended; no partition can open meanwhile
+    closeWhere(each -> each == group);
+  }
+
+  /** Closes the partitions that this node now knows to be of another history. */
+  public synchronized void closeStopped() { // no partition can open meanwhile
+    MetadataImage image = wanted.get();
+    closeWhere(group -> hosted.isStopped(group, image));
+  }
+
+  private void closeWhere(LongPredicate group) {
     for (Partition partition : List.copyOf(open.values())) {
-      if (partition.replica().group() == group && open.remove(partition.id(), partition)) {
+      if (group.test(partition.replica().group()) && open.remove(partition.id(), partition)) {
         partition.close();
       }
     }
@@ -269,17 +280,19 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     List<RaftGroupInfo> here =
         image.groups().values().stream().filter(g -> g.isPlacedOn(raft.peerId())).toList();
     raft.expectGroups(here.size());
+    boolean recovered = image.recoveries() != before.recoveries();
     List<RaftGroupInfo> changed =
         here.stream()
-            .filter(group -> !image.sharesGroup(group, before))
+            .filter(group -> recovered || !image.sharesGroup(group, before))
             // Open groups come first: they are quick and should not wait for others to open.
             .sorted(Comparator.comparing(group -> raft.replica(group.group()) == null))
             .toList();
-    // Suspend replicas that a recovery discards first. Events published to them would be lost.
-    changed.stream().filter(hosted::isRecovered).forEach(group -> suspend(group.group()));
+    if (image.groups().values().stream().anyMatch(hosted::isRecovered)) {
+      closeStopped(); // First, because events published to them would be lost.
+    }
     for (RaftGroupInfo group : changed) {
       boolean opens = raft.replica(group.group()) == null;
-      host(group);
+      host(group, image);
       if (opens && due.get()) {
         return; // Newer changes may be quick, too, so start again.
       }
@@ -302,19 +315,21 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     dropped.forget(image);
   }
 
-  private void host(RaftGroupInfo group) {
+  private void host(RaftGroupInfo group, MetadataImage image) {
     if (closed) {
       return;
     }
     hosted.open(group);
     Replica replica = raft.replica(group.group());
-    if (replica != null && !hosted.isRecovered(group) && !group.partitions().isEmpty()) {
-      openPartitions(group, replica);
+    if (replica != null && !group.partitions().isEmpty()) {
+      openPartitions(group, replica, image);
     }
   }
 
-  private synchronized void openPartitions(RaftGroupInfo group, Replica replica) {
-    if (suspended.contains(group.group())) { // guards against a replacement of the group's rows
+  private synchronized void openPartitions(
+      RaftGroupInfo group, Replica replica, MetadataImage image) {
+    // The lock guards against a replacement of the group's rows.
+    if (suspended.contains(group.group()) || hosted.isStopped(group.group(), image)) {
       return;
     }
     GroupCommitter committer = committers.of(replica);

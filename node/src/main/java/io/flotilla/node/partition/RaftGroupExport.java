@@ -9,6 +9,7 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.RaftGroupChunk;
 import io.flotilla.node.model.RaftGroupTotals;
 import io.flotilla.node.raft.group.RaftGroupIds;
+import io.flotilla.node.raft.history.HistoryRows;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.RowBlock;
 import io.flotilla.node.store.Snapshot;
@@ -85,9 +86,14 @@ public final class RaftGroupExport {
   }
 
   private static List<Range> ranges(long group, Snapshot snapshot) {
-    return group == RaftGroupIds.METADATA
-        ? List.of(new Range(Table.METADATA, 0, Keys.FIRST, Keys.last(), 0))
-        : partitionRanges(group, snapshot);
+    List<Range> ranges =
+        new ArrayList<>(
+            group == RaftGroupIds.METADATA
+                ? List.of(new Range(Table.METADATA, 0, Keys.FIRST, Keys.last(), 0))
+                : partitionRanges(group, snapshot));
+    ranges.add(
+        new Range(Table.RAFT, 0, HistoryRows.from(group), HistoryRows.to(group), Long.BYTES));
+    return ranges;
   }
 
   /**

@@ -102,4 +102,15 @@ final class DivisionState {
       return RaftLog.INVALID_LOG_INDEX;
     }
   }
+
+  /** Whether the group is open here, with an empty log and no members. */
+  static boolean hasNoConfiguration(RaftServer server, RaftGroupId group) {
+    try {
+      RaftServer.Division division = server.getDivision(group);
+      return division.getRaftLog().getNextIndex() == 0
+          && division.getRaftConf().getCurrentPeers().isEmpty();
+    } catch (IOException e) {
+      return false; // It is not open here.
+    }
+  }
 }

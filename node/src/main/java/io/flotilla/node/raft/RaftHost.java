@@ -3,6 +3,7 @@ package io.flotilla.node.raft;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
+import io.flotilla.node.model.IdentityCheck;
 import io.flotilla.node.raft.disk.DurableIndexWriter;
 import io.flotilla.node.raft.disk.RaftGroupRemovals;
 import io.flotilla.node.raft.disk.RaftLogFiles;
@@ -16,9 +17,12 @@ import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftGroupUuids;
 import io.flotilla.node.raft.group.RaftListener;
 import io.flotilla.node.raft.group.RebuildSource;
+import io.flotilla.node.raft.history.HistoryCheck;
 import io.flotilla.node.raft.interceptor.ApplyBacklogInterceptor;
 import io.flotilla.node.raft.interceptor.ClosedRaftGroupInterceptor;
+import io.flotilla.node.raft.interceptor.IdentityInterceptor;
 import io.flotilla.node.raft.interceptor.VoteInterceptor;
+import io.flotilla.node.raft.ratis.OutgoingCalls;
 import io.flotilla.node.raft.ratis.RaftThreads;
 import io.flotilla.node.raft.ratis.RaftTls;
 import io.flotilla.node.raft.ratis.RatisSettings;
@@ -78,6 +82,8 @@ public final class RaftHost implements AutoCloseable {
   private final RaftGroupUuids ids = new RaftGroupUuids();
   private final RaftGroupLifecycle lifecycle;
   private final RaftTls tls;
+  private final IdentityCheck identity;
+  private final HistoryCheck histories;
 
   /**
    * @param addresses the peers' addresses; may change at any time
@@ -87,14 +93,16 @@ public final class RaftHost implements AutoCloseable {
   public RaftHost(
       RaftConfig config,
       Path dir,
-      String peerId,
+      IdentityCheck identity,
       AddressBook addresses,
       Store store,
       LongFunction<StateMachine> opener,
       RaftListener listener,
       NodeSecurity security) {
     ReplacedRatisClasses.check(RaftHost.class.getClassLoader());
-    this.peerId = peerId;
+    this.identity = identity;
+    this.peerId = identity.self().peerId();
+    this.histories = new HistoryCheck(this::server, ids, clientId, dir, listener);
     this.tls = new RaftTls(security);
     this.config = config;
     this.store = store;
@@ -108,12 +116,9 @@ public final class RaftHost implements AutoCloseable {
     this.rebuildSwitch = new RebuildSwitch(store, groups, lifecycle, listener);
     this.rebuilds = new Rebuilds(config, store, rebuildSwitch);
     this.quarantine = new Quarantine(replicas::get, this::applied, purgeLimit, rebuilds, listener);
+    this.durableIndexes = new DurableIndexWriter(dir, this::server, ids, replicas.keySet());
     rebuilds.dropLeftovers();
-    try {
-      SingleCopyRecovery.finish(groups, store, peerId);
-    } catch (IOException e) {
-      throw new UncheckedIOException("a recovery cannot be completed in " + groups, e);
-    }
+    SingleCopyRecovery.finish(groups, store, peerId);
     RaftLogFiles.finishDiscards(store, groups);
     expectGroups(RatisSettings.groupsOnDisk(properties));
     try {
@@ -121,26 +126,16 @@ public final class RaftHost implements AutoCloseable {
           RaftServer.newBuilder()
               .setServerId(RaftPeerId.valueOf(peerId))
               .setThreadGroup(new RaftThreads(peerId))
-              .setStateMachineRegistry(
-                  id -> {
-                    ids.opened(id);
-                    long group = RaftGroupIds.fromRatis(id);
-                    StateMachineAdapter adapter =
-                        new StateMachineAdapter(
-                            group, store, opener, listener, purgeLimit, rebuilds);
-                    adapters.put(group, adapter);
-                    return adapter;
-                  })
+              .setStateMachineRegistry(id -> adapter(id, opener))
               .setProperties(properties)
               .setParameters(
                   RatisSettings.port(
-                      peerId,
+                      new IdentityInterceptor(identity, histories, this::isOpen),
                       closedGroups,
                       new VoteInterceptor(this::server, listener::votesFrom),
                       new ApplyBacklogInterceptor(
-                          this::applyProgress,
+                          id -> isOpen(id) ? DivisionState.progress(server(), id) : null,
                           () -> RatisSettings.segmentBytes(config, replicas.size())),
-                      id -> replicas.containsKey(RaftGroupIds.fromRatis(id)),
                       id -> DivisionState.flushedIndex(server(), id),
                       leaderWatch.filter(),
                       tls))
@@ -151,10 +146,21 @@ public final class RaftHost implements AutoCloseable {
       throw new UncheckedIOException("the Raft server could not be built in " + dir, e);
     }
     this.copies = new ReplicaCopies(this, rebuildSwitch, rebuilds, lifecycle, listener);
-    this.durableIndexes = new DurableIndexWriter(dir, server, ids, replicas.keySet());
+
     this.members = new RaftMembership(server, ids, clientId);
     this.removals = new RaftGroupRemovals(store, durableIndexes);
     this.checkpoints = new Checkpoints(config, store, this, removals);
+  }
+
+  private StateMachineAdapter adapter(RaftGroupId id, LongFunction<StateMachine> opener) {
+    ids.opened(id);
+    long group = RaftGroupIds.fromRatis(id);
+    long committed = durableIndexes.takeCommitted(group);
+    var adapter =
+        new StateMachineAdapter(group, store, opener, listener, purgeLimit, rebuilds, committed);
+    adapters.put(group, adapter);
+    identity.learnRecoveries(recoveries(RaftGroupIds.METADATA));
+    return adapter;
   }
 
   RaftServer server() {
@@ -164,9 +170,11 @@ public final class RaftHost implements AutoCloseable {
   /** Starts the server with the groups found on disk, and starts the checkpoints. */
   public void start() {
     try {
+      OutgoingCalls.identify(server, identity, histories);
       tls.start(() -> PeerConnections.replace(server));
       ServerLifecycle.start(server, config);
       server.getGroupIds().forEach(id -> open(RaftGroupIds.fromRatis(id)));
+      histories.start();
       RatisSettings.started(properties);
       leaderWatch.start(server);
     } catch (IOException e) {
@@ -190,10 +198,8 @@ public final class RaftHost implements AutoCloseable {
     return replicas.get(group);
   }
 
-  private ApplyBacklogInterceptor.@Nullable Progress applyProgress(RaftGroupId id) {
-    return replicas.containsKey(RaftGroupIds.fromRatis(id))
-        ? DivisionState.progress(server(), id)
-        : null;
+  private boolean isOpen(RaftGroupId id) {
+    return replicas.containsKey(RaftGroupIds.fromRatis(id));
   }
 
   /** The numbers of the groups that have a replica here. */
@@ -230,10 +236,8 @@ public final class RaftHost implements AutoCloseable {
    * @param recoveries how often the group was recovered from a single copy
    */
   public void addGroup(long group, int recoveries, List<String> peers) {
-    RaftGroup raftGroup =
-        RaftGroup.valueOf(
-            RaftGroupIds.toRatis(group, recoveries),
-            peers.stream().map(PeerNameResolver::peer).toList());
+    var initial = peers.stream().map(PeerNameResolver::peer).toList();
+    RaftGroup raftGroup = RaftGroup.valueOf(RaftGroupIds.toRatis(group, recoveries), initial);
     if (removals.isInterrupted(group)) {
       copies.giveUp(group);
     }
@@ -290,15 +294,9 @@ public final class RaftHost implements AutoCloseable {
 
   /** Whether the local replica was stopped with an empty log, and so has no configuration. */
   public boolean hasNoConfiguration(long group) {
-    try {
-      RaftServer.Division division = server.getDivision(ids.of(group));
-      return replicas.containsKey(group)
-          && applied(group).equals(Applied.NONE)
-          && division.getRaftLog().getNextIndex() == 0
-          && division.getRaftConf().getCurrentPeers().isEmpty();
-    } catch (IOException e) {
-      return false; // It is not open here.
-    }
+    return replicas.containsKey(group)
+        && applied(group).equals(Applied.NONE)
+        && DivisionState.hasNoConfiguration(server, ids.of(group));
   }
 
   /** Closes the group's local replica and deletes its log. Does nothing if there is none. */
@@ -308,6 +306,7 @@ public final class RaftHost implements AutoCloseable {
       removals.begin(group);
       lifecycle.remove(group);
       adapters.remove(group);
+      histories.removed(group);
       removals.end(group);
     }
     LOG.info("group removed raftGroup={}", group);
@@ -370,6 +369,15 @@ public final class RaftHost implements AutoCloseable {
   /** Keeps the group's log from an index on, for a replica that is rebuilt from this node. */
   public void holdLog(long group, long token, long index, Duration atMost) {
     purgeLimit.hold(group, token, index, atMost);
+  }
+
+  /** Knows which local replicas have diverged. */
+  public HistoryCheck histories() {
+    return histories;
+  }
+
+  public IdentityCheck identity() {
+    return identity;
   }
 
   public String peerId() {

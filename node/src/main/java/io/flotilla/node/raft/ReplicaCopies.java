@@ -46,6 +46,9 @@ public final class ReplicaCopies {
       LOG.warn("discarding the local replica in favour of the recovered one raftGroup={}", group);
       listener.rebuilding(group);
       try {
+        if (host.replica(group) != null) {
+          listener.discarding(group);
+        }
         giveUp(group);
         host.addGroup(group, recoveries, List.of());
       } finally {
@@ -66,6 +69,14 @@ public final class ReplicaCopies {
       }
     }
     LOG.info("local replica removed: its Raft group has moved to other nodes raftGroup={}", group);
+  }
+
+  /**
+   * Sets aside and deletes the local replica of a group that was recovered, and has moved since.
+   */
+  public void leaveRecovered(long group) {
+    listener.discarding(group);
+    leave(group);
   }
 
   void giveUp(long group) {

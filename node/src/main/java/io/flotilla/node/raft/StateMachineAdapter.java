@@ -6,6 +6,8 @@ import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.raft.disk.AppliedRow;
 import io.flotilla.node.raft.disk.PurgedFiles;
 import io.flotilla.node.raft.group.RaftListener;
+import io.flotilla.node.raft.history.History;
+import io.flotilla.node.raft.history.ReplicaHistory;
 import io.flotilla.node.store.CorruptStoreException;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.WriteBatch;
@@ -45,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * <p>The Ratis "snapshot" is the store itself, so no snapshot file is written. The snapshot index
  * is the entry up to which the store is durable (see {@link Checkpoints}).
  */
-final class StateMachineAdapter extends BaseStateMachine {
+final class StateMachineAdapter extends BaseStateMachine implements ReplicaHistory.Owner {
 
   private static final Logger LOG = LoggerFactory.getLogger(StateMachineAdapter.class);
 
@@ -55,6 +57,7 @@ final class StateMachineAdapter extends BaseStateMachine {
   private final RaftListener listener;
   private final PurgeLimit purgeLimit;
   private final Rebuilds rebuilds;
+  private final ReplicaHistory history;
   private final PendingProposals proposals = new PendingProposals();
   private @Nullable Path logFolder;
 
@@ -70,7 +73,9 @@ final class StateMachineAdapter extends BaseStateMachine {
       LongFunction<StateMachine> opener,
       RaftListener listener,
       PurgeLimit purgeLimit,
-      Rebuilds rebuilds) {
+      Rebuilds rebuilds,
+      long committedBefore) {
+    this.history = new ReplicaHistory(group, store, committedBefore);
     this.group = group;
     this.store = store;
     this.opener = opener;
@@ -78,6 +83,11 @@ final class StateMachineAdapter extends BaseStateMachine {
     this.purgeLimit = purgeLimit;
     this.rebuilds = rebuilds;
     open();
+  }
+
+  @Override
+  public ReplicaHistory history() {
+    return history;
   }
 
   private void open() {
@@ -117,7 +127,7 @@ final class StateMachineAdapter extends BaseStateMachine {
     StateMachineLogEntryProto command = entry.getStateMachineLogEntry();
     ByteString outcome =
         at.index() > stored.index()
-            ? apply(at, RatisByteStrings.ofRatis(command.getLogData()))
+            ? apply(at, History.Term.of(entry), RatisByteStrings.ofRatis(command.getLogData()))
             : null;
     updateLastAppliedTermIndex(at.term(), at.index());
     if (outcome != null) {
@@ -146,7 +156,7 @@ final class StateMachineAdapter extends BaseStateMachine {
     super.notifyTermIndexUpdated(term, index);
   }
 
-  private ByteString apply(Applied at, ByteString command) {
+  private ByteString apply(Applied at, History.Term term, ByteString command) {
     StateMachine target = machine;
     if (target == null) {
       throw new IllegalStateException(
@@ -156,6 +166,7 @@ final class StateMachineAdapter extends BaseStateMachine {
     try (WriteBatch batch = store.newBatch()) {
       outcome = target.apply(at, command, batch);
       AppliedRow.put(batch, group, at, false);
+      history.record(term, batch);
       store.commit(batch);
     } catch (CorruptStoreException e) {
       // This process cannot continue. After a restart, the store is rebuilt from other nodes.

@@ -8,6 +8,7 @@ import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftGroupStatus;
+import io.flotilla.node.raft.history.HistoryRows;
 import io.flotilla.node.store.Snapshot;
 import io.flotilla.node.store.Store;
 import io.flotilla.proto.internal.v1.FetchMetadataRequest;
@@ -65,9 +66,15 @@ public final class MetadataFeed {
     FetchMetadataResponse.Builder answer = FetchMetadataResponse.newBuilder();
     try (Snapshot rows = store.snapshot()) {
       answer.setRevision(MetadataReader.revision(rows));
+      answer.setHistory(
+          ByteString.copyFrom(HistoryRows.read(rows, RaftGroupIds.METADATA).toBytes()));
       if (answer.getRevision() > request.getRevision()) {
         if (answer.getRevision() != copyRevision) {
-          copy = MetadataReader.copy(rows).toByteString();
+          copy =
+              MetadataReader.copy(rows).toBuilder()
+                  .setHistory(answer.getHistory())
+                  .build()
+                  .toByteString();
           copyRevision = answer.getRevision();
         }
         answer.setCopy(copy);

@@ -13,6 +13,7 @@ import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.node.raft.group.RaftGroupIds;
+import io.flotilla.node.raft.history.History;
 import io.flotilla.node.store.Store;
 import io.flotilla.proto.internal.v1.FetchMetadataRequest;
 import io.flotilla.proto.internal.v1.FetchMetadataResponse;
@@ -92,6 +93,7 @@ public final class MetadataObserver implements AutoCloseable {
     this.nodeId = NodeIdentity.nodeIdOf(raft.peerId());
     this.observing = file.exists();
     this.copy = file.read();
+    raft.identity().learnRecoveries(recoveries());
   }
 
   /** The newest metadata on this node's disk. */
@@ -223,6 +225,10 @@ public final class MetadataObserver implements AutoCloseable {
       CompletableFuture<Void> taken) {
     try {
       FetchMetadataResponse answer = Objects.requireNonNull(Futures.getDone(call));
+      if (hasDiverged(answer)) {
+        taken.completeExceptionally(noAnswer(asked, "it has another history"));
+        return;
+      }
       if (answer.getRevision() < revision) { // A lost node came back and missed the recovery.
         taken.completeExceptionally(
             noAnswer(asked, "it has the old revision " + answer.getRevision()));
@@ -238,6 +244,17 @@ public final class MetadataObserver implements AutoCloseable {
       taken.completeExceptionally(e);
       throw e;
     }
+  }
+
+  /** Stops this node if the voters have lost commands whose effects are in the local copy. */
+  private boolean hasDiverged(FetchMetadataResponse answer) {
+    History.Term own = History.parse(copy.getHistory().asReadOnlyByteBuffer()).last();
+    if (own != null
+        && answer.getRecoveries() == recoveries()
+        && History.parse(answer.getHistory().asReadOnlyByteBuffer()).excludes(own)) {
+      raft.histories().stop(RaftGroupIds.METADATA, "the voters lack the entry " + own.lastIndex());
+    }
+    return raft.histories().isStopped(RaftGroupIds.METADATA);
   }
 
   private void take(FetchMetadataResponse answer) throws InvalidProtocolBufferException {

@@ -118,7 +118,7 @@ public final class PeerChannels implements AutoCloseable {
   }
 
   /** Whether the channels are closed, so that no more calls may be made. */
-  boolean closed() {
+  public boolean closed() {
     return closed;
   }
 

@@ -3,9 +3,9 @@ package io.flotilla.node.router;
 import io.flotilla.node.disk.DiskLevel;
 import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.disk.FullDisks;
+import io.flotilla.node.model.IdentityCheck;
 import io.flotilla.node.model.Time;
 import io.flotilla.proto.internal.v1.HelloRequest;
-import io.flotilla.proto.internal.v1.NodeAddress;
 import io.flotilla.proto.internal.v1.NodeDisk;
 import io.flotilla.proto.internal.v1.NodeReport;
 import java.time.Duration;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PeerReports {
 
-  static final Duration EXPIRY = Duration.ofSeconds(5);
+  private static final Duration EXPIRY = IdentityCheck.EXPIRY;
 
   private record Report(HelloRequest hello, long nanos) {}
 
@@ -47,10 +47,10 @@ public final class PeerReports {
         .build();
   }
 
-  /** Records a report made at that time, unless a newer one is known or its id is taken. */
+  /** Records a report made at that time, unless a newer one is known. */
   synchronized boolean add(HelloRequest hello, long nanos) {
     Report known = last.get(hello.getNodeId());
-    if ((known != null && nanos - known.nanos < 0) || idTakenAt(hello) != null) {
+    if (known != null && nanos - known.nanos < 0) {
       return false;
     }
     last.put(hello.getNodeId(), new Report(hello.toBuilder().clearLeaders().build(), nanos));
@@ -63,20 +63,6 @@ public final class PeerReports {
             disk.getTotalBytes(),
             disk.getRefuseBelowBytes()));
     return true;
-  }
-
-  /**
-   * The address of another process with the sender's node id; null if there is none. Two such
-   * processes could both vote, so the first keeps the id until its report expires.
-   */
-  synchronized @Nullable NodeAddress idTakenAt(HelloRequest sender) {
-    Report owner = last.get(sender.getNodeId());
-    return owner == null
-            || isExpired(owner)
-            || (owner.hello.getIncarnation().equals(sender.getIncarnation())
-                && owner.hello.getAddress().equals(sender.getAddress()))
-        ? null
-        : owner.hello.getAddress();
   }
 
   /** Forgets the disks of expired reports. */

@@ -43,9 +43,19 @@ public final class Recovery implements AutoCloseable {
     this.partitions = partitions;
   }
 
-  /** The number of forced metadata recoveries that this node has applied. */
+  /** The number of forced metadata recoveries that this node knows of. */
   public int metadataRecoveries() {
-    return Math.max(raft.recoveries(RaftGroupIds.METADATA), metadata.observer().recoveries());
+    return raft.identity().recoveries();
+  }
+
+  /** Why this node's metadata must not be served; empty if it may. Cheap enough for each call. */
+  public String obstacle() {
+    if (raft.histories().isStopped(RaftGroupIds.METADATA)) {
+      return "this node's metadata has diverged from the cluster's; run flotilla doctor";
+    }
+    return metadata.images().get().recoveries() < metadataRecoveries()
+        ? "this node is catching up after a forced recovery"
+        : "";
   }
 
   /** The log position and known members of each local replica. */
@@ -99,6 +109,10 @@ public final class Recovery implements AutoCloseable {
 
   /** Handles another node's count of forced metadata recoveries. Never blocks. */
   void onReport(int recoveries) {
+    if (recoveries > metadataRecoveries()) {
+      raft.identity().learnRecoveries(recoveries);
+      partitions.closeStopped(); // Events published to them would be lost.
+    }
     boolean behind = recoveries > raft.recoveries(RaftGroupIds.METADATA);
     boolean open = raft.replica(RaftGroupIds.METADATA) != null || interrupted;
     if (behind && open && following.compareAndSet(false, true)) {

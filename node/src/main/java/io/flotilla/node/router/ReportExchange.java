@@ -1,5 +1,8 @@
 package io.flotilla.node.router;
 
+import static io.flotilla.node.router.Hellos.address;
+
+import com.google.common.cache.CacheBuilder;
 import com.google.common.util.concurrent.FutureCallback;
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.MoreExecutors;
@@ -9,12 +12,13 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.disk.DiskGuard;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.IdentityCheck;
 import io.flotilla.node.model.NodeIdentity;
+import io.flotilla.node.model.Sender;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.proto.internal.v1.HelloRequest;
 import io.flotilla.proto.internal.v1.HelloResponse;
-import io.flotilla.proto.internal.v1.NodeAddress;
 import io.flotilla.proto.internal.v1.NodeReport;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.state.v1.MetadataCommand;
@@ -24,13 +28,12 @@ import io.flotilla.work.TaskThread;
 import io.grpc.ConnectivityState;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -46,6 +49,7 @@ public final class ReportExchange implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(ReportExchange.class);
   private static final Duration EVERY = Duration.ofSeconds(1);
+  private static final int CALLERS_MAX = 100;
   private static final GrowingPause PAUSE = new GrowingPause(50, 150);
 
   /** A report waits up to a second on the metadata leader, and is then used here for a second. */
@@ -54,16 +58,23 @@ public final class ReportExchange implements AutoCloseable {
   private final AddressBook addresses;
   private final Router router;
   private final PeerChannels channels;
-  private final Supplier<NodeIdentity> identity;
+  private final IdentityCheck identity;
   private final DiskGuard disk;
   private final RetentionCheck retention;
   private final Recovery recovery;
   private final PeerReports reports;
   private final AtomicReference<@Nullable Runnable> whenRemoved = new AtomicReference<>();
-  private final long process = ThreadLocalRandom.current().nextLong();
+
+  /** Nodes of a cluster that have called this node while it has none, by id. */
+  private final Map<Integer, ClusterNode> calledBy =
+      CacheBuilder.newBuilder()
+          .maximumSize(CALLERS_MAX)
+          .expireAfterWrite(IdentityCheck.EXPIRY)
+          .<Integer, ClusterNode>build()
+          .asMap();
+
   private final AtomicBoolean leaderResponded = new AtomicBoolean();
-  private final AtomicBoolean duplicateLogDue = new AtomicBoolean();
-  private final AtomicBoolean otherClusterLogged = new AtomicBoolean();
+
   private final TaskThread thread = new TaskThread("flotilla-report", "could not report; retrying");
   private volatile boolean started;
   private boolean wasFull; // confined to the thread
@@ -72,7 +83,7 @@ public final class ReportExchange implements AutoCloseable {
 
   /** Takes ownership of the recovery, and closes it. */
   public ReportExchange(
-      Supplier<NodeIdentity> identity,
+      IdentityCheck identity,
       DiskGuard disk,
       AddressBook addresses,
       Router router,
@@ -105,9 +116,9 @@ public final class ReportExchange implements AutoCloseable {
     }
   }
 
-  /** The number that distinguishes this process from all others. */
-  public long process() {
-    return process;
+  /** The nodes of a cluster that have called in the last seconds, while this node has none. */
+  public List<ClusterNode> calledBy() {
+    return List.copyOf(calledBy.values());
   }
 
   /** This node's part in a forced recovery. */
@@ -120,28 +131,28 @@ public final class ReportExchange implements AutoCloseable {
    * caller's leaderships are committed to the metadata.
    */
   public CompletableFuture<HelloResponse.Builder> answer(HelloRequest hello) {
-    NodeIdentity self = identity.get();
-    boolean member = self.formed() && hello.getClusterId().equals(self.clusterId());
+    Sender caller = Hellos.sender(hello);
+    HelloRequest own = ownReport();
+    HelloResponse.Builder answer =
+        HelloResponse.newBuilder().setRun(own.getRun()).setAddress(own.getAddress());
+    if (identity.isForeign(caller.clusterId())) {
+      identity.admit(caller); // Reports it.
+      return CompletableFuture.completedFuture(answer);
+    }
+    boolean member = identity.isOwn(caller.clusterId());
     // An observer that lost its copy of the metadata may know none of the voters.
     boolean unknowable = member && router.image().revision() == 0;
-    String peerId = hello.getNodeId() + "." + hello.getIncarnation();
-    if (hello.getNodeId() != 0 && !unknowable && !router.image().removed().contains(peerId)) {
+    if (hello.getNodeId() != 0
+        && !unknowable
+        && !router.image().removed().contains(caller.peerId())) {
       demandMember(hello.getNodeId());
     }
-    if (self.founder()
-        && !hello.getClusterId().isEmpty()
-        && !hello.getClusterId().equals(self.clusterId())
-        && otherClusterLogged.compareAndSet(false, true)) {
-      LOG.warn(
-          "node {} of another cluster, {}, expects one of its nodes at this address. If this node"
-              + " was in that cluster and lost its disk: stop it, empty its data folder, and"
-              + " start it with --join",
-          hello.getNodeId(),
-          hello.getClusterId());
+    if (!identity.self().formed()) {
+      if (!caller.clusterId().isEmpty()) {
+        calledBy.put(hello.getNodeId(), Hellos.checked(hello));
+      }
+      calledBy().forEach(node -> answer.addCalledBy(node.toString()));
     }
-    HelloRequest own = ownReport();
-    HelloResponse.Builder answer = HelloResponse.newBuilder().setProcess(process);
-    answer.setAddress(own.getAddress());
     if (started) { // A report takes the node's id, which another process may still have.
       answer.addReports(NodeReport.newBuilder().setHello(own));
     }
@@ -149,14 +160,13 @@ public final class ReportExchange implements AutoCloseable {
       answer.setMetadataLeader(true).addAllReports(reports.current());
     }
     if (hello.hasAddress() && (member || hello.getClusterId().isEmpty())) {
-      NodeAddress taken = reports.idTakenAt(hello);
-      if (taken != null) {
-        answer.setIdTakenAt(taken);
-      } else if (member) {
+      String taken = identity.idTakenAt(caller);
+      answer.setIdTakenAt(Objects.requireNonNullElse(taken, ""));
+      if (member && (taken == null || !hello.getStarting())) {
         onReport(hello, Time.SYSTEM.nanos());
       }
     }
-    return member && hello.hasLeaders()
+    return member && hello.hasLeaders() && identity.hasId(caller)
         ? commit(hello.getLeaders()).thenApply(outcome -> answer)
         : CompletableFuture.completedFuture(answer);
   }
@@ -170,7 +180,7 @@ public final class ReportExchange implements AutoCloseable {
    * is formed.
    */
   public void demandMember(int nodeId) {
-    List<Integer> founders = identity.get().nodes();
+    List<Integer> founders = identity.self().nodes();
     MetadataImage now = router.image();
     if (!founders.isEmpty() && !founders.contains(nodeId) && now.node(nodeId) == null) {
       throw FlotillaException.invalid(
@@ -191,55 +201,32 @@ public final class ReportExchange implements AutoCloseable {
         .toList();
   }
 
-  /** Builds a Hello request with a node's identity and address. */
-  public static HelloRequest hello(NodeIdentity identity, AddressBook addresses) {
-    return HelloRequest.newBuilder()
-        .setNodeId(identity.nodeId())
-        .setIncarnation(identity.incarnation())
-        .setClusterId(identity.clusterId())
-        .setAddress(address(Objects.requireNonNull(addresses.configured(identity.nodeId()))))
-        .build();
-  }
-
   private HelloRequest ownReport() {
-    return hello(identity.get(), addresses).toBuilder()
+    return Hellos.request(identity, addresses)
         .setRetention(retention.own())
+        .setMetadataRecoveries(identity.recoveries())
         .setTimeUnixMs(Time.SYSTEM.unixMs())
         .setDisk(PeerReports.disk(disk.status()))
-        .setMetadataRecoveries(recovery.metadataRecoveries())
         .build();
   }
 
   /** A node that is starting reports only its address, and does not take its id yet. */
   private void onReport(HelloRequest report, long nanos) {
     int node = report.getNodeId();
-    if (report.getStarting() || (node != router.nodeId() && reports.add(report, nanos))) {
+    if (node == router.nodeId()) {
+      return;
+    }
+    boolean admitted =
+        !report.getStarting()
+            && identity.admit(Hellos.sender(report), nanos)
+            && reports.add(report, nanos);
+    if (admitted || report.getStarting()) {
       addresses.put(node + "." + report.getIncarnation(), address(node, report.getAddress()));
+    }
+    if (admitted) {
       retention.onReport(node, report.getRetention());
       recovery.onReport(report.getMetadataRecoveries());
     }
-  }
-
-  /** Records the identity and address from a node's response. */
-  public static void onReport(HelloResponse answer, AddressBook addresses) {
-    int node = answer.getNodeId();
-    addresses.put(node + "." + answer.getIncarnation(), address(node, answer.getAddress()));
-  }
-
-  private static NodeAddress address(ClusterNode node) {
-    return NodeAddress.newBuilder()
-        .setHost(node.host())
-        .setGrpcPort(node.grpcPort())
-        .setRaftPort(node.raftPort())
-        .build();
-  }
-
-  private static ClusterNode address(NodeInfo node) {
-    return new ClusterNode(node.nodeId(), node.host(), node.grpcPort(), node.raftPort());
-  }
-
-  private static ClusterNode address(int nodeId, NodeAddress at) {
-    return new ClusterNode(nodeId, at.getHost(), at.getGrpcPort(), at.getRaftPort());
   }
 
   /**
@@ -253,11 +240,23 @@ public final class ReportExchange implements AutoCloseable {
       ClusterNode configured = addresses.configured(node.nodeId());
       addresses.suggest(node.peerId(), configured == null ? address(node) : configured);
     }
+    addresses.put(
+        identity.self().peerId(), Objects.requireNonNull(addresses.configured(router.nodeId())));
     started = true;
     router.onImage(this::registered);
     thread.repeat(Duration.ZERO, EVERY, this::report);
-    // After a restart at a new address, other nodes remember the old process for a while.
-    thread.after(PeerReports.EXPIRY.multipliedBy(2), () -> duplicateLogDue.set(true));
+    if (!identity.self().nodes().contains(router.nodeId())) {
+      thread.repeat(EVERY, EVERY.dividedBy(4), this::callFounders);
+    }
+  }
+
+  /** Founders that have all lost their disks must hear of this node before they form a cluster. */
+  private void callFounders() {
+    if (router.metadataLeader() instanceof Route.Nowhere) {
+      identity.self().nodes().stream()
+          .filter(addresses.nodes()::contains)
+          .forEach(node -> contact(node, ownReport(), false));
+    }
   }
 
   /** Takes addresses from the metadata, for nodes that have not sent a Hello yet. */
@@ -298,7 +297,8 @@ public final class ReportExchange implements AutoCloseable {
     Duration silence = reports.silence(node);
     if (silence == null || silence.compareTo(SILENT_AFTER) > 0) {
       NodeInfo info = router.image().node(node);
-      Stream.of(addresses.of(node), addresses.configured(node), info == null ? null : address(info))
+      ClusterNode stored = info == null ? null : addresses.unlessReplaced(address(info));
+      Stream.of(addresses.of(node), addresses.configured(node), stored)
           .filter(Objects::nonNull)
           .distinct()
           .forEach(address -> send(address, own, () -> {}));
@@ -351,9 +351,11 @@ public final class ReportExchange implements AutoCloseable {
           @Override
           public void onSuccess(@Nullable HelloResponse answer) {
             ended.run();
-            if (answer != null
+            if (answer != null && identity.isForeign(answer.getClusterId())) {
+              identity.admit(Hellos.sender(answer)); // Reports it.
+            } else if (answer != null
                 && answer.getNodeId() == node.id()
-                && answer.getClusterId().equals(own.getClusterId())) {
+                && identity.isOwn(answer.getClusterId())) {
               onResponse(answer, sentNanos);
             }
           }
@@ -378,12 +380,8 @@ public final class ReportExchange implements AutoCloseable {
     if (answer.getRemoved()) {
       removed();
     }
-    if (answer.hasIdTakenAt() && duplicateLogDue.getAndSet(false)) {
-      LOG.error(
-          "another process has this node's id, at {}:{}: stop one of the two, and give each node"
-              + " its own id and its own data folder",
-          answer.getIdTakenAt().getHost(),
-          answer.getIdTakenAt().getGrpcPort());
+    if (!answer.getIdTakenAt().isEmpty()) {
+      identity.report("another process has this node's id, at " + answer.getIdTakenAt());
     }
   }
 

@@ -1,5 +1,7 @@
 package io.flotilla.node.store;
 
+import java.nio.file.Path;
+
 /**
  * A node's ordered key-value store. Committed batches are atomic and ordered, but only durable
  * after {@link #flush}. A crash may lose the most recent unflushed batches, but never part of a
@@ -20,6 +22,9 @@ public interface Store extends View, AutoCloseable {
 
   /** Makes all earlier commits durable, at the same point for all tables. Blocks. */
   void flush();
+
+  /** Copies all earlier commits into a new folder, with hard links where possible. Blocks. */
+  void copyTo(Path folder);
 
   /** Approximate bytes committed since the last flush. Used to decide when to flush next. */
   long bytesSinceFlush();

@@ -2,7 +2,10 @@ package io.flotilla.node.store;
 
 /** The tables of a node's store: RocksDB's column families. Keys are ordered as unsigned bytes. */
 public enum Table {
-  /** How far each Raft group has been applied: group number (8) → AppliedState. */
+  /**
+   * How far each Raft group has been applied: group number (8) → AppliedState. And its history:
+   * group number (8), term (8) → the leader's process (8), index of its last command (8).
+   */
   RAFT,
   /**
    * Raft group (8), partition id (8) → nothing: the partitions for which the group's log has a

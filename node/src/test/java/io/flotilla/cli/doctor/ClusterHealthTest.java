@@ -47,7 +47,8 @@ final class ClusterHealthTest {
             new FeatureLevels(1, 1),
             List.of(),
             List.of(),
-            List.of());
+            List.of(),
+            ClusterDescription.Mismatches.NONE);
     Map<String, @Nullable String> servers = new HashMap<>();
     servers.put("h:9001", connection);
     return Health.of(

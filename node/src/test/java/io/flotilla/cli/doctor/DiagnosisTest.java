@@ -88,7 +88,8 @@ final class DiagnosisTest {
             new FeatureLevels(1, 1),
             List.of(),
             stuck,
-            List.of());
+            List.of(),
+            ClusterDescription.Mismatches.NONE);
     Map<String, @Nullable String> servers = new HashMap<>();
     servers.put("h:9001", null);
     return Diagnosis.of(

@@ -76,7 +76,8 @@ final class PartitionDiagnoserTest {
             new FeatureLevels(1, 1),
             running,
             stuck,
-            List.of());
+            List.of(),
+            ClusterDescription.Mismatches.NONE);
     PartitionDescription partition =
         new PartitionDescription(2, 5, List.of(1, 2, 3), new Leader(1, "h", 9001, 7), null);
     return new PartitionDiagnoser(ORDERS, partition, cluster).diagnose(ORDERS);

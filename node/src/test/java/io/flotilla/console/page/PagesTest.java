@@ -279,7 +279,8 @@ class PagesTest {
             new FeatureLevels(1, 1),
             List.of(),
             List.of(),
-            List.of());
+            List.of(),
+            ClusterDescription.Mismatches.NONE);
     ServingNode seen = place.seenIn(cluster);
     assertThat(seen.others())
         .containsExactly(

@@ -101,7 +101,8 @@ final class Seen {
         new FeatureLevels(1, changing ? 2 : 1),
         changing ? List.of("a running move") : List.of(),
         changing ? List.of("a stuck move") : List.of(),
-        List.of());
+        List.of(),
+        ClusterDescription.Mismatches.NONE);
   }
 
   static NodeDescription node(int id, @Nullable Load load) {

@@ -173,6 +173,7 @@ class MemoryPlanTest {
         "",
         List.of(new ClusterNode(1, "a", 9095, 9097)),
         List.of(),
+        false,
         AdvertisedConfig.defaults(),
         NodeConfig.BATCH_BYTES_MAX_DEFAULT,
         GrpcConfig.defaults(),

@@ -150,9 +150,9 @@ class HealthTest {
         assertThat(status(channel, service)).as(service).isEqualTo(ServingStatus.NOT_SERVING);
       }
       assertThat(alone).isNotDone();
-      await().atMost(SOON).ignoreExceptions().until(() -> !ready().isEmpty());
+      await().atMost(SOON).ignoreExceptions().until(() -> ready().contains("waiting"));
       assertThat(ready())
-          .isEqualTo("not ready: starting: contacting the other nodes; see the log for details\n");
+          .isEqualTo("not ready: starting: cluster is not formed yet, waiting for nodes=[2, 3]\n");
       var watched = watch(channel, "flotilla.v1.ProducerService");
       watched.await(1);
 

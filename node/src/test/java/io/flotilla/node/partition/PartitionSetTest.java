@@ -75,7 +75,7 @@ class PartitionSetTest {
         new RaftHost(
             RaftConfig.defaults().at(self.host(), self.raftPort()),
             folder.resolve("raft"),
-            "1.aa",
+            RaftConfigs.identity("1.aa"),
             RaftConfigs.addresses(List.of(self)),
             store,
             group ->

@@ -98,7 +98,7 @@ final class RebuildCluster implements AutoCloseable {
           new RaftHost(
               config().at(self.host(), self.raftPort()),
               folder.resolve("node-" + id + "/raft"),
-              peer(id),
+              RaftConfigs.identity(peer(id)),
               RaftConfigs.addresses(addresses),
               store,
               this::machine,

@@ -2,6 +2,9 @@ package io.flotilla.node.raft;
 
 import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.RaftConfig;
+import io.flotilla.node.model.IdentityCheck;
+import io.flotilla.node.model.NodeIdentity;
+import io.flotilla.node.model.Time;
 import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.node.raft.group.RaftListener;
 import java.time.Duration;
@@ -62,5 +65,14 @@ public final class RaftConfigs {
         0,
         Duration.ZERO,
         0);
+  }
+
+  /** A new process of a peer, in the cluster that all tests share. */
+  public static IdentityCheck identity(String peerId) {
+    String incarnation = peerId.substring(peerId.indexOf('.') + 1);
+    return new IdentityCheck(
+        new NodeIdentity(NodeIdentity.nodeIdOf(peerId), incarnation, "test", List.of()),
+        "here:1",
+        Time.SYSTEM);
   }
 }

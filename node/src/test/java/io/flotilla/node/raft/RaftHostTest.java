@@ -77,7 +77,7 @@ class RaftHostTest {
           new RaftHost(
               config.at(self.host(), self.raftPort()),
               dir.resolve("raft"),
-              self.id() + ".aa",
+              RaftConfigs.identity(self.id() + ".aa"),
               addresses,
               store,
               Counter::new,

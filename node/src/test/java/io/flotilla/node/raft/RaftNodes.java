@@ -15,11 +15,13 @@ import io.flotilla.node.raft.disk.RaftGroupFolders;
 import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RebuildSource;
+import io.flotilla.node.raft.history.HistoryRows;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.RowBlock;
 import io.flotilla.node.store.Snapshot;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.Table;
+import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.node.store.rocks.RocksSettings;
 import io.flotilla.node.store.rocks.RocksStore;
@@ -94,7 +96,7 @@ public final class RaftNodes implements AutoCloseable {
           new RaftHost(
               config.at(self.host(), self.raftPort()),
               dir.resolve("raft"),
-              peerId,
+              RaftConfigs.identity(peerId),
               addresses,
               store,
               group -> new Counter(group, applyTakes, applying),
@@ -197,7 +199,7 @@ public final class RaftNodes implements AutoCloseable {
     return node;
   }
 
-  /** All that a peer has counted, in one chunk. */
+  /** All that a peer has counted, and its history. */
   private void pull(String peerId, RebuildSource.Pull pull, RebuildSource.Sink sink) {
     Node peer = open.get(Integer.parseInt(peerId.substring(0, peerId.indexOf('.'))));
     if (peer == null) {
@@ -211,7 +213,17 @@ public final class RaftNodes implements AutoCloseable {
           RaftGroupChunk.of(1, Table.METADATA.name(), 0, ByteString.copyFrom(block.toBytes()));
       sink.started(1, AppliedRow.of(view, GROUP));
       sink.chunk(chunk);
-      sink.ended(RaftGroupTotals.NONE.plus(chunk));
+      RowBlock terms = new RowBlock();
+      try (View.Cursor rows =
+          view.scan(Table.RAFT, HistoryRows.from(GROUP), HistoryRows.to(GROUP))) {
+        while (rows.next()) {
+          terms.add(rows.key(), Long.BYTES, rows.value());
+        }
+      }
+      RaftGroupChunk history =
+          RaftGroupChunk.of(2, Table.RAFT.name(), 0, ByteString.copyFrom(terms.toBytes()));
+      sink.chunk(history);
+      sink.ended(RaftGroupTotals.NONE.plus(chunk).plus(history));
     }
   }
 

@@ -8,7 +8,6 @@ import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.disk.FullDisks;
 import io.flotilla.node.model.ManualTime;
 import io.flotilla.proto.internal.v1.HelloRequest;
-import io.flotilla.proto.internal.v1.NodeAddress;
 import io.flotilla.proto.internal.v1.NodeDisk;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -28,13 +27,6 @@ class PeerReportsTest {
         .setNodeId(node)
         .setTimeUnixMs(NOW)
         .setDisk(NodeDisk.newBuilder().setFull(full))
-        .build();
-  }
-
-  private static HelloRequest process(String incarnation, String host) {
-    return report(2, false).toBuilder()
-        .setIncarnation(incarnation)
-        .setAddress(NodeAddress.newBuilder().setHost(host))
         .build();
   }
 
@@ -99,25 +91,5 @@ class PeerReportsTest {
 
     reports.connected(2);
     assertThat(reports.silence(2)).isZero();
-  }
-
-  @Test
-  void theFirstProcessKeepsItsIdAsLongAsItReports() {
-    HelloRequest first = process("a", "one");
-    HelloRequest copy = process("a", "two");
-    HelloRequest newDisk = process("b", "one");
-
-    for (int second = 0; second < 10; second++) {
-      assertThat(reports.add(first, time.nanos())).isTrue();
-      assertThat(reports.add(copy, time.nanos())).isFalse();
-      assertThat(reports.idTakenAt(copy)).isEqualTo(first.getAddress());
-      assertThat(reports.idTakenAt(newDisk)).isEqualTo(first.getAddress());
-      time.pass(Duration.ofSeconds(1));
-    }
-    time.pass(PeerReports.EXPIRY);
-    assertThat(reports.idTakenAt(copy)).isNull();
-    assertThat(reports.idTakenAt(first)).as("asking takes no id").isNull();
-    assertThat(reports.add(copy, time.nanos())).isTrue();
-    assertThat(reports.idTakenAt(first)).isEqualTo(copy.getAddress());
   }
 }

@@ -6,6 +6,7 @@ import io.flotilla.node.store.Store;
 import io.flotilla.node.store.StoreStats;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.WriteBatch;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -306,5 +307,10 @@ final class SimStore implements Store {
         away(seenVersion);
       }
     }
+  }
+
+  @Override
+  public void copyTo(Path folder) {
+    throw new UnsupportedOperationException("this store has no files");
   }
 }

@@ -1,5 +1,6 @@
 package io.flotilla.node.store;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -218,5 +219,10 @@ public final class MemoryStore implements Store {
     public void close() {
       row = null;
     }
+  }
+
+  @Override
+  public void copyTo(Path folder) {
+    throw new UnsupportedOperationException("this store has no files");
   }
 }

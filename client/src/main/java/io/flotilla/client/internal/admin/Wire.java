@@ -134,7 +134,11 @@ public final class Wire {
         new FeatureLevels(answer.getFeatureLevel(), answer.getKnownFeatureLevel()),
         answer.getRunningMovesList(),
         answer.getStuckMovesList(),
-        answer.getSecurityWarningsList());
+        answer.getSecurityWarningsList(),
+        new ClusterDescription.Mismatches(
+            answer.getMismatches().getDivergedReplicasList(),
+            answer.getMismatches().getRejectedNodesList(),
+            answer.getMismatches().getSetAsideList()));
   }
 
   static ClusterRecovery recovery(RecoverClusterResponse answer) {

@@ -64,7 +64,7 @@ public final class ClusterFileFetch {
   public static void ifMissing(NodeConfig config, Map<String, String> environment)
       throws IOException, InterruptedException {
     String file = config.security().clusterFile();
-    boolean missing = !config.join().isEmpty() && !file.isEmpty() && !Files.exists(Path.of(file));
+    boolean missing = config.joins() && !file.isEmpty() && !Files.exists(Path.of(file));
     String token = missing ? JoinTokenSource.read(environment) : "";
     if (token.isEmpty()) {
       return;

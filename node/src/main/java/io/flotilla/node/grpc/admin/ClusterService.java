@@ -296,6 +296,9 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
     reported
         .values()
         .forEach(t -> description.addAllStuckMoves(mask.texts(t.answer().getStuckMovesList())));
+    reported.values().forEach(t -> description.mergeMismatches(t.answer().getMismatches()));
+    List<String> diverged = mask.texts(description.getMismatches().getDivergedReplicasList());
+    description.getMismatchesBuilder().clearDivergedReplicas().addAllDivergedReplicas(diverged);
     description.addAllRunningMoves(mask.texts(Descriptions.moves(image)));
     reported.forEach(
         (id, t) ->

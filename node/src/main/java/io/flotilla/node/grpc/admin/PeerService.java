@@ -7,6 +7,7 @@ import io.flotilla.node.grpc.call.UnaryAnswer;
 import io.flotilla.node.grpc.group.LocalOffsets;
 import io.flotilla.node.grpc.verify.ReplicaDigests;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.IdentityCheck;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.Recovery;
@@ -51,7 +52,6 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -64,7 +64,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
   private static final Logger LOG = LoggerFactory.getLogger(PeerService.class);
 
   private final Router router;
-  private final Supplier<NodeIdentity> identity;
+  private final IdentityCheck identity;
   private final CallThreads threads;
   private final ReplicaDigests digests;
   private final SelfDescription self;
@@ -74,7 +74,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
 
   public PeerService(
       Router router,
-      Supplier<NodeIdentity> identity,
+      IdentityCheck identity,
       SelfDescription self,
       CallThreads threads,
       LocalOffsets committedOffsets,
@@ -91,10 +91,12 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
 
   @Override
   public void hello(HelloRequest request, StreamObserver<HelloResponse> observer) {
-    NodeIdentity known = identity.get();
+    NodeIdentity known = identity.self();
     HelloResponse state =
         HelloResponse.newBuilder()
-            .setRemoved(isRemoved(request))
+            .setRemoved(
+                !identity.isForeign(request.getClusterId())
+                    && isRemoved(request.getNodeId(), request.getIncarnation()))
             .setObserver(router.image().isObserver(request.getNodeId()))
             .setNodeId(known.nodeId())
             .setIncarnation(known.incarnation())
@@ -121,19 +123,19 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
   /**
    * A removed node is notified only after it has lost its metadata vote. Until then it must run.
    */
-  private boolean isRemoved(HelloRequest caller) {
-    String peer = caller.getNodeId() + "." + caller.getIncarnation();
+  private boolean isRemoved(int nodeId, String incarnation) {
+    String peer = nodeId + "." + incarnation;
     return router.image().removed().contains(peer) && !router.metadataGroup().mayNeed(peer);
   }
 
   @Override
   public void join(JoinRequest request, StreamObserver<JoinResponse> observer) {
-    NodeIdentity self = identity.get();
+    NodeIdentity self = identity.self();
     if (!self.formed()) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_STARTING, "node " + self.nodeId() + " has no cluster yet");
     }
-    if (!request.getClusterId().isEmpty() && !request.getClusterId().equals(self.clusterId())) {
+    if (identity.isForeign(request.getClusterId())) {
       throw FlotillaException.invalid(
           "this is cluster "
               + self.clusterId()
@@ -145,7 +147,12 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
         JoinResponse.newBuilder()
             .setNodeId(request.getNodeId())
             .setClusterId(self.clusterId())
-            .addAllFounders(self.founders());
+            .addAllFounders(self.founders())
+            .setRemoved(
+                router
+                    .image()
+                    .removed()
+                    .contains(request.getNodeId() + "." + request.getIncarnation()));
     CallScope scope = CallScope.current();
     var answer =
         (request.getClusterId().isEmpty()

@@ -84,12 +84,21 @@ public final class SelfDescription {
             .setElections(facts.elections().getAsLong())
             .setLeaderships(facts.leaderships().getAsLong())
             .setConsoleAddress(facts.consoleAddress());
+    description
+        .getMismatchesBuilder()
+        .addAllDivergedReplicas(own(facts.divergedReplicas()))
+        .addAllRejectedNodes(own(facts.rejectedNodes()))
+        .addAllSetAside(own(facts.setAside()));
     if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
       description
           .setOpenFiles(unix.getOpenFileDescriptorCount())
           .setOpenFilesMax(unix.getMaxFileDescriptorCount());
     }
     return description.setTimeUnixMs(clockMs()).build();
+  }
+
+  private List<String> own(Supplier<List<String>> sentences) {
+    return sentences.get().stream().map(each -> "node " + router.nodeId() + ": " + each).toList();
   }
 
   SecurityReport security() {

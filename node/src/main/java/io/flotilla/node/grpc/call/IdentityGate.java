@@ -5,6 +5,8 @@ import io.flotilla.node.model.IdentityCheck;
 import io.flotilla.node.model.Sender;
 import io.flotilla.node.router.SenderHeaders;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.v1.ClusterServiceGrpc;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -12,6 +14,8 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
 
 /**
  * Applies the {@link IdentityCheck} to the headers of each call on the client port, and names the
@@ -19,9 +23,20 @@ import java.util.Objects;
  * from it. Its handler applies the same check. Thread-safe.
  */
 public final class IdentityGate implements ServerInterceptor {
-  private final IdentityCheck identity;
+  /** Operators need these calls to find out what is wrong, and to repair it. */
+  private static final Set<String> ALWAYS_SERVED =
+      Set.of(
+          ClusterServiceGrpc.getDescribeClusterMethod().getFullMethodName(),
+          ClusterServiceGrpc.getRecoverClusterMethod().getFullMethodName());
 
-  public IdentityGate(IdentityCheck identity) {
+  private final IdentityCheck identity;
+  private final Supplier<String> obstacle;
+
+  /**
+   * @param obstacle why this node must serve no client; empty if it may
+   */
+  public IdentityGate(IdentityCheck identity, Supplier<String> obstacle) {
+    this.obstacle = obstacle;
     this.identity = identity;
   }
 
@@ -56,6 +71,12 @@ public final class IdentityGate implements ServerInterceptor {
         .getFullMethodName()
         .equals(PeerServiceGrpc.getHelloMethod().getFullMethodName())) {
       identity.requirePeer(Sender.parse(cluster, node));
+    }
+    String why = obstacle.get();
+    if (!why.isEmpty()
+        && !PeerServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
+        && !ALWAYS_SERVED.contains(method.getFullMethodName())) {
+      throw new FlotillaException(ErrorReason.ERROR_REASON_STARTING, why);
     }
   }
 }

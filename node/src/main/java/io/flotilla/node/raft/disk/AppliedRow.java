@@ -7,8 +7,10 @@ import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppliedState;
+import java.util.Set;
+import java.util.TreeSet;
 
-/** The rows of table RAFT: the applied index of each group. Stateless. */
+/** The applied index of each group, in table RAFT. Stateless. */
 public final class AppliedRow {
 
   private AppliedRow() {}
@@ -17,6 +19,17 @@ public final class AppliedRow {
   public static Applied of(View view, long group) {
     AppliedState state = state(view, group);
     return state.getTerm() == 0 ? Applied.NONE : new Applied(state.getTerm(), state.getIndex());
+  }
+
+  /** The groups that have rows. */
+  static Set<Long> groups(View view) {
+    Set<Long> groups = new TreeSet<>();
+    try (View.Cursor rows = view.scan(Table.RAFT, Keys.FIRST, Keys.last())) {
+      while (rows.next()) {
+        groups.add(Keys.number(rows.key(), 0));
+      }
+    }
+    return groups;
   }
 
   /** Whether the local Raft log is entirely older than the rows, and must be deleted. */

@@ -9,8 +9,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
 
 /**
@@ -31,6 +35,7 @@ public final class DurableIndexWriter implements AutoCloseable {
       new TaskThread(
           "flotilla-durable-index",
           "could not write the durable indexes of the Raft logs; retrying");
+  private final Map<Long, Long> committedAtStart = new ConcurrentHashMap<>();
   private DurableIndexes written;
   private DurableIndexes synced;
   private long syncedAt = System.nanoTime();
@@ -39,7 +44,8 @@ public final class DurableIndexWriter implements AutoCloseable {
    * @param dir the Raft folder
    * @param groups the open groups; may change at any time
    */
-  public DurableIndexWriter(Path dir, RaftServer server, RaftGroupUuids ids, Set<Long> groups) {
+  public DurableIndexWriter(
+      Path dir, Supplier<RaftServer> server, RaftGroupUuids ids, Set<Long> groups) {
     this.file = dir.resolve(DurableIndexes.FILE);
     this.unsynced = unsyncedFile(file);
     this.progress = new RaftLogProgress(server, ids, groups);
@@ -53,9 +59,15 @@ public final class DurableIndexWriter implements AutoCloseable {
       synced = known;
       written = known.and(DurableIndexes.read(unsynced));
       written.writeUnsynced(unsynced);
+      written.byGroup().forEach((group, at) -> committedAtStart.put(group, at.committed()));
     } catch (IOException e) {
       throw new UncheckedIOException(file + " cannot be read or written", e);
     }
+  }
+
+  /** The group's last command that was committed before this start; -1 = none, or asked before. */
+  public long takeCommitted(long group) {
+    return Objects.requireNonNullElse(committedAtStart.remove(group), -1L);
   }
 
   public void start() {

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The last durable index of each Raft log on this node. They are kept in a separate file, so that a
- * truncated or lost log is detected. The file has one line per group (number, index, term), then a
- * CRC-32C. Immutable.
+ * truncated or lost log is detected. The file has one line per group (number, index, term,
+ * committed), then a CRC-32C. Immutable.
  */
 record DurableIndexes(SortedMap<Long, DurableIndex> byGroup) {
 
@@ -30,18 +30,22 @@ record DurableIndexes(SortedMap<Long, DurableIndex> byGroup) {
    *
    * @param index the last entry that was on disk; -1 = none, -2 = the group was removed
    * @param term the latest term that the replica had seen
+   * @param committed the last command that was known to be committed; -1 = none
    */
-  record DurableIndex(long index, long term) {
-    static final DurableIndex NOTHING = new DurableIndex(-1, 0);
+  record DurableIndex(long index, long term, long committed) {
+    static final DurableIndex NOTHING = new DurableIndex(-1, 0, -1);
 
     /** Marks a group that was removed on purpose, so its missing log is not damage. */
-    static final DurableIndex REMOVED = new DurableIndex(-2, 0);
+    static final DurableIndex REMOVED = new DurableIndex(-2, 0, -1);
 
     private DurableIndex max(DurableIndex other) {
       if (isRemoved() || other.isRemoved()) {
         return REMOVED;
       }
-      return new DurableIndex(Math.max(index, other.index), Math.max(term, other.term));
+      return new DurableIndex(
+          Math.max(index, other.index),
+          Math.max(term, other.term),
+          Math.max(committed, other.committed));
     }
 
     boolean isRemoved() {
@@ -83,7 +87,8 @@ record DurableIndexes(SortedMap<Long, DurableIndex> byGroup) {
             row ->
                 byGroup.put(
                     Long.parseLong(row[0]),
-                    new DurableIndex(Long.parseLong(row[1]), Long.parseLong(row[2]))));
+                    new DurableIndex(
+                        Long.parseLong(row[1]), Long.parseLong(row[2]), Long.parseLong(row[3]))));
     return new DurableIndexes(byGroup);
   }
 
@@ -125,6 +130,8 @@ record DurableIndexes(SortedMap<Long, DurableIndex> byGroup) {
                 .append(durable.index())
                 .append(' ')
                 .append(durable.term())
+                .append(' ')
+                .append(durable.committed())
                 .append('\n'));
     text.append(crc(text.toString()));
     return text.toString().getBytes(StandardCharsets.US_ASCII);

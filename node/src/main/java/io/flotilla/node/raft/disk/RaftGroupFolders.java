@@ -1,16 +1,11 @@
 package io.flotilla.node.raft.disk;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.disk.DurableFiles;
 import io.flotilla.node.raft.group.DamagedReplica;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.ratis.RatisSettings;
-import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Store;
-import io.flotilla.node.store.Table;
-import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
-import io.flotilla.proto.state.v1.AppliedState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -116,14 +111,8 @@ public final class RaftGroupFolders {
 
   private static SortedMap<Long, Long> applied(Store store) {
     SortedMap<Long, Long> applied = new TreeMap<>();
-    try (View.Cursor rows = store.scan(Table.RAFT, Keys.FIRST, Keys.last())) {
-      while (rows.next()) {
-        AppliedState state = AppliedState.parseFrom(rows.value());
-        applied.put(Keys.number(rows.key(), 0), state.getIndex());
-      }
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("an applied index in the store is unreadable", e);
-    }
+    AppliedRow.groups(store)
+        .forEach(group -> applied.put(group, AppliedRow.of(store, group).index()));
     return applied;
   }
 

@@ -2,10 +2,7 @@ package io.flotilla.node.raft.disk;
 
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.disk.DurableFiles;
-import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Store;
-import io.flotilla.node.store.Table;
-import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -42,14 +39,11 @@ public final class RaftLogFiles {
    * Completes log deletions that a stop interrupted during a rebuild. Call before inspecting logs.
    */
   public static void finishDiscards(Store store, Path groups) {
-    try (View.Cursor rows = store.scan(Table.RAFT, Keys.FIRST, Keys.last())) {
-      while (rows.next()) {
-        long group = Keys.number(rows.key(), 0);
-        if (AppliedRow.discardsLog(store, group)) {
-          Applied at = AppliedRow.of(store, group);
-          LOG.info("finishing a rebuild after a restart raftGroup={} at={}", group, at);
-          discard(store, groups, group, at);
-        }
+    for (long group : AppliedRow.groups(store)) {
+      if (AppliedRow.discardsLog(store, group)) {
+        Applied at = AppliedRow.of(store, group);
+        LOG.info("finishing a rebuild after a restart raftGroup={} at={}", group, at);
+        discard(store, groups, group, at);
       }
     }
   }

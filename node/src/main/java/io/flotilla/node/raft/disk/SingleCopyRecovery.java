@@ -53,17 +53,17 @@ public final class SingleCopyRecovery {
   }
 
   /** Completes recoveries that a stop interrupted. Call before any log is inspected. */
-  public static void finish(Path groups, Store store, String peerId) throws IOException {
+  public static void finish(Path groups, Store store, String peerId) {
     if (!Files.isDirectory(groups)) {
       return;
     }
-    List<Path> unfinished;
     try (Stream<Path> folders = Files.list(groups)) {
-      unfinished = folders.filter(folder -> folder.toString().endsWith(UNFINISHED)).toList();
-    }
-    for (Path folder : unfinished) {
-      LOG.info("finishing a recovery after a restart folder={}", folder.getFileName());
-      complete(groups, folder, store, peerId);
+      for (Path folder : folders.filter(each -> each.toString().endsWith(UNFINISHED)).toList()) {
+        LOG.info("finishing a recovery after a restart folder={}", folder.getFileName());
+        complete(groups, folder, store, peerId);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException("a recovery cannot be completed in " + groups, e);
     }
   }
 

@@ -28,6 +28,7 @@ public final class AddressBook {
   /** Nodes that were removed from the cluster, even if the configuration still lists them. */
   private final Set<Integer> gone = ConcurrentHashMap.newKeySet();
 
+  private volatile List<ClusterNode> configuredEarlier = List.of();
   private volatile Runnable changed = () -> {};
 
   public AddressBook(List<ClusterNode> configured) {
@@ -58,6 +59,20 @@ public final class AddressBook {
     return configured.stream().filter(node -> node.id() == nodeId).findFirst().orElse(null);
   }
 
+  /** Sets the entries that {@code cluster.nodes} had at earlier starts. */
+  public void configuredEarlier(List<ClusterNode> earlier) {
+    configuredEarlier = earlier;
+  }
+
+  /**
+   * An address from the metadata, unless the operator has replaced it in the configuration. If this
+   * node is a copy, the replaced address leads to the original cluster.
+   */
+  public ClusterNode unlessReplaced(ClusterNode stored) {
+    ClusterNode now = configured(stored.id());
+    return now != null && configuredEarlier.contains(stored) ? now : stored;
+  }
+
   /** Adds a listener. It runs after each change, on the thread that made it, and must not block. */
   public void listen(Runnable listener) {
     changed = listener;
@@ -77,7 +92,7 @@ public final class AddressBook {
   /** Records a possibly stale address from another node. Used until the node advertises its own. */
   public void suggest(String peerId, ClusterNode address) {
     gone.remove(address.id());
-    if (entries.putIfAbsent(address.id(), new Entry(peerId, address)) == null) {
+    if (entries.putIfAbsent(address.id(), new Entry(peerId, unlessReplaced(address))) == null) {
       changed.run();
     }
   }

@@ -25,4 +25,10 @@ public interface RaftListener {
   default long votesFrom(long group) {
     return -1;
   }
+
+  /** The group's local replica belongs to another history. Its readers must be closed. */
+  default void diverged(long group) {}
+
+  /** A forced recovery is about to delete the group's local replica. May block, or throw. */
+  default void discarding(long group) {}
 }

@@ -4,14 +4,13 @@ import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.raft.interceptor.ApplyBacklogInterceptor;
 import io.flotilla.node.raft.interceptor.ClosedRaftGroupInterceptor;
 import io.flotilla.node.raft.interceptor.FlushedReplyInterceptor;
-import io.flotilla.node.raft.interceptor.PeerIdInterceptor;
+import io.flotilla.node.raft.interceptor.IdentityInterceptor;
 import io.flotilla.node.raft.interceptor.PeerServiceInterceptor;
 import io.flotilla.node.raft.interceptor.VoteInterceptor;
 import java.io.File;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import org.apache.ratis.RaftConfigKeys;
@@ -198,6 +197,7 @@ public final class RatisSettings {
     GrpcConfigKeys.Server.setPort(p, config.port());
     GrpcConfigKeys.Server.setLeaderOutstandingAppendsMax(p, 16);
     GrpcConfigKeys.Server.setHeartbeatChannel(p, true);
+    GrpcConfigKeys.Server.setStubPoolSize(p, 1); // OutgoingCalls does not intercept a pool.
     GrpcConfigKeys.setMessageSizeMax(
         p, SizeInBytes.valueOf(4L * config.entryBytesMax() + (2L << 20)));
     GrpcConfigKeys.setFlowControlWindow(p, SizeInBytes.valueOf("4MB"));
@@ -209,16 +209,14 @@ public final class RatisSettings {
    * @param closed groups that are being closed or opened
    * @param votes decides which replicas vote
    * @param backlog limits the entries that wait to be applied
-   * @param isOpen true only if a group is certainly open on this node
    * @param flushed the index up to which a group's log is on disk; negative when it is not open
    * @param connections notified when connections open and close
    */
   public static Parameters port(
-      String peerId,
+      IdentityInterceptor identity,
       ClosedRaftGroupInterceptor closed,
       VoteInterceptor votes,
       ApplyBacklogInterceptor backlog,
-      Predicate<RaftGroupId> isOpen,
       ToLongFunction<RaftGroupId> flushed,
       ServerTransportFilter connections,
       RaftTls tls) {
@@ -230,7 +228,7 @@ public final class RatisSettings {
                 .intercept(backlog)
                 .intercept(votes)
                 .intercept(closed)
-                .intercept(new PeerIdInterceptor(peerId, isOpen))
+                .intercept(identity)
                 .addTransportFilter(connections));
   }
 

@@ -18,7 +18,16 @@ final class RocksNative {
 
   /** Loads the library, unless this process has already loaded it. */
   static void load(Path store) throws IOException {
-    Path folder = NativeFolder.preferring(store.resolveSibling(FOLDER).toAbsolutePath());
+    unpack(store.resolveSibling(FOLDER));
+  }
+
+  /** The same, without replacing the file of a node that runs on this store. */
+  static void loadBesideNode(Path store) throws IOException {
+    unpack(store.resolveSibling(FOLDER).resolve("reader"));
+  }
+
+  private static void unpack(Path preferred) throws IOException {
+    Path folder = NativeFolder.preferring(preferred.toAbsolutePath());
     NativeLibraryLoader.getInstance().loadLibrary(folder.toString());
   }
 }

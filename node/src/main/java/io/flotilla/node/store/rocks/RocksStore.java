@@ -25,6 +25,7 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.Checkpoint;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.ReadOptions;
@@ -96,7 +97,7 @@ public final class RocksStore implements Store {
     } catch (IOException e) {
       throw new UncheckedIOException("cannot create the store's directory " + directory, e);
     }
-    return openFiles(directory, settings, broken);
+    return openFiles(directory, settings, broken, false);
   }
 
   /** Fails if CURRENT or the MANIFEST is missing, because RocksDB would then start empty. */
@@ -120,12 +121,22 @@ public final class RocksStore implements Store {
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read the folder " + directory, e);
     }
-    return openFiles(directory, settings, (what, cause) -> {});
+    return openFiles(directory, settings, (what, cause) -> {}, false);
+  }
+
+  /** Opens a store as of its last flush, and changes no file. Another process may have it open. */
+  public static RocksStore openReadOnly(Path directory, RocksSettings settings) throws IOException {
+    RocksNative.loadBesideNode(directory);
+    return openFiles(directory, settings, (what, cause) -> {}, true);
   }
 
   private static RocksStore openFiles(
-      Path directory, RocksSettings settings, BiConsumer<String, Throwable> broken) {
-    RocksOptions options = new RocksOptions(settings, DirectWrites.possibleIn(directory));
+      Path directory,
+      RocksSettings settings,
+      BiConsumer<String, Throwable> broken,
+      boolean readOnly) {
+    RocksOptions options =
+        new RocksOptions(settings, !readOnly && DirectWrites.possibleIn(directory));
     List<ColumnFamilyDescriptor> families = new ArrayList<>();
     families.add(new ColumnFamilyDescriptor(RocksDB.DEFAULT_COLUMN_FAMILY));
     for (Table table : Table.values()) {
@@ -133,7 +144,10 @@ public final class RocksStore implements Store {
     }
     List<ColumnFamilyHandle> opened = new ArrayList<>();
     try {
-      RocksDB database = RocksDB.open(options.database, directory.toString(), families, opened);
+      RocksDB database =
+          readOnly
+              ? RocksDB.openReadOnly(options.database, directory.toString(), families, opened)
+              : RocksDB.open(options.database, directory.toString(), families, opened);
       // The handles are in the order of the column families. The first is RocksDB's default.
       Iterator<ColumnFamilyHandle> next = opened.iterator();
       next.next().close();
@@ -192,6 +206,17 @@ public final class RocksStore implements Store {
       bytesSinceFlush.addAndGet(-before);
     } catch (RocksDBException e) {
       throw broken(new RocksFault("cannot flush the store", e));
+    }
+  }
+
+  @Override
+  public void copyTo(Path folder) {
+    flush();
+    try (ReferenceCount.Use use = uses.begin();
+        Checkpoint checkpoint = Checkpoint.create(database)) {
+      checkpoint.createCheckpoint(folder.toString());
+    } catch (RocksDBException e) {
+      throw new RocksFault("cannot copy the store to " + folder, e);
     }
   }
 

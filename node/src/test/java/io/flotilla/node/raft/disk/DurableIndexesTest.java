@@ -15,9 +15,9 @@ class DurableIndexesTest {
   void theUnsyncedFileIsReadAsLastWrittenWhetherItGrewOrShrank(@TempDir Path folder)
       throws Exception {
     Path file = folder.resolve("unsynced");
-    DurableIndexes few = new DurableIndexes(new TreeMap<>(Map.of(1L, new DurableIndex(9, 1))));
+    DurableIndexes few = new DurableIndexes(new TreeMap<>(Map.of(1L, new DurableIndex(9, 1, 8))));
     DurableIndexes more =
-        few.and(new DurableIndexes(new TreeMap<>(Map.of(2L, new DurableIndex(1_000, 2)))));
+        few.and(new DurableIndexes(new TreeMap<>(Map.of(2L, new DurableIndex(1_000, 2, 999)))));
 
     for (DurableIndexes written : new DurableIndexes[] {few, more, few, DurableIndexes.NONE}) {
       written.writeUnsynced(file);

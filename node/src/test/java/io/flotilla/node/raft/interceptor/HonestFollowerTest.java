@@ -8,10 +8,12 @@ import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
+import io.flotilla.node.model.Sender;
 import io.flotilla.node.raft.RaftConfigs;
 import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.node.raft.group.RaftGroupIds;
+import io.flotilla.node.raft.history.History;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.MemoryStore;
 import io.flotilla.node.store.WriteBatch;
@@ -39,6 +41,8 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.io.grpc.Grpc;
 import org.apache.ratis.thirdparty.io.grpc.InsecureChannelCredentials;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.stub.MetadataUtils;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -83,7 +87,7 @@ class HonestFollowerTest {
         new RaftHost(
             RaftConfig.defaults().at("127.0.0.1", port),
             folder,
-            "1.aa",
+            RaftConfigs.identity("1.aa"),
             addresses,
             new MemoryStore(),
             Ignoring::new,
@@ -91,8 +95,14 @@ class HonestFollowerTest {
             NodeSecurity.none());
     follower.start();
     follower.addGroup(GROUP, List.of("1.aa", "2.bb"));
+    Sender leader = RaftConfigs.identity("2.bb").sender();
+    Metadata headers = new Metadata();
+    headers.put(SenderInterceptor.CLUSTER, leader.clusterId());
+    headers.put(SenderInterceptor.NODE, leader.header());
     channel =
-        Grpc.newChannelBuilder("127.0.0.1:" + port, InsecureChannelCredentials.create()).build();
+        Grpc.newChannelBuilder("127.0.0.1:" + port, InsecureChannelCredentials.create())
+            .intercept(MetadataUtils.newAttachHeadersInterceptor(headers))
+            .build();
   }
 
   @AfterEach
@@ -207,7 +217,8 @@ class HonestFollowerTest {
     }
 
     void send(AppendEntriesRequestProto request) {
-      requests.onNext(request);
+      History own = new History(List.of(History.Term.of(entry(Long.MAX_VALUE))));
+      requests.onNext(SenderInterceptor.with(request, own));
     }
 
     AppendEntriesReplyProto reply() throws InterruptedException {

@@ -1,0 +1,113 @@
+package io.flotilla.node;
+
+import io.flotilla.batch.BatchOffsets;
+import io.flotilla.node.core.log.CarriedPartitions;
+import io.flotilla.node.core.log.LogReader;
+import io.flotilla.node.core.metadata.MetadataReader;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.NodeIdentity;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.router.MetadataCopyFile;
+import io.flotilla.node.store.CorruptStoreException;
+import io.flotilla.node.store.Store;
+import io.flotilla.node.store.rocks.RocksFault;
+import io.flotilla.node.store.rocks.RocksSettings;
+import io.flotilla.node.store.rocks.RocksStore;
+import io.flotilla.proto.types.v1.StoredBatch;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.IntPredicate;
+import java.util.function.ObjIntConsumer;
+
+/**
+ * What the command line does with a node's data folder. It calls these methods by name, since it
+ * shares no class with the node. An {@link IllegalStateException} says why a folder cannot be used.
+ */
+public final class FolderTools {
+  private static final RocksSettings SMALL = new RocksSettings(16 << 20, 1 << 20);
+  private static final int READ_BYTES = 1 << 20;
+
+  private FolderTools() {}
+
+  /** Gives copies of nodes a new cluster id, which depends only on the founders and the name. */
+  public static String cloneCluster(List<Path> dirs, String name) throws IOException {
+    List<String> founders = identity(dirs.get(0)).founders();
+    for (Path dir : dirs) {
+      DataFolder folder = new DataFolder(dir);
+      if (!identity(dir).founders().equals(founders)) {
+        throw new IllegalStateException(dir + " and " + dirs.get(0) + " are of different clusters");
+      }
+      if (!Files.exists(folder.copyMarker())) { // With the marker, its process only waits.
+        folder.requireStopped();
+      }
+    }
+    String id =
+        UUID.nameUUIDFromBytes((founders + name).getBytes(StandardCharsets.UTF_8)).toString();
+    for (Path dir : dirs) {
+      NodeIdentity old = identity(dir);
+      new IdentityFile(dir).write(new NodeIdentity(old.nodeId(), old.incarnation(), id, founders));
+      Files.deleteIfExists(new DataFolder(dir).copyMarker());
+    }
+    return id;
+  }
+
+  /** Makes the node's next start set its data aside. Returns where to. */
+  public static Path reset(Path dir) throws IOException {
+    identity(dir);
+    return new DataFolder(dir).requestReset("reset");
+  }
+
+  private static NodeIdentity identity(Path dir) {
+    NodeIdentity found =
+        Files.exists(dir.resolve(IdentityFile.NAME)) ? new IdentityFile(dir).open(0) : null;
+    if (found == null || !found.formed()) {
+      throw new IllegalStateException(dir + " is not the data folder of a cluster's node");
+    }
+    return found;
+  }
+
+  /** Passes on each stored batch of a topic's chosen partitions, with its partition. */
+  public static void export(
+      Path dir, String name, IntPredicate chosen, ObjIntConsumer<StoredBatch> batches)
+      throws IOException {
+    if (!Files.exists(dir.resolve(DataFolder.STORE).resolve("CURRENT"))) {
+      throw new IllegalStateException(dir + " has no data of a node");
+    }
+    try (Store store = RocksStore.openReadOnly(dir.resolve(DataFolder.STORE), SMALL)) {
+      TopicInfo topic = new MetadataCopyFile(dir).orNewer(MetadataReader.open(store)).topic(name);
+      List<PartitionId> partitions =
+          CarriedPartitions.all(store).values().stream()
+              .flatMap(List::stream)
+              .filter(
+                  id ->
+                      topic != null
+                          && id.topicId() == topic.topicId()
+                          && chosen.test(id.partition()))
+              .sorted(Comparator.comparingInt(PartitionId::partition))
+              .toList();
+      if (partitions.isEmpty()) {
+        throw new IllegalStateException(dir + " has no events of this topic or partition");
+      }
+      partitions.forEach(
+          id -> export(new LogReader(store, id), batch -> batches.accept(batch, id.partition())));
+    } catch (RocksFault | CorruptStoreException | FlotillaException e) {
+      throw new IllegalStateException(e.getMessage() + "; if its node is running, try again", e);
+    }
+  }
+
+  private static void export(LogReader log, Consumer<StoredBatch> batches) {
+    long end = log.state().getNextOffset();
+    List<StoredBatch> read = log.read(log.state().getLogStartOffset(), end, READ_BYTES);
+    while (!read.isEmpty()) {
+      read.forEach(batches);
+      read = log.read(BatchOffsets.next(read.get(read.size() - 1)), end, READ_BYTES);
+    }
+  }
+}

@@ -1,0 +1,154 @@
+package io.flotilla.node;
+
+import io.flotilla.node.core.log.CarriedPartitions;
+import io.flotilla.node.core.log.LogReader;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.disk.DurableFiles;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.raft.RaftHost;
+import io.flotilla.node.raft.disk.RaftGroupFolders;
+import io.flotilla.node.raft.group.RaftGroupIds;
+import io.flotilla.node.store.Store;
+import io.flotilla.work.TaskThread;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the events of a history that the cluster has left, and tells the operator where they are.
+ * They are in replicas that have diverged, or that a forced recovery replaces. Thread-safe.
+ */
+final class LostHistories implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(LostHistories.class);
+  private static final int LISTED_MAX = 20;
+  private static final int NAMED_MAX = 5;
+
+  private final DataFolder folder;
+  private final Store store;
+  private final RaftHost raft;
+  private final Supplier<MetadataImage> metadata;
+  private final TaskThread thread =
+      new TaskThread("flotilla-diverged", "could not flush a replica that has diverged");
+
+  /** The end offsets in the last copy. Guarded by this. */
+  private Map<PartitionId, Long> kept = Map.of();
+
+  LostHistories(Path dir, Store store, RaftHost raft, Supplier<MetadataImage> metadata) {
+    this.folder = new DataFolder(dir.toAbsolutePath());
+    this.store = store;
+    this.raft = raft;
+    this.metadata = metadata;
+  }
+
+  /** Flushes the replica's events, so that an export finds them. Does not block. */
+  void diverged(long group) {
+    thread.execute(
+        () -> {
+          raft.histories().awaitReplay();
+          store.flush();
+          log("replica is stopped", ends(group), folder.dir());
+        });
+  }
+
+  /** Copies the store before a replica is deleted, unless the last copy has its events. Blocks. */
+  synchronized void setAside(long group) {
+    raft.histories().awaitReplay();
+    if (kept.entrySet().containsAll(ends(group).entrySet())) {
+      return;
+    }
+    Map<PartitionId, Long> all = ends(RaftGroupIds.METADATA);
+    Path aside = folder.newAside("recovery");
+    try {
+      copy(aside);
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot set the replicas aside in " + aside, e);
+    }
+    kept = all;
+    log("replica is set aside", all, aside);
+  }
+
+  private void copy(Path aside) throws IOException {
+    Files.createDirectories(aside);
+    try {
+      store.copyTo(aside.resolve(DataFolder.STORE));
+    } catch (RuntimeException e) {
+      RaftGroupFolders.delete(aside); // The caller retries.
+      throw e;
+    }
+    Path names = folder.dir().resolve(DataFolder.METADATA_COPY);
+    if (Files.exists(names)) {
+      DurableFiles.replace(aside.resolve(DataFolder.METADATA_COPY), Files.readAllBytes(names));
+    }
+    for (Path each : List.of(aside, aside.resolve(".."), folder.dir())) {
+      DurableFiles.syncFolder(each);
+    }
+  }
+
+  /** The end offsets of a group's partitions with events. The metadata stands for all groups. */
+  private Map<PartitionId, Long> ends(long group) {
+    Map<PartitionId, Long> ends = new LinkedHashMap<>();
+    List<PartitionId> partitions =
+        group == RaftGroupIds.METADATA
+            ? CarriedPartitions.all(store).values().stream().flatMap(List::stream).toList()
+            : CarriedPartitions.by(group, store);
+    partitions.forEach(id -> ends.put(id, new LogReader(store, id).state().getNextOffset()));
+    ends.values().removeIf(end -> end == 0);
+    return ends;
+  }
+
+  private void log(String what, Map<PartitionId, Long> ends, Path where) {
+    ends.forEach(
+        (id, end) ->
+            LOG.warn(
+                "{}: {} start={} end={} folder={}; save its events with flotilla node export",
+                what,
+                metadata.get().nameOf(id),
+                new LogReader(store, id).state().getLogStartOffset(),
+                end,
+                where));
+  }
+
+  /** One sentence for each Raft group that has diverged. */
+  List<String> divergedReplicas() {
+    return raft.histories().diverged().stream().limit(LISTED_MAX).map(this::describe).toList();
+  }
+
+  private String describe(long group) {
+    List<String> partitions =
+        ends(group).entrySet().stream()
+            .map(
+                end ->
+                    metadata.get().nameOf(end.getKey()) + " up to offset " + (end.getValue() - 1))
+            .toList();
+    return "%s another history than the cluster; %s has %s%s"
+        .formatted(
+            group == RaftGroupIds.METADATA
+                ? "all replicas are stopped, because the metadata has"
+                : "Raft group " + group + " is stopped, because it has",
+            folder.dir(),
+            partitions.isEmpty()
+                ? "no events of it"
+                : String.join(", ", partitions.stream().limit(NAMED_MAX).toList()),
+            partitions.size() > NAMED_MAX ? ", and more (see the log)" : "");
+  }
+
+  /** One sentence for each folder that was set aside. */
+  List<String> setAsideFolders() {
+    return folder.setAside().stream()
+        .limit(LISTED_MAX)
+        .map(each -> each + " may have events that the cluster lacks")
+        .toList();
+  }
+
+  @Override
+  public void close() {
+    thread.close();
+  }
+}

@@ -1,0 +1,228 @@
+package io.flotilla.node.raft.history;
+
+import io.flotilla.node.disk.DurableFiles;
+import io.flotilla.node.raft.group.RaftGroupIds;
+import io.flotilla.node.raft.group.RaftGroupUuids;
+import io.flotilla.node.raft.group.RaftListener;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Compares the history of a leader or candidate with that of the local replica, before Ratis sees
+ * the call. Raft guarantees that a leader has all committed entries, and that a term has one
+ * leader. If either is untrue, disks were put back to an earlier state. The local replica has then
+ * <em>diverged</em>: it keeps its data, but takes no part in Raft and serves nothing, also after a
+ * restart. If the metadata has diverged, that holds for all replicas. Thread-safe.
+ */
+public final class HistoryCheck {
+  private static final Logger LOG = LoggerFactory.getLogger(HistoryCheck.class);
+  private static final Duration REPLAY_MAX = Duration.ofMinutes(1);
+  private static final long POLL_NANOS = 10_000_000;
+
+  private final Supplier<RaftServer> server;
+  private final RaftGroupUuids ids;
+  private final long self;
+  private final RaftListener listener;
+
+  /** Has an empty file for each replica that has diverged, named by the group's UUID. */
+  private final Path folder;
+
+  private final Set<RaftGroupId> diverged = ConcurrentHashMap.newKeySet();
+
+  /**
+   * @param proposer the id with which this process proposes commands
+   * @param dir the Raft folder
+   */
+  public HistoryCheck(
+      Supplier<RaftServer> server,
+      RaftGroupUuids ids,
+      ClientId proposer,
+      Path dir,
+      RaftListener listener) {
+    this.server = server;
+    this.ids = ids;
+    this.self = History.Term.idOf(proposer.toByteString());
+    this.listener = listener;
+    this.folder = dir.resolve("diverged");
+    for (String name : Objects.requireNonNullElse(folder.toFile().list(), new String[0])) {
+      if (RaftGroupIds.ofFolder(name).isPresent()) {
+        diverged.add(RaftGroupId.valueOf(UUID.fromString(name)));
+      }
+    }
+  }
+
+  /**
+   * Lets each replica apply again what it had applied before a crash. Ratis would wait for a
+   * leader, and let it overwrite these entries. Call once the server has started.
+   */
+  public void start() throws IOException {
+    for (RaftGroupId id : server.get().getGroupIds()) {
+      RaftServer.Division division = server.get().getDivision(id);
+      division
+          .getRaftLog()
+          .updateCommitIndex(ReplicaHistory.of(division).committedIndex(), 0, false);
+    }
+    diverged().forEach(listener::diverged);
+  }
+
+  /** Waits until the replicas have applied what they know to be committed. */
+  public void awaitReplay() {
+    long deadline = System.nanoTime() + REPLAY_MAX.toNanos();
+    for (RaftGroupId id : server.get().getGroupIds()) {
+      RaftServer.Division division = division(id);
+      long committed = division == null ? -1 : ReplicaHistory.of(division).committedIndex();
+      while (division != null
+          && division.getInfo().isAlive()
+          && division.getStateMachine().getLastAppliedTermIndex().getIndex() < committed) {
+        if (System.nanoTime() - deadline > 0 || Thread.currentThread().isInterrupted()) {
+          throw new IllegalStateException(
+              "group " + RaftGroupIds.fromRatis(id) + " has not replayed its log yet");
+        }
+        LockSupport.parkNanos(POLL_NANOS);
+      }
+    }
+  }
+
+  /** The history that this node presents as the leader in a term. It includes future commands. */
+  public History asLeader(RaftGroupId id, long term) throws IOException {
+    RaftServer.Division division = server.get().getDivision(id);
+    History history = ReplicaHistory.of(division).read(division, term).history();
+    if (division.getInfo().getCurrentTerm() != term) { // A later leader may have changed the log.
+      throw new IOException("term " + term + " has ended");
+    }
+    return history.plus(new History.Term(term, self, Long.MAX_VALUE));
+  }
+
+  /** The history that this node presents as a candidate. */
+  public History asCandidate(RaftGroupId id) throws IOException {
+    return read(server.get().getDivision(id)).history();
+  }
+
+  private static ReplicaHistory.Log read(RaftServer.Division division) throws IOException {
+    return ReplicaHistory.of(division).read(division, Long.MAX_VALUE);
+  }
+
+  /**
+   * Stops the local replica if it contradicts a leader.
+   *
+   * @return false if the group is not open here, so that nothing was compared
+   */
+  public boolean compareLeader(RaftGroupId id, String leader, long term, History theirs)
+      throws IOException {
+    RaftServer.Division division = division(id);
+    if (division == null) {
+      return false;
+    }
+    ReplicaHistory.Log own = read(division);
+    // Only a current leader must have all committed entries. Ratis rejects the others.
+    if (term >= Math.max(division.getInfo().getCurrentTerm(), own.end().getTerm())) {
+      String contradiction = contradiction(own, theirs);
+      if (contradiction != null) {
+        stop(RaftGroupIds.fromRatis(id), "its leader " + leader + " " + contradiction);
+      }
+    }
+    return true;
+  }
+
+  /** Whether a candidate's log seems up to date by Raft's rules, but is of another history. */
+  public boolean contradictsCandidate(RaftGroupId id, TermIndex theirEnd, History theirs)
+      throws IOException {
+    RaftServer.Division division = division(id);
+    ReplicaHistory.Log own = division == null ? null : read(division);
+    return own != null
+        && own.committed() != null
+        && theirEnd.compareTo(own.end()) >= 0
+        && theirs.lacks(own.committed());
+  }
+
+  private static @Nullable String contradiction(ReplicaHistory.Log own, History theirs) {
+    History.Term committed = own.committed();
+    if (committed != null && theirs.lacks(committed)) {
+      return "lacks the committed entry "
+          + committed.lastIndex()
+          + " of term "
+          + committed.number();
+    }
+    return own.history().reusesTermOf(theirs, own.end().getTerm())
+        ? "has other entries under the same term"
+        : null;
+  }
+
+  private RaftServer.@Nullable Division division(RaftGroupId id) {
+    try {
+      return server.get().getDivision(id);
+    } catch (IOException e) {
+      LOG.trace("replica is not open here raftGroup={}", id, e);
+      return null;
+    }
+  }
+
+  /** Marks the local replica of a group as diverged. Syncs a file the first time. */
+  public void stop(long group, String why) {
+    RaftGroupId id = ids.of(group);
+    if (diverged.add(id)) {
+      LOG.error(
+          "replica has diverged, and stops; run flotilla doctor raftGroup={}: {}", group, why);
+      listener.diverged(group);
+      try {
+        Files.createDirectories(folder);
+        DurableFiles.replace(marker(id), new byte[0]);
+      } catch (IOException e) {
+        LOG.warn("could not write {}; the next start compares the replica again", marker(id), e);
+      }
+    }
+  }
+
+  /** Call when the local replica was deleted. */
+  public void removed(long group) {
+    try {
+      if (diverged.remove(ids.of(group))) {
+        Files.deleteIfExists(marker(ids.of(group)));
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private Path marker(RaftGroupId id) {
+    return folder.resolve(id.getUuid().toString());
+  }
+
+  /** The groups whose local replicas have diverged. A forced recovery of a group ends that. */
+  public List<Long> diverged() {
+    return diverged.stream()
+        .map(RaftGroupIds::fromRatis)
+        .filter(group -> diverged.contains(ids.of(group)))
+        .sorted()
+        .distinct()
+        .toList();
+  }
+
+  /** Whether any replica may be stopped. Cheap enough for each message. */
+  public boolean stopsAny() {
+    return !diverged.isEmpty();
+  }
+
+  /** Whether the local replica of this group, or of the metadata, has diverged. */
+  public boolean isStopped(long group) {
+    return stopsAny()
+        && (diverged.contains(ids.of(group)) || diverged.contains(ids.of(RaftGroupIds.METADATA)));
+  }
+}

@@ -1,5 +1,7 @@
 package io.flotilla.retry;
 
+import com.google.protobuf.DescriptorProtos.EnumValueOptions;
+import com.google.protobuf.ExtensionLite;
 import com.google.rpc.Code;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.ErrorSpec;
@@ -70,10 +72,12 @@ public final class ErrorCatalogue {
   }
 
   private static Map<ErrorReason, ErrorSpec> read() {
+    // Older versions of protobuf-java have getExtension only for this type.
+    ExtensionLite<EnumValueOptions, ErrorSpec> option = Options.error;
     Map<ErrorReason, ErrorSpec> specs = new EnumMap<>(ErrorReason.class);
     for (ErrorReason reason : ErrorReason.values()) {
       if (reason != ErrorReason.UNRECOGNIZED && reason != ErrorReason.ERROR_REASON_UNSPECIFIED) {
-        specs.put(reason, reason.getValueDescriptor().getOptions().getExtension(Options.error));
+        specs.put(reason, reason.getValueDescriptor().getOptions().getExtension(option));
       }
     }
     return specs;

@@ -25,12 +25,14 @@ final class Entries {
     return group == RaftGroupIds.METADATA ? 1 : wanted;
   }
 
-  static ByteString pack(long group, long timeMs, List<Proposal> proposals) {
+  /** Each term has its own history. */
+  static ByteString pack(long group, long term, long timeMs, List<Proposal> proposals) {
     if (group == RaftGroupIds.METADATA) {
       MetadataCommand command = (MetadataCommand) proposals.get(0).command();
       return command.toBuilder().setTimeUnixMs(timeMs).build().toByteString();
     }
-    RaftGroupCommand.Builder entry = RaftGroupCommand.newBuilder().setTimeUnixMs(timeMs);
+    RaftGroupCommand.Builder entry =
+        RaftGroupCommand.newBuilder().setTimeUnixMs(timeMs).setHistory(term);
     proposals.forEach(one -> entry.addCommands(forPartition(one.command(), timeMs)));
     return entry.build().toByteString();
   }

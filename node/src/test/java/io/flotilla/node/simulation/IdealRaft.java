@@ -95,7 +95,7 @@ final class IdealRaft {
       while (batch.size() < most && !queue.isEmpty()) {
         batch.add(queue.remove());
       }
-      log.add(new Entry(term, timeMs, Entries.pack(group, timeMs, batch), batch));
+      log.add(new Entry(term, timeMs, Entries.pack(group, term, timeMs, batch), batch));
     }
   }
 

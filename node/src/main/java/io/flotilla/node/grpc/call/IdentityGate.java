@@ -46,10 +46,7 @@ public final class IdentityGate implements ServerInterceptor {
     try {
       check(call.getMethodDescriptor(), headers);
     } catch (FlotillaException rejection) {
-      var status = StatusMapper.toStatus(rejection);
-      call.close(
-          status.getStatus(), Objects.requireNonNullElseGet(status.getTrailers(), Metadata::new));
-      return new ServerCall.Listener<>() {};
+      return CallGate.reject(call, rejection);
     }
     return next.startCall(
         new SimpleForwardingServerCall<>(call) {

@@ -8,7 +8,6 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,14 +32,35 @@ public final class FaultBarrier implements ServerInterceptor {
   private static final class ClosedOnce<ReqT, RespT>
       extends SimpleForwardingServerCall<ReqT, RespT> {
 
-    private final AtomicBoolean closed = new AtomicBoolean();
+    private volatile boolean closed;
 
     ClosedOnce(ServerCall<ReqT, RespT> call) {
       super(call);
     }
 
+    @Override
+    public synchronized void sendHeaders(Metadata headers) { // guards the call
+      if (!closed) {
+        super.sendHeaders(headers);
+      }
+    }
+
+    @Override
+    public synchronized void sendMessage(RespT message) { // guards the call
+      if (!closed) {
+        super.sendMessage(message);
+      }
+    }
+
+    /** True for the first caller only. Waits for a response that another thread is sending. */
+    private synchronized boolean markClosed() { // guards the call
+      boolean first = !closed;
+      closed = true;
+      return first;
+    }
+
     void fail(Throwable thrown) {
-      if (closed.compareAndSet(false, true)) {
+      if (markClosed()) {
         StatusRuntimeException refused = StatusMapper.toStatus(StatusMapper.refusal(thrown));
         Metadata trailers = refused.getTrailers();
         super.close(refused.getStatus(), trailers != null ? trailers : new Metadata());
@@ -52,7 +72,7 @@ public final class FaultBarrier implements ServerInterceptor {
       Throwable cause = status.getCause();
       if (status.getCode() == Status.Code.UNKNOWN && cause != null) {
         fail(cause);
-      } else if (closed.compareAndSet(false, true)) {
+      } else if (markClosed()) {
         super.close(status, trailers);
       }
     }
@@ -77,7 +97,7 @@ public final class FaultBarrier implements ServerInterceptor {
         } else {
           call.fail(refusal);
         }
-      } else {
+      } else if (!call.closed) { // It would take the place of a request that was dropped.
         guard(() -> super.onMessage(message));
       }
     }

@@ -44,7 +44,9 @@ final class ChargedFrames extends Http2FrameListenerDecorator {
       new ServerStreamTracer.Factory() {
         @Override
         public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-          return Objects.requireNonNull(OPENING.get()).tracer();
+          ChargedCall call = Objects.requireNonNull(OPENING.get());
+          OPENING.set(null);
+          return call.tracer();
         }
       };
 
@@ -53,6 +55,9 @@ final class ChargedFrames extends Http2FrameListenerDecorator {
   private final Http2Connection http2;
   private final Http2Connection.PropertyKey callKey;
   private long partialBytes;
+
+  /** The size of the DATA frames that the current read has completed. */
+  private int deliveredBytes;
 
   private ChargedFrames(ClientConnection connection, Http2ConnectionHandler grpc) {
     super(grpc.decoder().frameListener());
@@ -95,6 +100,9 @@ final class ChargedFrames extends Http2FrameListenerDecorator {
     try {
       super.onHeadersRead(context, id, headers, dependency, weight, exclusive, padding, last);
     } finally {
+      if (OPENING.get() != null) { // gRPC has rejected the headers, and drops the stream's data.
+        call.unparsed().close();
+      }
       OPENING.set(null);
     }
   }
@@ -108,6 +116,7 @@ final class ChargedFrames extends Http2FrameListenerDecorator {
       throws Http2Exception {
     partialBytes = 0;
     int size = data.readableBytes();
+    deliveredBytes += size;
     ChargedCall call = http2.stream(id).getProperty(callKey);
     if (call != null) {
       call.unparsed().received(size);
@@ -134,8 +143,9 @@ final class ChargedFrames extends Http2FrameListenerDecorator {
     @Override
     public void channelRead(ChannelHandlerContext context, Object read) {
       int size = ((ByteBuf) read).readableBytes();
+      deliveredBytes = 0;
       context.fireChannelRead(read);
-      partialBytes = Math.min(PARTIAL_BYTES_MAX, partialBytes + size);
+      partialBytes = Math.min(PARTIAL_BYTES_MAX, partialBytes + Math.max(0, size - deliveredBytes));
       ChannelOutboundBuffer unsent = context.channel().unsafe().outboundBuffer();
       if (unsent != null) {
         long now =

@@ -61,6 +61,11 @@ public final class Account implements Executor, AutoCloseable {
     scheduler.permitted(leaf.caller);
   }
 
+  /** Whether the caller has used a permission in the last minute. */
+  public boolean isPermitted() {
+    return scheduler.isPermitted(leaf.caller);
+  }
+
   /**
    * Pays for the running task, which has logged the caller in. So valid logins cost anonymous
    * callers nothing. A caller that is delayed cannot pay.

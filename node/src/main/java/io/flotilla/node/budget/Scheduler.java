@@ -263,6 +263,10 @@ final class Scheduler {
     return part(caller) < 1 && balance(caller) < CpuAllowance.BURST_NANOS / 10.0;
   }
 
+  boolean isPermitted(Share caller) {
+    return caller.allowance.isPermitted(time.nanos());
+  }
+
   void permitted(Share caller) {
     caller.allowance.permitted(time.nanos());
     if (!latest.equals(caller)) {

@@ -100,28 +100,31 @@ public final class ChargedSocket extends ChannelDuplexHandler {
     delayed = payer.spend(Math.max(0, Budget.threadNanos() - before - paidNanos));
   }
 
+  /** A permitted caller gets whole reads at their real cost. Otherwise it could not catch up. */
   private void awaitTurn(ChannelHandlerContext context) {
     Account payer = account;
     payer.execute(
         () -> {
           if (!payer.isClosed()) {
-            var unused = payer.spend(TURN_NANOS);
-            context.executor().execute(() -> takeTurn(context));
+            boolean whole = payer.isPermitted();
+            var unused = payer.spend(whole ? 0 : TURN_NANOS);
+            context.executor().execute(() -> takeTurn(context, whole));
           }
         });
   }
 
-  private void takeTurn(ChannelHandlerContext context) {
+  private void takeTurn(ChannelHandlerContext context, boolean whole) {
     ByteBuf first = waiting.peek();
     if (first == null) {
       return;
     }
-    ByteBuf part = first.readRetainedSlice(Math.min(first.readableBytes(), TURN_BYTES_MAX));
+    int size = first.readableBytes();
+    ByteBuf part = first.readRetainedSlice(whole ? size : Math.min(size, TURN_BYTES_MAX));
     if (!first.isReadable()) {
       buffers.add(-first.capacity());
       waiting.remove().release();
     }
-    pass(context, part, TURN_NANOS);
+    pass(context, part, whole ? 0 : TURN_NANOS);
     context.fireChannelReadComplete();
     if (waiting.isEmpty()) {
       context.channel().config().setAutoRead(true);

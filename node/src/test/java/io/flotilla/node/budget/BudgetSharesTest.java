@@ -5,11 +5,16 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.node.metrics.NodeMeters;
 import io.flotilla.node.model.Time;
+import io.flotilla.node.net.ChargedSocket;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -142,6 +147,26 @@ class BudgetSharesTest {
 
     now.addAndGet(2 * SECOND);
     assertThat(anna.spend(0)).isFalse();
+  }
+
+  @Test
+  void aBusyUserGetsWholeReads() throws Exception {
+    Account anna = user("anna");
+    anna.permitted();
+    user("ben").permitted();
+    assertThat(anna.spend(SECOND * 181 / 100)).as("must wait").isTrue();
+    EmbeddedChannel channel = new EmbeddedChannel(new ChargedSocket(anna, true));
+    byte[] read = new byte[64 << 10];
+
+    for (int i = 0; i < 3; i++) {
+      anna.execute(() -> channel.pipeline().fireChannelRead(Unpooled.wrappedBuffer(read)));
+      for (int task = 0; task < 2; task++) { // Waits for the read, and then for its turn.
+        CompletableFuture.runAsync(() -> {}, anna).get(SOON.toSeconds(), TimeUnit.SECONDS);
+      }
+      channel.runPendingTasks();
+
+      assertThat(channel.<ByteBuf>readInbound().readableBytes()).isEqualTo(read.length);
+    }
   }
 
   @Test

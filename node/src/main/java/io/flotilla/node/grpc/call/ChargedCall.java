@@ -49,6 +49,7 @@ public final class ChargedCall implements Executor {
   private final AtomicInteger owners = new AtomicInteger(1);
   private final AtomicLong handledBytes = new AtomicLong();
   private volatile Account account;
+  private volatile boolean loggedIn;
 
   /** Null before the login, and for calls between nodes. */
   private volatile @Nullable Caller caller;
@@ -60,7 +61,6 @@ public final class ChargedCall implements Executor {
   // Confined to gRPC's callbacks.
   private long requestBytes;
   private boolean firstRequest = true;
-  private boolean loggedIn;
   private boolean userAsNode;
 
   // Guarded by this.
@@ -155,10 +155,10 @@ public final class ChargedCall implements Executor {
     return userAsNode;
   }
 
-  /** Called after the start of a call that needs a login. */
-  void checkLogin() {
+  /** Called when a call that needs a login is closed. */
+  void checkLogin(Status.Code result) {
     if (!loggedIn) {
-      connection.loginFailed();
+      connection.loginFailed(result);
     }
   }
 

@@ -7,6 +7,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.Status;
 
 /**
  * Reports the steps of a call to its {@link ChargedCall}, and rejects a call for which its caller
@@ -43,15 +44,19 @@ public record Charging(boolean withLogin) implements ServerInterceptor {
           public void request(int count) {
             charged.request(() -> call.request(count));
           }
+
+          @Override
+          public void close(Status status, Metadata trailers) {
+            if (withLogin) {
+              charged.checkLogin(status.getCode());
+            }
+            super.close(status, trailers);
+          }
         };
     try {
       return new Listener<>(next.startCall(paced, headers), charged);
     } catch (RuntimeException | Error e) {
-      return new Listener<>(CallGate.reject(call, StatusMapper.refusal(e)), charged);
-    } finally {
-      if (withLogin) {
-        charged.checkLogin();
-      }
+      return new Listener<>(CallGate.reject(paced, StatusMapper.refusal(e)), charged);
     }
   }
 

@@ -9,6 +9,7 @@ import io.flotilla.node.net.ChargedSocket;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import java.util.HashMap;
 import java.util.Map;
@@ -77,9 +78,14 @@ final class ClientConnection {
     return shared ? credentials.getOrDefault(hash(headers), anonymous) : socket.account();
   }
 
-  /** From now on, no user pays for credentials that it has not shown before. */
-  synchronized void loginFailed() { // guards shared
-    shared = unlimited.isEmpty();
+  /**
+   * From now on, no user pays for credentials that it has not shown before. A new connection that
+   * only came too early is exempt, so that its user still pays for the handshake.
+   */
+  synchronized void loginFailed(Status.Code why) { // guards shared
+    if (admitted || why != Status.Code.UNAVAILABLE) {
+      shared = unlimited.isEmpty();
+    }
   }
 
   /** Returns the account of a call's caller. Throws if the connection is one too many. */

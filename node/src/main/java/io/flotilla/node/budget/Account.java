@@ -76,6 +76,11 @@ public final class Account implements Executor, AutoCloseable {
     scheduler.takeOver(leaf, handshake == null ? null : handshake.leaf);
   }
 
+  /** Marks a connection that carries many users' calls. No large request can close it. */
+  public void markFromNode() {
+    leaf.fromNode = true;
+  }
+
   public boolean isClosed() {
     return leaf.closed;
   }

@@ -64,7 +64,8 @@ final class Ledger {
         return true;
       }
       Share larger = muchLarger(full, leaf, pool, amount);
-      fits = larger != null && evict(larger, pool);
+      fits =
+          larger != null && !(large && largestLeaf(larger, pool).fromNode) && evict(larger, pool);
     }
     rejections[pool.ordinal()]++;
     return false;
@@ -115,15 +116,16 @@ final class Ledger {
         parent.children.values(), Comparator.comparingLong(each -> each.held[pool.ordinal()]));
   }
 
+  private static Share largestLeaf(Share within, Pool pool) {
+    return within.children.isEmpty() ? within : largestLeaf(largestChild(within, pool), pool);
+  }
+
   /** Closes the leaf that holds the most within the share. False if the share holds nothing. */
   synchronized boolean evict(Share within, Pool pool) { // guards held and children
     if (within.held[pool.ordinal()] <= 0) {
       return false;
     }
-    Share leaf = within;
-    while (!leaf.children.isEmpty()) {
-      leaf = largestChild(leaf, pool);
-    }
+    Share leaf = largestLeaf(within, pool);
     close(leaf);
     evicted.accept(leaf, pool);
     return true;

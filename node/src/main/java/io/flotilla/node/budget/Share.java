@@ -36,6 +36,9 @@ final class Share {
 
   volatile boolean closed;
 
+  /** Whether this leaf is a connection from another node. */
+  volatile boolean fromNode;
+
   // Guarded by the Ledger. Children are ordered by age.
   final Map<Object, Share> children = new LinkedHashMap<>();
   final long[] held = new long[Pool.values().length];

@@ -50,6 +50,16 @@ class BudgetSharesTest {
   }
 
   @Test
+  void aLargeRequestDoesNotCloseTheConnectionOfANode() {
+    Account node = budget.unlimited("forwarded", () -> disconnected.add("node"));
+    node.markFromNode();
+    node.hold(Pool.HEAP).add(60 * MIB);
+
+    assertThat(user("anna").hold(Pool.HEAP).tryAdd(MIB)).isFalse();
+    assertThat(disconnected).isEmpty();
+  }
+
+  @Test
   void aCallerThatFillsAPoolIsRejectedAndGivesWayToOthers() {
     for (int i = 0; i < 60; i++) {
       assertThat(user("mallory").hold(Pool.HEAP).tryAdd(MIB)).isTrue();

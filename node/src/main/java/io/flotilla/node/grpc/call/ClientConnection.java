@@ -6,6 +6,7 @@ import io.flotilla.node.budget.Holding;
 import io.flotilla.node.budget.Pool;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.net.ChargedSocket;
+import io.flotilla.node.router.SenderHeaders;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -97,6 +98,9 @@ final class ClientConnection {
             ? unlimited(Parsing.isBetweenNodes(method) ? NODES : group)
             : users.computeIfAbsent(
                 caller.name(), name -> opened(budget.user(name, this::disconnect)));
+    if (caller.standsForMany() && headers.containsKey(SenderHeaders.NODE)) {
+      account.markFromNode();
+    }
     if (!admitted) {
       admit(account);
     }

@@ -41,6 +41,9 @@ public final class ChargedCall implements Executor {
   /** gRPC splits binary headers at commas, so a few bytes can become megabytes. */
   private static final int HEADERS_MAX = 1000;
 
+  /** Up to this size, the number of threads limits the memory for parsing well enough. */
+  private static final int UNCHARGED_BYTES_MAX = 4 << 20;
+
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
 
   private final ClientConnection connection;
@@ -60,6 +63,8 @@ public final class ChargedCall implements Executor {
 
   // Confined to gRPC's callbacks.
   private long requestBytes;
+  private long unchargedBytes;
+  private boolean handlerRejects;
   private boolean firstRequest = true;
   private boolean userAsNode;
 
@@ -238,8 +243,23 @@ public final class ChargedCall implements Executor {
 
   /** Like {@link #reserve}, for the request that is being parsed. */
   void reserveForRequest(long bytes) {
-    reserve(bytes);
-    requestBytes += bytes;
+    if (unchargedBytes == 0 && heap.tryAdd(bytes)) {
+      requestBytes += bytes;
+    } else if (handlerRejects && !firstRequest && unchargedBytes + bytes <= UNCHARGED_BYTES_MAX) {
+      unchargedBytes += bytes;
+    } else {
+      throw full();
+    }
+  }
+
+  /** Delivers later requests even without room. The handler must check {@link #requestFits}. */
+  public void letHandlerReject() {
+    handlerRejects = true;
+  }
+
+  /** If false, the handler must reject the request that is being delivered, and not keep it. */
+  public boolean requestFits() {
+    return unchargedBytes == 0;
   }
 
   /** Returns the heap of the request that is being delivered. The handler must release it. */
@@ -254,6 +274,7 @@ public final class ChargedCall implements Executor {
     long bytes = keepRequest();
     handledBytes.addAndGet(firstRequest ? 0 : bytes);
     firstRequest = false;
+    unchargedBytes = 0;
   }
 
   /** Keeps the heap charged until the work is done, even if the client cancels the call. */
@@ -274,7 +295,8 @@ public final class ChargedCall implements Executor {
     }
   }
 
-  private static FlotillaException full() {
+  /** The rejection for a request without room. */
+  public static FlotillaException full() {
     return FlotillaException.throttled(
         "this node holds too many calls or too many large requests of this caller;"
             + " send fewer at a time",

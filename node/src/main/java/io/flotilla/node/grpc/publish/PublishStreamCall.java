@@ -6,6 +6,7 @@ import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.grpc.admin.TopicsOnDemand;
 import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.CallThreads.Alarm;
+import io.flotilla.node.grpc.call.ChargedCall;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.grpc.call.StreamCall;
@@ -54,7 +55,7 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
   private static final int UNCHARGED_PLAIN_BYTES_MAX = 1 << 20;
 
   /** A batch, and the heap that is charged for it until its response. */
-  private record Received(PublishBatch batch, long heapBytes) {}
+  private record Received(PublishBatch batch, long heapBytes, boolean fits) {}
 
   private final GrpcConfig config;
   private final PublishWindows windows;
@@ -101,6 +102,7 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
 
   StreamObserver<PublishStreamRequest> begin() {
     observer.disableAutoRequest();
+    charged.letHandlerReject();
     windows.join(scope.caller().name(), windowChanged);
     register();
     serial.execute(
@@ -115,11 +117,31 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
 
   @Override
   public void onNext(PublishStreamRequest request) {
-    long heapBytes = charged.keepRequest();
+    if (charged.requestFits()) {
+      submit(request, charged.keepRequest(), true);
+      return;
+    }
+    if (!request.hasBatch()) {
+      throw ChargedCall.full();
+    }
+    PublishBatch batch = request.getBatch();
+    PublishStreamRequest.Builder withoutEvents = PublishStreamRequest.newBuilder();
+    withoutEvents
+        .getBatchBuilder()
+        .setBatchId(batch.getBatchId())
+        .setTopic(batch.getTopic())
+        .setPartition(batch.getPartition());
+    long heapBytes = 2L * batch.getTopic().length();
+    charged.release(charged.keepRequest());
+    charged.add(heapBytes);
+    submit(withoutEvents.build(), heapBytes, false);
+  }
+
+  private void submit(PublishStreamRequest request, long heapBytes, boolean fits) {
     serial.execute(
         () -> {
           asked--;
-          receive(request, heapBytes);
+          receive(request, heapBytes, fits);
           pump();
         });
   }
@@ -133,14 +155,14 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
         });
   }
 
-  private void receive(PublishStreamRequest request, long heapBytes) {
+  private void receive(PublishStreamRequest request, long heapBytes, boolean fits) {
     switch (request.getRequestCase()) {
       case OPEN -> open(request.getOpen());
       case BATCH -> {
         if (producer == null) {
           throw FlotillaException.invalid("the first request of the stream must be open");
         }
-        received.add(new Received(request.getBatch(), heapBytes));
+        received.add(new Received(request.getBatch(), heapBytes, fits));
       }
       case REQUEST_NOT_SET -> throw FlotillaException.invalid("a request needs open or batch");
     }
@@ -253,7 +275,9 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
     OrderedAnswers.Pending pending = answers.take(next.batch);
     pending.released = () -> charged.release(next.heapBytes);
 
-    if (pending.counted()) {
+    if (!next.fits) {
+      routing.refused(pending, ChargedCall.full());
+    } else if (pending.counted()) {
       routeCharged(pending, session);
     } else {
       routing.refused(

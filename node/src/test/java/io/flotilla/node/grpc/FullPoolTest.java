@@ -1,0 +1,78 @@
+package io.flotilla.node.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.batch.BatchCodec;
+import io.flotilla.node.budget.Account;
+import io.flotilla.node.budget.Budget;
+import io.flotilla.node.budget.Pool;
+import io.flotilla.proto.types.v1.Compression;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.Event;
+import io.flotilla.proto.v1.OpenPublish;
+import io.flotilla.proto.v1.ProducerServiceGrpc;
+import io.flotilla.proto.v1.PublishStreamRequest;
+import io.flotilla.proto.v1.PublishStreamResponse;
+import io.flotilla.proto.v1.Topic;
+import io.grpc.ManagedChannel;
+import io.grpc.stub.StreamObserver;
+import java.util.List;
+import java.util.Map;
+import org.assertj.core.util.introspection.FieldSupport;
+import org.junit.jupiter.api.Test;
+
+/** Tests that well-behaved streams survive while other callers hold a node's resources. */
+class FullPoolTest extends ClusterFixture {
+
+  private final Answers<PublishStreamRequest, PublishStreamResponse> responses = new Answers<>();
+
+  @Test
+  void aBatchWithoutRoomIsRejectedAndItsStreamContinues() {
+    Topic topic = topic();
+    int node = leader(topic, 0);
+    var stream = open(cluster.channel(node), responses);
+    PublishStreamRequest batch = batch(topic, Compression.COMPRESSION_NONE);
+
+    whileFull(
+        node,
+        () -> {
+          stream.onNext(batch);
+          var reject = responses.await(2).get(1).getReject();
+          assertThat(reject.getBatchId()).isEqualTo(7);
+          assertThat(reject.getFailure().getReason()).isEqualTo(ErrorReason.ERROR_REASON_THROTTLED);
+        });
+    stream.onNext(batch);
+    stream.onCompleted();
+
+    PublishStreamResponse retried = responses.awaitEnd().get(2);
+    assertThat(retried.hasAck()).isTrue();
+    assertThat(retried.getAck().getFirstOffset()).isZero();
+  }
+
+  private static void whileFull(int node, Runnable action) {
+    Object running = FieldSupport.EXTRACTION.fieldValue("nodes", Map.class, cluster).get(node);
+    Budget budget = FieldSupport.EXTRACTION.fieldValue("grpc.budget", Budget.class, running);
+    try (Account others = budget.unlimited("others", () -> {});
+        var heap = others.hold(Pool.HEAP)) {
+      others.markFromNode();
+      heap.add(budget.limit(Pool.HEAP) / 4 * 3);
+      action.run();
+    }
+  }
+
+  private static StreamObserver<PublishStreamRequest> open(
+      ManagedChannel channel, Answers<PublishStreamRequest, PublishStreamResponse> responses) {
+    var stream = ProducerServiceGrpc.newStub(channel).publishStream(responses);
+    stream.onNext(
+        PublishStreamRequest.newBuilder().setOpen(OpenPublish.getDefaultInstance()).build());
+    return stream;
+  }
+
+  private static PublishStreamRequest batch(Topic topic, Compression compression) {
+    Event large = event("x".repeat(500_000)).toBuilder().setTimestampUnixMs(1).build();
+    PublishStreamRequest.Builder request = PublishStreamRequest.newBuilder();
+    request.getBatchBuilder().setBatchId(7).setTopic(topic.getName());
+    request.getBatchBuilder().setEncoded(BatchCodec.encode(List.of(large), compression));
+    return request.build();
+  }
+}

@@ -9,10 +9,14 @@ import io.flotilla.node.budget.Pool;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Event;
+import io.flotilla.proto.types.v1.StartFrom;
+import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.OpenPublish;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.PublishStreamRequest;
 import io.flotilla.proto.v1.PublishStreamResponse;
+import io.flotilla.proto.v1.SubscribeRequest;
+import io.flotilla.proto.v1.SubscribeResponse;
 import io.flotilla.proto.v1.Topic;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
@@ -25,6 +29,30 @@ import org.junit.jupiter.api.Test;
 class FullPoolTest extends ClusterFixture {
 
   private final Answers<PublishStreamRequest, PublishStreamResponse> responses = new Answers<>();
+
+  @Test
+  void aSubscriberWaitsForRoom() {
+    Topic topic = topic();
+    int node = leader(topic, 0);
+    publish(node, topic, 0, "small");
+    var stream = open(cluster.channel(node), responses);
+    stream.onNext(batch(topic, Compression.COMPRESSION_ZSTD));
+    stream.onCompleted();
+    responses.awaitEnd();
+    var request = SubscribeRequest.newBuilder().setTopic(topic.getName()).addPartitions(0);
+    request.setFrom(from(StartFrom.START_FROM_EARLIEST)).setMaxEvents(2);
+    Answers<SubscribeRequest, SubscribeResponse> read = new Answers<>();
+
+    whileFull(
+        node,
+        () -> {
+          ConsumerServiceGrpc.newStub(cluster.channel(node)).subscribe(request.build(), read);
+          assertThat(read.await(1).get(0).getEventsList()).hasSize(1);
+        });
+
+    assertThat(read.awaitEnd()).flatMap(SubscribeResponse::getEventsList).hasSize(2);
+    assertThat(read.refusal()).isNull();
+  }
 
   @Test
   void aBatchWithoutRoomIsRejectedAndItsStreamContinues() {

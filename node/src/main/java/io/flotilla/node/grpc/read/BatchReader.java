@@ -6,6 +6,7 @@ import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.grpc.call.StatusMapper;
+import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.EventBatch;
@@ -89,7 +90,14 @@ final class BatchReader {
         if (decodedBytes > decodedMax && !taken.isEmpty()) {
           break;
         }
-        openNext(skipped);
+        try {
+          openNext(skipped);
+        } catch (FlotillaException noRoom) {
+          if (taken.isEmpty() && skipped.isEmpty()) {
+            throw noRoom; // Nothing is lost, so the caller may try again.
+          }
+          break;
+        }
       } else {
         ReceivedEvent event = take(open);
         bytes += event.getSerializedSize() + event.getEvent().getHeadersCount() * HEADER_BYTES;

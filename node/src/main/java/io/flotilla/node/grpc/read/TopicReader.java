@@ -4,6 +4,7 @@ import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
+import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.ChargedCall;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
@@ -43,6 +44,11 @@ public final class TopicReader implements EventSource {
   private static final int FAILURES_MAX = 50;
   private static final Duration CHECK_MAX = Duration.ofSeconds(2);
   private static final GrowingPause RETRY = new GrowingPause(50, 300);
+  private static final long ROOM_PAUSE_MS = 200;
+
+  /** About 30 s. Readers that wait hold batches, so they could wait for each other for ever. */
+  private static final int ROOM_PAUSES_MAX = 150;
+
   private static final EventChunk NOTHING = new EventChunk(List.of(), List.of());
 
   private final TopicInfo topic;
@@ -50,6 +56,7 @@ public final class TopicReader implements EventSource {
   private final BatchLimits limits;
   private final int readBytes;
   private final Executor serial;
+  private final Runnable pump;
   private final Consumer<Throwable> fail;
   private final Fetches fetches;
   private final ChargedCall charged;
@@ -67,6 +74,8 @@ public final class TopicReader implements EventSource {
   private Map<Integer, Long> ends = Map.of();
   private @Nullable BatchReader batches;
   private long chargedBytes;
+  private boolean paused;
+  private int pauses;
 
   /**
    * Reads nothing before {@link #open}.
@@ -94,6 +103,7 @@ public final class TopicReader implements EventSource {
     this.charged = charged;
     this.router = router;
     this.serial = serial;
+    this.pump = pump;
     this.fetches = new Fetches(router, direct, readBytes, charged, serial, pump, this::failed);
   }
 
@@ -133,6 +143,7 @@ public final class TopicReader implements EventSource {
   private void reserve(long bytes) {
     charged.reserve(bytes);
     chargedBytes += bytes;
+    pauses = 0;
   }
 
   private void charge() {
@@ -145,8 +156,14 @@ public final class TopicReader implements EventSource {
     if (charged.isDisconnected()) { // What it would read could not be charged any more.
       return NOTHING;
     }
-    while (skipped.isEmpty()) {
-      EventChunk chunk = batches == null ? NOTHING : batches.next(bytesMax, eventsMax);
+    while (skipped.isEmpty() && !paused) {
+      EventChunk chunk;
+      try {
+        chunk = batches == null ? NOTHING : batches.next(bytesMax, eventsMax);
+      } catch (FlotillaException noRoom) {
+        pause(noRoom);
+        break;
+      }
       if (batches != null && readBytes < READ_BYTES) {
         batches.shrink(readBytes); // A member's many readers share one buffer.
       }
@@ -165,9 +182,26 @@ public final class TopicReader implements EventSource {
     return gaps;
   }
 
+  private void pause(FlotillaException noRoom) {
+    if (++pauses > ROOM_PAUSES_MAX) {
+      throw noRoom;
+    }
+    paused = true;
+    CallThreads.after(
+        ROOM_PAUSE_MS,
+        serial,
+        () -> {
+          paused = false;
+          if (batches != null) {
+            pump.run();
+          }
+        });
+  }
+
   @Override
   public boolean mayHaveMore() {
     return !charged.isDisconnected()
+        && !paused
         && (holdsEvents() || !skipped.isEmpty() || fetches.mayHaveMore());
   }
 

@@ -31,6 +31,32 @@ class FullPoolTest extends ClusterFixture {
   private final Answers<PublishStreamRequest, PublishStreamResponse> responses = new Answers<>();
 
   @Test
+  void onlyTheLeaderNeedsRoomToDecompressABatch() {
+    Topic topic = topic();
+    int leader = leader(topic, 0);
+    int other = leader % 3 + 1;
+    var stream = open(cluster.channel(other), responses);
+    Event large = event("x".repeat(900_000)).toBuilder().setTimestampUnixMs(1).build();
+    var encoded = BatchCodec.encode(List.of(large, large), Compression.COMPRESSION_ZSTD);
+    PublishStreamRequest.Builder request = PublishStreamRequest.newBuilder();
+    request.getBatchBuilder().setTopic(topic.getName()).setEncoded(encoded);
+
+    whileFull(
+        other,
+        () -> {
+          stream.onNext(request.build());
+          assertThat(responses.await(2).get(1).hasAck()).isTrue();
+        });
+    whileFull(
+        leader,
+        () -> {
+          stream.onNext(request.build());
+          assertThat(responses.await(3).get(2)).asString().contains("THROTTLED");
+        });
+    stream.onCompleted();
+  }
+
+  @Test
   void aSubscriberWaitsForRoom() {
     Topic topic = topic();
     int node = leader(topic, 0);

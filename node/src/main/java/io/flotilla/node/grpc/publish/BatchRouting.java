@@ -4,6 +4,7 @@ import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.admin.TopicsOnDemand;
 import io.flotilla.node.grpc.call.CallScope;
+import io.flotilla.node.grpc.call.ChargedCall;
 import io.flotilla.node.grpc.call.EventTraces;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
@@ -51,6 +52,10 @@ final class BatchRouting implements PublishProxy.Owner {
 
   private static final long LEADER_POLL_MS = 5;
 
+  /** Up to this size, the number of threads limits the memory for decompression well enough. */
+  private static final int UNCHARGED_PLAIN_BYTES_MAX = 1 << 20;
+
+  private final ChargedCall charged = ChargedCall.current();
   private final Router router;
   private final TopicsOnDemand onDemand;
   private final BatchLimits limits;
@@ -153,12 +158,27 @@ final class BatchRouting implements PublishProxy.Owner {
           .toLeader(
               id,
               led -> {
-                PublishChecks.content(topic, batch, limits);
+                checkContent(topic, batch);
                 append(pending, id, command(batch, producer));
               },
               node -> forward(pending, node, producer));
     } catch (RuntimeException e) {
       refused(pending, StatusMapper.refusal(e));
+    }
+  }
+
+  /** The leader decompresses a batch to check it. */
+  private void checkContent(TopicInfo topic, PublishBatch batch) {
+    int plainBytes = batch.getEncoded().getUncompressedBytes();
+    if (plainBytes <= UNCHARGED_PLAIN_BYTES_MAX || plainBytes > limits.uncompressedBytesMax()) {
+      PublishChecks.content(topic, batch, limits);
+      return;
+    }
+    charged.reserve(plainBytes);
+    try {
+      PublishChecks.content(topic, batch, limits);
+    } finally {
+      charged.release(plainBytes);
     }
   }
 

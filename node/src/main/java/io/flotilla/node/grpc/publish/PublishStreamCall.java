@@ -51,9 +51,6 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
   private static final int ASKED_MAX = 4;
   private static final Duration THROTTLE_NOTICE_INTERVAL = Duration.ofSeconds(1);
 
-  /** Up to this size, the number of threads limits the memory for decompression well enough. */
-  private static final int UNCHARGED_PLAIN_BYTES_MAX = 1 << 20;
-
   /** A batch, and the heap that is charged for it until its response. */
   private record Received(PublishBatch batch, long heapBytes, boolean fits) {}
 
@@ -278,7 +275,7 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
     if (!next.fits) {
       routing.refused(pending, ChargedCall.full());
     } else if (pending.counted()) {
-      routeCharged(pending, session);
+      routing.route(pending, session);
     } else {
       routing.refused(
           pending,
@@ -290,23 +287,6 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
                   + GrpcConfig.PUBLISH_WINDOW_BYTES
                   + " bytes"));
     }
-  }
-
-  /** The leader decompresses a batch to check it. */
-  private void routeCharged(OrderedAnswers.Pending pending, ProducerIdentity session) {
-    int plainBytes = pending.batch.getEncoded().getUncompressedBytes();
-    if (plainBytes <= UNCHARGED_PLAIN_BYTES_MAX || plainBytes > limits.uncompressedBytesMax()) {
-      routing.route(pending, session);
-      return;
-    }
-    try {
-      charged.reserve(plainBytes);
-    } catch (FlotillaException full) {
-      routing.refused(pending, full);
-      return;
-    }
-    routing.route(pending, session);
-    charged.release(plainBytes);
   }
 
   private void answer(PublishStreamResponse answer) {

@@ -17,9 +17,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The gRPC channels to the client ports of the other nodes. Each node has one shared channel, and a
- * few more for the sessions of consumer group members, which are numerous and long-lived.
- * Thread-safe.
+ * The gRPC channels to the client ports of the other nodes. Each node has one shared channel.
+ * Streams are numerous and long-lived, so they use other channels, called lanes: a few for the
+ * sessions of consumer group members, and one for events. Thread-safe.
  */
 public final class PeerChannels implements AutoCloseable {
 
@@ -29,6 +29,9 @@ public final class PeerChannels implements AutoCloseable {
 
   /** The number of session channels per node. One connection allows too few concurrent calls. */
   private static final int SESSION_LANES = 8;
+
+  /** The lane for forwarded publish and fetch streams. */
+  public static final int EVENT_LANE = SESSION_LANES;
 
   private final int messageBytesMax;
   private final NodeSecurity security;
@@ -52,13 +55,17 @@ public final class PeerChannels implements AutoCloseable {
     return channel(host + ":" + port, host, port);
   }
 
-  /** One of the channels for sessions. The same key always gets the same channel. */
-  public ManagedChannel forSession(String host, int port, String key) {
-    int lane = Math.floorMod(key.hashCode(), SESSION_LANES);
-    return channel(sessionKey(host, port, lane), host, port);
+  /** One of the lanes for sessions. The same key always gets the same lane. */
+  public static int sessionLane(String key) {
+    return Math.floorMod(key.hashCode(), SESSION_LANES);
   }
 
-  private static String sessionKey(String host, int port, int lane) {
+  /** The channel of a lane; connects when first used. */
+  public ManagedChannel lane(String host, int port, int lane) {
+    return channel(laneKey(host, port, lane), host, port);
+  }
+
+  private static String laneKey(String host, int port, int lane) {
     return host + ":" + port + "/" + lane;
   }
 
@@ -69,8 +76,8 @@ public final class PeerChannels implements AutoCloseable {
     NodeTls tls = peer.encrypted() ? security.tls() : null;
     if (tls != null && security.observes()) {
       closeLater(channels.remove(host + ":" + port));
-      for (int lane = 0; lane < SESSION_LANES; lane++) {
-        closeLater(channels.remove(sessionKey(host, port, lane)));
+      for (int lane = 0; lane <= EVENT_LANE; lane++) {
+        closeLater(channels.remove(laneKey(host, port, lane)));
       }
     }
     ManagedChannel channel =

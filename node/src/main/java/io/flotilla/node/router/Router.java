@@ -349,10 +349,10 @@ public final class Router {
     return channels.to(at.host(), at.grpcPort());
   }
 
-  /** A connection to a node for a member's session. */
-  public ManagedChannel sessionChannel(int node, String sessionToken) {
+  /** A connection to a node for streams. {@link PeerChannels} names the lanes. */
+  public ManagedChannel channel(int node, int lane) {
     ClusterNode at = address(node);
-    return channels.forSession(at.host(), at.grpcPort(), sessionToken);
+    return channels.lane(at.host(), at.grpcPort(), lane);
   }
 
   /** The number of nodes with a known address. Some may not have registered yet. */

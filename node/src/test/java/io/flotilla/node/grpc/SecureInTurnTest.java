@@ -52,7 +52,7 @@ class SecureInTurnTest {
       ManagedChannel plain = channels.to("127.0.0.1", port);
       var stream = HealthGrpc.newBlockingStub(plain).watch(HealthCheckRequest.getDefaultInstance());
       stream.next();
-      ManagedChannel session = channels.forSession("127.0.0.1", port, "a group member");
+      ManagedChannel session = channels.lane("127.0.0.1", port, PeerChannels.sessionLane("m"));
       HealthGrpc.newBlockingStub(session).watch(HealthCheckRequest.getDefaultInstance()).next();
 
       PeerServiceGrpc.newBlockingStub(plain).hello(HelloRequest.getDefaultInstance());

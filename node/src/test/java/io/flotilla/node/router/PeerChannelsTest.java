@@ -43,7 +43,7 @@ class PeerChannelsTest {
           .atMost(LIMIT)
           .until(
               () -> {
-                ask(session ? channels.forSession(host, port, "m") : channels.to(host, port));
+                ask(session ? channels.lane(host, port, 0) : channels.to(host, port));
                 return attempts.get() >= ATTEMPTS;
               });
     }

@@ -5,6 +5,7 @@ import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.router.PeerChannels;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc;
 import io.flotilla.proto.internal.v1.OpenSessionRequest;
@@ -106,7 +107,8 @@ final class MemberSession {
 
   private void open(int node) {
     var stub =
-        CoordinatorServiceGrpc.newStub(router.sessionChannel(node, member.getSessionToken()));
+        CoordinatorServiceGrpc.newStub(
+            router.channel(node, PeerChannels.sessionLane(member.getSessionToken())));
     Link link = new Link(++streams);
     StreamObserver<OpenSessionRequest> opened = CallScope.direct(stub).openSession(link);
     stream = opened;

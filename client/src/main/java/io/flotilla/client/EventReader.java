@@ -9,9 +9,9 @@ import java.util.List;
  *
  * <p><b>Processed events.</b> An event counts as processed only when the application says so. A
  * {@link Handler} says so by returning. If it throws, the exception is rethrown, and its events are
- * delivered again. After {@code poll}, the application says so by committing or by saving the
- * positions. That covers all events polled so far, so prefer {@link #process} in a loop that
- * catches exceptions.
+ * delivered again. After {@code poll}, the application says so by committing, or for a subscriber
+ * by saving the positions. That covers all events polled so far, so prefer {@link #process} in a
+ * loop that catches exceptions.
  *
  * <p><b>Errors</b> have three {@linkplain io.flotilla.retry.ErrorClass classes}. All of them appear
  * in the log and in {@link #health}. An error of one partition does not stop the others. It is

@@ -104,7 +104,8 @@ public interface GroupConsumer extends EventReader {
    * {@code commit()} in the listener: call {@code commit} before closing.
    *
    * <p>Several threads may call this, for example a shutdown hook. Each waits until the consumer is
-   * closed.
+   * closed. It does not wait for a thread that is between two polls. So a shutdown hook should
+   * signal a poll loop and wait for its thread, or the loop should use {@link #process}.
    */
   @Override
   void close();

@@ -24,7 +24,9 @@ public interface GroupListener {
    * their events are delivered. Events that were already delivered can still be committed here.
    *
    * <p>Also called when the consumer is closed. The closing thread makes that call if no thread is
-   * polling, or if a handler exceeds the close timeout.
+   * polling, or if a handler exceeds the close timeout. The positions are then back at the first
+   * events that do not count as processed. An application that stores offsets itself should save
+   * them after processing, and not here.
    */
   default void revoked(Set<TopicPartition> partitions) {}
 

@@ -56,9 +56,9 @@ public interface Producer extends AutoCloseable {
   /**
    * Flushes and closes the producer. Later calls of {@code publish} fail. Waits while events are
    * acknowledged or delayed by a quota. After {@link ProducerOptions#closeTimeout} without either,
-   * or after an interrupt, events without a response fail, and this call throws a {@link
-   * FlotillaClientException} with their number. In a callback it does not wait: closing continues
-   * in a separate thread.
+   * events without a response fail, and this call throws a {@link FlotillaClientException} with
+   * their number. An interrupt during this call shortens that timeout to one second. An earlier
+   * interrupt does not. In a callback it does not wait: closing continues in a separate thread.
    */
   @Override
   void close();

@@ -117,6 +117,36 @@ class ProducerIsolationTest {
   }
 
   @Test
+  void anInterruptedThreadStillDeliversItsEventsWhenItCloses() {
+    cluster.answerDelayMs = 1_500;
+    var buffered = client.producer().publish("t", 0, EVENT);
+
+    Thread.currentThread().interrupt();
+    Throwable thrown = catchThrowable(client::close);
+
+    assertThat(Thread.interrupted()).isTrue();
+    assertThat(thrown).isNull();
+    assertThat(buffered).isCompleted();
+  }
+
+  @Test
+  void anInterruptDuringCloseDropsNothingWhileTheClusterResponds() {
+    Producer producer = client.producer();
+    producer.publish("t", 0, EVENT).join();
+    cluster.answerDelayMs = 50;
+    var buffered = producer.publish("t", 0, EVENT);
+    Thread closer = new Thread(producer::close);
+
+    closer.start();
+    while (closer.getState() == Thread.State.RUNNABLE) {
+      Thread.onSpinWait();
+    }
+    closer.interrupt();
+
+    assertThat(buffered).succeedsWithin(SOON);
+  }
+
+  @Test
   void anInterruptEndsEachWait() {
     Producer producer = client.producer(ProducerOptions.builder().bufferBytes(1_500).build());
     producer.publish("t", 0, EVENT).join();

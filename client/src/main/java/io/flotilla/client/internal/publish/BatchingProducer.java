@@ -16,6 +16,7 @@ import io.flotilla.client.internal.connection.CallError;
 import io.flotilla.client.internal.connection.ClusterConnection;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.grpc.Status;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,6 +40,7 @@ public final class BatchingProducer implements Producer {
   private static final int EVENT_OVERHEAD = 64;
 
   private static final int PARTITIONS_TRIED_MAX = 32;
+  private static final Duration INTERRUPTED_CLOSE_TIMEOUT = Duration.ofSeconds(1);
 
   private final ProducerOptions options;
   private final ProducerContext context;
@@ -282,8 +284,22 @@ public final class BatchingProducer implements Producer {
       new Thread(this::end, "flotilla-client-close").start();
     } else if (first) {
       end();
-    } else if (!Callbacks.running() && !await(ended)) {
-      context.closeInterrupted(); // A closing client closes the connections next.
+    } else if (!Callbacks.running()) {
+      awaitClosing(ended); // A closing client closes the connections next.
+    }
+  }
+
+  /** An earlier interrupt is a usual reason to close, so only a new one shortens the wait. */
+  private void awaitClosing(CompletableFuture<Void> done) {
+    boolean interruptedBefore = Thread.interrupted();
+    if (!await(done)) {
+      context.progressed();
+      if (!context.awaitWhileProgressing(done, INTERRUPTED_CLOSE_TIMEOUT)) {
+        context.closeInterrupted();
+      }
+    }
+    if (interruptedBefore) {
+      Thread.currentThread().interrupt();
     }
   }
 
@@ -298,9 +314,7 @@ public final class BatchingProducer implements Producer {
 
   private void finishSending() {
     long failedBefore = context.counters().failed.sum();
-    if (!await(send())) {
-      context.closeInterrupted();
-    }
+    awaitClosing(send());
     context.close();
     FlotillaClientException closeFailure = context.closeFailure();
     if (closeFailure != null) {

@@ -18,6 +18,7 @@ import io.flotilla.proto.v1.OpenProducerRequest;
 import io.flotilla.proto.v1.OpenProducerResponse;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -172,6 +174,15 @@ final class ProducerContext implements AutoCloseable {
 
   long closeNanosLeft(long nowNanos) {
     return Deadlines.nanos(options.closeTimeout()) - (nowNanos - progressNanos);
+  }
+
+  /** Waits uninterruptibly. Returns false after this long without progress. */
+  boolean awaitWhileProgressing(CompletableFuture<Void> done, Duration timeout) {
+    long left;
+    while (!done.isDone() && (left = progressNanos + timeout.toNanos() - System.nanoTime()) > 0) {
+      done.copy().completeOnTimeout(null, left, TimeUnit.NANOSECONDS).join();
+    }
+    return done.isDone();
   }
 
   /** Fails all events without a response, because close() was interrupted. */

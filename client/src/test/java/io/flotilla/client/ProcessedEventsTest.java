@@ -89,6 +89,38 @@ class ProcessedEventsTest extends ConsumerFixture {
   }
 
   @Test
+  void closingKeepsTheOffsetsThatTheListenerCommits() {
+    publish(0, 10);
+    Revocations listener = new Revocations();
+    GroupConsumer consumer =
+        client.join(member().commitOnNextPoll(true).listener(listener).build());
+    listener.action = () -> consumer.commit(Map.of(T0, 10L));
+    assertThat(consumer.poll(LONG)).hasSize(10);
+
+    consumer.close();
+
+    assertThat(committed(0)).isEqualTo(10);
+  }
+
+  @Test
+  void aCommitAheadOfThePositionStaysUntilASeek() {
+    publish(0, 10);
+    GroupConsumer consumer = client.join(member().build());
+    Handler<ReceivedEvent, IOException> commitsAhead =
+        event -> {
+          consumer.commit(Map.of(T0, 8L));
+          fail(event);
+        };
+
+    assertThatThrownBy(() -> consumer.run(commitsAhead)).isInstanceOf(IOException.class);
+    assertThat(committed(0)).isEqualTo(8);
+
+    consumer.seek(T0, 2);
+    consumer.close();
+    assertThat(committed(0)).isEqualTo(2);
+  }
+
+  @Test
   void theOwnerCommitsBackwards() {
     publish(0, 100);
     GroupConsumer consumer = client.join(member().build());

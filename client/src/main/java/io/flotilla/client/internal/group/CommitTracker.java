@@ -102,7 +102,7 @@ final class CommitTracker {
       long requested = one.committing == null ? one.committed : one.committing.offset();
       long offset =
           automatic && one.stage != OwnedPartition.Stage.NEW
-              ? progress.processed(one.reader)
+              ? Math.max(one.ahead, progress.processed(one.reader))
               : requested;
       if (assignment.owns(one) && offset != one.committed && offset != one.rejected) {
         due.put(one, offset);
@@ -148,6 +148,7 @@ final class CommitTracker {
           OwnedPartition one = assignment.visible(partition);
           if (one != null && assignment.owns(one)) {
             progress.confirm(one.reader, offset);
+            one.ahead = offset > one.reader.nextOffset() ? offset : OwnedPartition.UNKNOWN;
             owned.put(one, offset);
           } else if (one == null || one.committed != offset) {
             lost.add(partition);
@@ -211,6 +212,7 @@ final class CommitTracker {
           one.committed = item.offset();
           problems.succeeded(one);
         } else {
+          one.ahead = OwnedPartition.UNKNOWN;
           one.rejected = item.offset();
           problems.forget(one);
           LOG.warn("cannot commit {}: {} consumerGroup={}", one, error.message(), group);

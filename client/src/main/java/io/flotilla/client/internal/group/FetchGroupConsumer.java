@@ -209,17 +209,23 @@ public final class FetchGroupConsumer extends FetchReader implements GroupConsum
     Arguments.notNull("partition", partition);
     Arguments.range("offset", offset, 0, Long.MAX_VALUE);
     synchronized (fetcher) {
-      progress.seek(reader(partition), offset);
+      OwnedPartition one = assigned(partition);
+      one.ahead = OwnedPartition.UNKNOWN;
+      progress.seek(one.reader, offset);
     }
   }
 
   private PartitionReader reader(TopicPartition partition) {
+    return assigned(partition).reader;
+  }
+
+  private OwnedPartition assigned(TopicPartition partition) {
     OwnedPartition one = assignment.visible(partition);
     if (one == null) {
       throw new IllegalStateException(
           closed ? "the consumer is closed" : partition + " is not assigned to this member");
     }
-    return one.reader;
+    return one;
   }
 
   @Override

@@ -55,6 +55,9 @@ final class OwnedPartition {
   /** The offset of the latest commit if that was rejected permanently; otherwise UNKNOWN. */
   long rejected = UNKNOWN;
 
+  /** An offset that the application committed ahead of its position, until it seeks; or UNKNOWN. */
+  long ahead = UNKNOWN;
+
   OwnedPartition(AssignedPartition assigned) {
     partition = new TopicPartition(assigned.getTopic(), assigned.getPartition());
     topicId = assigned.getTopicId();

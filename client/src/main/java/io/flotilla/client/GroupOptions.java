@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  *     delivered events, counted from its last commit. After that, another member processes them
  *     again. Zero: no limit
  * @param maxPollInterval the longest time between two polls, or in one call of a handler; default 5
- *     minutes. The member then logs a warning and leaves the group, until it polls again
+ *     minutes. The member then logs a warning and leaves the group, until it polls again. Its polls
+ *     then return half as many events, until it is faster
  * @param closeTimeout how long {@code close} waits for a running handler and the last commit;
  *     default 30 s. That commit gets at least 5 s
  * @param assignor how partitions are assigned

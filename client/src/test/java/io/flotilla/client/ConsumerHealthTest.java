@@ -68,7 +68,15 @@ class ConsumerHealthTest extends ConsumerFixture {
         .anyMatch(line -> line.startsWith("WARN the application has not polled for 300 ms"));
     assertThat(member.health().state()).isEqualTo(State.STALLED);
     assertThatThrownBy(member::commit).hasMessageContaining("no longer assigned");
-    assertThat(member.poll(LONG)).hasSize(3);
+    assertThat(member.poll(LONG))
+        .as("half as many, so that a slow loop advances")
+        .extracting(ReceivedEvent::offset)
+        .containsExactly(0L);
+    until(
+        () -> {
+          member.assignment().forEach(partition -> member.seek(partition, 0));
+          return member.poll(LONG).size() == 3; // A fast loop gets all of them again.
+        });
   }
 
   @Test

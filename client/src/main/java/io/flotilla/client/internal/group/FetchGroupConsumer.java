@@ -109,10 +109,11 @@ public final class FetchGroupConsumer extends FetchReader implements GroupConsum
   private void checkPolling() {
     synchronized (fetcher) {
       if (!closed && idleNanos() > Deadlines.nanos(options.maxPollInterval())) {
+        halvePolls(); // Otherwise the same events would take too long again.
         membership.suspend(
             "the application has not polled for "
                 + Deadlines.text(options.maxPollInterval())
-                + " (maxPollInterval)");
+                + " (raise maxPollInterval, or poll with a lower eventsMax)");
       }
     }
   }

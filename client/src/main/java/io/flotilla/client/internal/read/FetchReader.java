@@ -36,6 +36,9 @@ public abstract class FetchReader implements EventReader {
 
   protected boolean closed;
   private long delivered;
+  private int pollLimit = POLL_EVENTS;
+  private int lastPolled; // events
+  private long tooSlowNanos; // the time after which pollLimit was halved
   private boolean waiting;
   private long activeNanos = System.nanoTime();
 
@@ -92,6 +95,15 @@ public abstract class FetchReader implements EventReader {
     return waiting ? 0 : System.nanoTime() - activeNanos;
   }
 
+  /** The last events took too long. Polls return half as many, until the application is faster. */
+  protected final void halvePolls() {
+    if (lastPolled > 1) {
+      pollLimit = lastPolled / 2;
+      tooSlowNanos = idleNanos();
+      lastPolled = 0;
+    }
+  }
+
   @Override
   public final List<ReceivedEvent> poll(Duration timeout, int eventsMax) {
     long deadline = Deadlines.deadline(timeout);
@@ -128,7 +140,7 @@ public abstract class FetchReader implements EventReader {
     if (eventsMax < 1) {
       throw new IllegalArgumentException("eventsMax must be at least 1, found " + eventsMax);
     }
-    return Math.min(POLL_EVENTS, eventsMax);
+    return eventsMax;
   }
 
   private <X extends Exception> int handle(
@@ -185,6 +197,10 @@ public abstract class FetchReader implements EventReader {
                   + " is polling already: use one thread,"
                   + " and do not poll in a handler or a listener");
         }
+        if (lastPolled == pollLimit && idleNanos() < tooSlowNanos / 4) {
+          pollLimit = Math.min(POLL_EVENTS, pollLimit * 2);
+        }
+        lastPolled = 0;
         activeNanos = System.nanoTime();
         if (confirmOnNextPoll) {
           progress.confirm();
@@ -213,7 +229,7 @@ public abstract class FetchReader implements EventReader {
             if (needsPreparation()) {
               return false;
             }
-            fetcher.fill(events, (int) Math.min(most, remaining()), progress);
+            fetcher.fill(events, (int) Math.min(Math.min(most, pollLimit), remaining()), progress);
             if (!events.isEmpty() || hasEnded()) {
               break;
             }
@@ -222,7 +238,8 @@ public abstract class FetchReader implements EventReader {
               break;
             }
           }
-          delivered += events.size();
+          lastPolled = events.size();
+          delivered += lastPolled;
           progress.handling = forHandler;
           return true;
         } finally {

@@ -7,9 +7,15 @@ import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.GroupConsumer;
 import io.flotilla.client.GroupOptions;
 import io.flotilla.client.StartPosition;
+import io.flotilla.proto.v1.CommitOffsetsRequest;
+import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
 import io.flotilla.proto.v1.Topic;
+import io.flotilla.retry.ErrorCatalogue;
+import io.flotilla.retry.ErrorClass;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -45,6 +51,8 @@ class OfflinePartitionMemberTest extends ClusterFixture {
       assertThat(member.poll(WITHOUT_WAITING)).isNotEmpty();
       member.commit();
 
+      assertThatACommitHasAResultForEachPartition(topic);
+
       cluster.begin(away).join();
       await()
           .pollInSameThread()
@@ -52,5 +60,22 @@ class OfflinePartitionMemberTest extends ClusterFixture {
           .until(
               () -> member.poll(Duration.ofMillis(100)).stream().anyMatch(e -> e.partition() == 0));
     }
+  }
+
+  private static void assertThatACommitHasAResultForEachPartition(Topic topic) {
+    int other = leader(topic, 1);
+    var request = CommitOffsetsRequest.newBuilder().setGroup("manual");
+    request.addOffsetsBuilder().setTopic(topic.getName()).setPartition(1);
+    var stub = GroupConsumerServiceGrpc.newBlockingStub(cluster.channel(other));
+    Callable<Boolean> commits =
+        () -> !stub.commitOffsets(request.build()).getResults(0).hasFailure();
+    await().atMost(SOON).ignoreExceptions().until(commits); // The coordinator has a leader.
+
+    request.addOffsetsBuilder().setTopic(topic.getName()).setPartition(0);
+    var response = stub.withDeadlineAfter(5, TimeUnit.SECONDS).commitOffsets(request.build());
+
+    assertThat(response.getResults(0).hasFailure()).isFalse();
+    var offline = ErrorCatalogue.spec(response.getResults(1).getFailure().getReason());
+    assertThat(ErrorClass.of(offline)).isEqualTo(ErrorClass.TRANSIENT);
   }
 }

@@ -31,6 +31,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -158,17 +161,29 @@ public final class OffsetCalls {
                 one.id(), command(request, one.commit(), generations), null));
       }
     }
-    return committedOffsets
-        .updateAll(updates, scope)
+    return updateInTime(updates, scope)
         .thenApply(
             results -> {
               CommitOffsetsResponse.Builder response = CommitOffsetsResponse.newBuilder();
               for (Wanted one : all) {
                 GroupOffsets.Result result = one.id() == null ? null : results.get(one.id());
-                response.addResults(OffsetCommands.answer(one.name(), result, one.refusal()));
+                Throwable fault =
+                    one.id() != null && result == null ? new TimeoutException() : one.refusal();
+                response.addResults(OffsetCommands.answer(one.name(), result, fault));
               }
               return response.build();
             });
+  }
+
+  /** Shortly before the deadline, completes with the results so far, if there are any. */
+  private CompletableFuture<Map<PartitionId, GroupOffsets.Result>> updateInTime(
+      List<GroupOffsets.OffsetUpdate> updates, CallScope scope) {
+    Map<PartitionId, GroupOffsets.Result> known = new ConcurrentHashMap<>();
+    var all = committedOffsets.updateAll(updates, scope, known::put);
+    return all.copy()
+        .orTimeout(scope.left().toMillis() * 9 / 10, TimeUnit.MILLISECONDS)
+        .exceptionallyCompose(
+            late -> known.isEmpty() ? all : CompletableFuture.completedFuture(known));
   }
 
   private static OffsetCommand command(

@@ -11,10 +11,11 @@ import java.util.concurrent.CompletableFuture;
  * partition. {@link EventReader} describes handlers and errors.
  *
  * <p>Events that a handler of {@link #run} or {@link #process} has processed are committed in the
- * background, about ten times a second. These commits are retried until they succeed. Events that
- * {@code poll} has returned count as processed at {@link #commit()}, or with {@code
- * commitOnNextPoll} at the next poll. If their processing fails, {@link #seek} back to them first.
- * A handler gets polled events again if they do not count as processed yet.
+ * background, about ten times a second. These commits are retried until they succeed. Their errors
+ * appear in the log and in {@link #health}, and are not thrown. Events that {@code poll} has
+ * returned count as processed at {@link #commit()}, or with {@code commitOnNextPoll} at the next
+ * poll. If their processing fails, {@link #seek} back to them first. A handler gets polled events
+ * again if they do not count as processed yet.
  *
  * <p>To process the events of a partition in parallel, wait for all of them in the handler. Events
  * of one key that must keep their order belong in one task.

@@ -40,6 +40,50 @@ class ConsumerHealthTest extends ConsumerFixture {
   }
 
   @Test
+  void anAutomaticCommitThatIsRejectedPermanentlyShowsUntilOneSucceeds() {
+    publish(0, 2);
+    GroupConsumer member = client.join(member().build());
+    cluster.rejectCommits.put(0, ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE);
+
+    member.process(LONG, 1, events -> {});
+    until(() -> member.health().problem().startsWith("cannot commit t-0"));
+
+    cluster.rejectCommits.clear();
+    member.process(LONG, 1, events -> {});
+    until(() -> committed(0) == 2 && member.health().state() == State.WORKING);
+  }
+
+  @Test
+  void aManualCommitThatHasFailedIsNoLongerAProblem() {
+    publish(0, 1);
+    GroupConsumer member = client.join(member().build());
+    assertThat(member.poll(LONG)).hasSize(1);
+    cluster.rejectCommits.put(0, ErrorReason.ERROR_REASON_PERMISSION_DENIED);
+
+    assertThatThrownBy(member::commit).hasMessageContaining("not committed");
+
+    until(() -> member.health().state() == State.WORKING);
+  }
+
+  @Test
+  void aPartitionThatCannotBeCommittedDoesNotDelayTheReleaseOfOthers() {
+    cluster.create("wide", 4);
+    client.producer().publish("wide", 3, Event.of("a")).join();
+    GroupOptions options = member().topics("wide").listener(new GroupListener() {}).build();
+    GroupConsumer first = client.join(options);
+    cluster.rejectCommits.put(3, ErrorReason.ERROR_REASON_LEADER_UNKNOWN);
+    first.process(LONG, 1, events -> {});
+    until(() -> first.health().problem().startsWith("cannot commit wide-3"));
+
+    GroupConsumer second = client.join(options);
+    until(() -> first.poll(SHORT).isEmpty() && first.assignment().size() == 2);
+    until(() -> second.poll(SHORT).isEmpty() && !second.assignment().isEmpty());
+
+    assertThat(second.assignment()).containsExactly(new TopicPartition("wide", 2));
+    cluster.rejectCommits.clear();
+  }
+
+  @Test
   void aRejectedCommitIsRepeatedAndDoesNotEndTheRun() {
     publish(0, 1);
     GroupConsumer member = client.join(member().build());

@@ -59,6 +59,9 @@ public final class ToyCluster implements AutoCloseable {
   /** The partition whose batches get no response; -1: none. */
   public volatile int silent = -1;
 
+  /** Commits of these partition numbers are rejected. */
+  public final Map<Integer, ErrorReason> rejectCommits = new ConcurrentHashMap<>();
+
   /** Every new call but WatchTopology is rejected with this reason; null: none is. */
   public volatile @Nullable ErrorReason rejectCalls;
 

@@ -57,7 +57,10 @@ final class ToyGroupService extends GroupConsumerServiceGrpc.GroupConsumerServic
     }
     ToyGroup.Part part =
         new ToyGroup.Part(commit.getTopic(), topic.getTopicId(), commit.getPartition());
-    ErrorReason refused = group.commit(part, commit.getGeneration(), commit.getOffset(), sequence);
+    ErrorReason refused = cluster.rejectCommits.get(commit.getPartition());
+    if (refused == null) {
+      refused = group.commit(part, commit.getGeneration(), commit.getOffset(), sequence);
+    }
     return refused == null
         ? result.setCommittedOffset(group.committed.getOrDefault(part, 0L)).build()
         : result.setFailure(node.failure(refused, "refused: " + refused)).build();

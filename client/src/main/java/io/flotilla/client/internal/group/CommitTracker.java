@@ -11,6 +11,7 @@ import io.flotilla.client.internal.connection.Timer;
 import io.flotilla.client.internal.read.Problems;
 import io.flotilla.client.internal.read.Progress;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.retry.ErrorClass;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -214,12 +215,20 @@ final class CommitTracker {
         } else {
           one.ahead = OwnedPartition.UNKNOWN;
           one.rejected = item.offset();
-          problems.forget(one);
-          LOG.warn("cannot commit {}: {} consumerGroup={}", one, error.message(), group);
+          reportRejection(one, server, error);
         }
         if (automatic) {
           commitSoon();
         }
+      }
+    }
+
+    private void reportRejection(OwnedPartition one, ServerRoute server, CallError error) {
+      if (automatic) { // The next offset is tried, unless the group takes the partition away.
+        problems.failed(one, server, error, ErrorClass.TEMPORARY);
+      } else {
+        problems.forget(one);
+        LOG.warn("cannot commit {}: {} consumerGroup={}", one, error.message(), group);
       }
     }
 
@@ -228,9 +237,11 @@ final class CommitTracker {
         List<OwnedPartition> failed = partitions.values().stream().filter(this::isLatest).toList();
         for (OwnedPartition one : failed) {
           one.committing = null;
-          one.backsOff = true;
+          one.backsOff = automatic;
         }
-        if (!failed.isEmpty()) {
+        if (!automatic) {
+          failed.forEach(problems::forget); // The caller has the error, and nothing is retried.
+        } else if (!failed.isEmpty()) {
           timer.later(() -> commitInBackground(failed), RETRY_MS);
         }
       }

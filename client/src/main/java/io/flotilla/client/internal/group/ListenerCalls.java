@@ -119,7 +119,11 @@ final class ListenerCalls {
     synchronized (monitor) {
       some.forEach(assignment::hide);
       if (!closing) {
-        var unused = commits.flush(some).thenRun(() -> membership.release(some));
+        // Partitions whose commits fail must not delay the release of the others.
+        for (var alike :
+            some.stream().collect(Collectors.groupingBy(commits.problems::has)).values()) {
+          var unused = commits.flush(alike).thenRun(() -> membership.release(alike));
+        }
       }
     }
   }

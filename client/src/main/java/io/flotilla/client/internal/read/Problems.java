@@ -96,6 +96,11 @@ public final class Problems {
     current.remove(subject);
   }
 
+  /** Whether the last attempt for this subject has failed. */
+  public boolean has(Object subject) {
+    return current.containsKey(subject);
+  }
+
   /** Whether any attempt has succeeded so far. */
   public boolean everSucceeded() {
     return succeeded;

@@ -6,8 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.client.Admin;
+import io.flotilla.client.ConsumerHealth;
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.GroupConsumer;
+import io.flotilla.client.GroupOptions;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
 import io.flotilla.client.StartPosition;
@@ -59,12 +62,18 @@ class GroupOperationsTest {
 
   /** A static member that starts at the end of the log. Returns when it has its assignment. */
   private static Answers<ConsumeRequest, ConsumeResponse> join(String group, String topics) {
+    return join(group, topics, "");
+  }
+
+  private static Answers<ConsumeRequest, ConsumeResponse> join(
+      String group, String topics, String formerMemberId) {
     Answers<ConsumeRequest, ConsumeResponse> member = new Answers<>();
     ConsumeRequest.Builder join = ConsumeRequest.newBuilder();
     join.getJoinBuilder()
         .setGroup(group)
         .addTopics(topics)
         .setInstanceId("worker-1")
+        .setFormerMemberId(formerMemberId)
         .setFrom(ClusterFixture.from(StartFrom.START_FROM_LATEST));
     SecuredNodes.with(nodes.adminToken(), GroupConsumerServiceGrpc.newStub(nodes.channel(1)))
         .consume(member)
@@ -153,6 +162,50 @@ class GroupOperationsTest {
         .hasMessageContaining("has no member");
     assertThatThrownBy(() -> admin.removeGroupMember("billing", "", false))
         .hasMessageContaining("1 to 300 characters");
+  }
+
+  @Test
+  void aStaticMemberThatComesBackDoesNotFenceItsReplacement() {
+    Admin admin = client.admin();
+    admin.createTopic(NewTopic.of("jobs", 1));
+    GroupOptions options =
+        GroupOptions.builder()
+            .group("workers")
+            .topics("jobs")
+            .from(StartPosition.latest())
+            .instanceId("worker-1")
+            .build();
+    try (GroupConsumer stalled = client.join(options)) {
+      await().atMost(SOON).until(() -> !stalled.memberId().isEmpty());
+      admin.removeGroupMember("workers", "worker-1", false);
+      await().atMost(SOON).until(() -> stalled.health().state() == ConsumerHealth.State.STALLED);
+      join("workers", "jobs");
+      String replacement = onlyMember("workers");
+
+      assertThatThrownBy(() -> stalled.poll(SOON)).hasMessageContaining("has taken over");
+
+      assertThat(stalled.health().state()).isEqualTo(ConsumerHealth.State.FAILED);
+      assertThat(onlyMember("workers")).isEqualTo(replacement);
+    }
+  }
+
+  @Test
+  void aStaticMemberThatComesBackReplacesItselfAndItsEarlierAttempt() {
+    client.admin().createTopic(NewTopic.of("tasks", 1));
+    var first = join("runners", "tasks");
+    String former = onlyMember("runners");
+
+    var attempt = join("runners", "tasks", former);
+    join("runners", "tasks", former);
+
+    assertThat(List.of(first.reason(), attempt.reason()))
+        .containsOnly(ErrorReason.ERROR_REASON_INSTANCE_FENCED);
+  }
+
+  private static String onlyMember(String group) {
+    var members = client.admin().describeGroup(group).members();
+    assertThat(members).hasSize(1);
+    return members.get(0).memberId();
   }
 
   @Test

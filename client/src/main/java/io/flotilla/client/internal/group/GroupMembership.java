@@ -84,7 +84,7 @@ final class GroupMembership {
   private GroupStream open() {
     GroupStream next = new GroupStream(cluster.topology().anyServer(), this);
     stream = next;
-    next.open(cluster.channels(), options, token);
+    next.open(cluster.channels(), options, token, memberId);
     return next;
   }
 

@@ -46,20 +46,21 @@ final class GroupStream implements ClientResponseObserver<ConsumeRequest, Consum
   }
 
   /** Joins the group, or resumes a session if a token is given. */
-  void open(Channels channels, GroupOptions options, String token) {
+  void open(Channels channels, GroupOptions options, String token, String formerMemberId) {
     requests =
         (ClientCallStreamObserver<ConsumeRequest>)
             GroupConsumerServiceGrpc.newStub(channels.to(route)).consume(this);
-    request(ConsumeRequest.newBuilder().setJoin(join(options, token)).build());
+    request(ConsumeRequest.newBuilder().setJoin(join(options, token, formerMemberId)).build());
   }
 
-  private static JoinGroup join(GroupOptions options, String token) {
+  private static JoinGroup join(GroupOptions options, String token, String formerMemberId) {
     return JoinGroup.newBuilder()
         .setGroup(options.group())
         .addAllTopics(options.topics())
         .setFrom(Wire.position(options.from()))
         .setInstanceId(options.instanceId())
         .setSessionToken(token)
+        .setFormerMemberId(options.instanceId().isEmpty() ? "" : formerMemberId)
         .setSessionTimeoutMs(ms(options.sessionTimeout()))
         .setRevokeTimeoutMs(ms(options.revokeTimeout()))
         .setAssignmentsOnly(true)

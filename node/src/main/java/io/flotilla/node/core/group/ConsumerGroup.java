@@ -82,6 +82,7 @@ final class ConsumerGroup {
     }
     Member instance = before == null ? holder(join) : null;
 
+    Member.requireReplaceable(instance, join);
     addTopics(join);
     Member member = Member.of(row(join, before, timeMs));
     if (before != null) {
@@ -172,6 +173,7 @@ final class ConsumerGroup {
         .setSessionToken(join.getSessionToken())
         .setInstanceId(join.getInstanceId())
         .addAllTopics(join.getTopicsList())
+        .setFormerMemberId(join.getFormerMemberId())
         .setRack(join.getRack())
         .setClientId(join.getClientId())
         .setHost(join.getHost())

@@ -1,15 +1,19 @@
 package io.flotilla.node.core.group;
 
+import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Owners;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.state.v1.MemberState;
 import io.flotilla.proto.state.v1.OwnedPartition;
 import io.flotilla.proto.state.v1.PartitionRef;
+import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /** The mutable state of a consumer group member. Confined to the apply thread. */
 final class Member {
@@ -52,6 +56,20 @@ final class Member {
     return !instanceId.isEmpty()
         && row.getInstanceId().equals(instanceId)
         && Owners.mayUse(owner, row.getOwner());
+  }
+
+  /** A member that joins again may replace only itself, or an earlier attempt of the same join. */
+  static void requireReplaceable(@Nullable Member holder, JoinMember join) {
+    String former = join.getFormerMemberId();
+    if (holder != null
+        && !former.isEmpty()
+        && !former.equals(holder.id())
+        && !former.equals(holder.state.getFormerMemberId())) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_INSTANCE_FENCED,
+          "member %s at %s has taken over the instance id \"%s\""
+              .formatted(holder.id(), holder.state.getHost(), join.getInstanceId()));
+    }
   }
 
   String id() {

@@ -26,6 +26,7 @@ final class JoinChecks {
   private static final int REVOKE_MS_MAX = 3_600_000;
   private static final int TIMEOUT_MS_MIN = 100;
   private static final int TEXT_CHARS_MAX = 200;
+  private static final int MEMBER_ID_CHARS_MAX = 300;
   private static final Pattern GROUP = Pattern.compile("[a-zA-Z0-9._-]{1,200}");
 
   private JoinChecks() {}
@@ -53,6 +54,7 @@ final class JoinChecks {
     range("revoke_timeout_ms", join.getRevokeTimeoutMs(), REVOKE_MS_MAX);
     FieldChecks.zeroTo("max_unacked_events", join.getMaxUnackedEvents(), UNACKED_EVENTS_MAX);
     text("instance_id", join.getInstanceId());
+    text("former_member_id", join.getFormerMemberId(), MEMBER_ID_CHARS_MAX);
     text("rack", join.getRack());
     text("client_id", join.getClientId());
     text("session_token", join.getSessionToken());
@@ -79,12 +81,16 @@ final class JoinChecks {
   }
 
   private static void text(String field, String value) {
+    text(field, value, TEXT_CHARS_MAX);
+  }
+
+  private static void text(String field, String value, int charsMax) {
     if (!PrintableName.isPrintable(value)) {
       throw FlotillaException.invalid(field + " must not have control or invisible characters");
     }
-    if (value.length() > TEXT_CHARS_MAX) {
+    if (value.length() > charsMax) {
       throw FlotillaException.invalid(
-          field + " has " + value.length() + " characters; the limit is " + TEXT_CHARS_MAX);
+          field + " has " + value.length() + " characters; the limit is " + charsMax);
     }
   }
 
@@ -96,6 +102,7 @@ final class JoinChecks {
         .setSessionToken(fresh ? UUID.randomUUID().toString() : join.getSessionToken())
         .setInstanceId(join.getInstanceId())
         .addAllTopics(new TreeSet<>(join.getTopicsList()))
+        .setFormerMemberId(join.getFormerMemberId())
         .setRack(join.getRack())
         .setClientId(join.getClientId())
         .setHost(host)

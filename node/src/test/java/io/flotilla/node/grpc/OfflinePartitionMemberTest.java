@@ -50,6 +50,9 @@ class OfflinePartitionMemberTest extends ClusterFixture {
 
       assertThat(member.poll(WITHOUT_WAITING)).isNotEmpty();
       member.commit();
+      await()
+          .atMost(SOON)
+          .until(() -> member.health().problem().contains(topic.getName() + "-0 is not ready"));
 
       assertThatACommitHasAResultForEachPartition(topic);
 
@@ -59,6 +62,7 @@ class OfflinePartitionMemberTest extends ClusterFixture {
           .atMost(SOON)
           .until(
               () -> member.poll(Duration.ofMillis(100)).stream().anyMatch(e -> e.partition() == 0));
+      await().atMost(SOON).until(() -> member.health().problem().isEmpty());
     }
   }
 

@@ -108,6 +108,7 @@ public final class FetchGroupConsumer extends FetchReader implements GroupConsum
 
   private void checkPolling() {
     synchronized (fetcher) {
+      membership.reportPending();
       if (!closed && idleNanos() > Deadlines.nanos(options.maxPollInterval())) {
         halvePolls(); // Otherwise the same events would take too long again.
         membership.suspend(

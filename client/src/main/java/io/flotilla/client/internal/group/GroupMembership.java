@@ -18,8 +18,10 @@ import io.flotilla.proto.v1.MissingTopic;
 import io.flotilla.proto.v1.TopicPartition;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,7 +45,11 @@ final class GroupMembership {
   /** After this many consecutive failures another server is tried, even if this one responds. */
   private static final int SAME_SERVER_FAILURES = 3;
 
+  private static final String PARTITIONS = "partitions";
+
   final Problems problems;
+  private final Problems claims;
+  private final Set<TopicPartition> pending = new LinkedHashSet<>(); // assigned, but not ready
   private final GroupOptions options;
   private final ClusterConnection cluster;
   private final Object monitor;
@@ -64,6 +70,7 @@ final class GroupMembership {
   GroupMembership(
       GroupOptions options, ClusterConnection cluster, Fetcher monitor, Assignment assignment) {
     this.problems = new Problems("join", "consumerGroup=" + options.group());
+    this.claims = new Problems("claim", "consumerGroup=" + options.group());
     this.options = options;
     this.cluster = cluster;
     this.monitor = monitor;
@@ -116,6 +123,9 @@ final class GroupMembership {
           log(response.getAssigned().getPartitionsList());
           assignment.assigned(response.getAssigned(), from.assignsAll);
           from.assignsAll = false;
+          pending.clear();
+          pending.addAll(response.getAssigned().getPendingList());
+          reportPending();
         }
         case REVOKED -> sendRelease(assignment.revoked(response.getRevoked().getPartitionsList()));
         case LOST -> lost(response.getLost());
@@ -151,6 +161,21 @@ final class GroupMembership {
         options.group(),
         lost.getPartitionsList().stream().map(TopicPartition::getTopic).distinct().toList());
     assignment.lost(lost.getPartitionsList());
+    lost.getPartitionsList().forEach(pending::remove);
+  }
+
+  /** Updates the health and the log with the partitions that are not ready. Call it regularly. */
+  void reportPending() {
+    if (pending.isEmpty()) {
+      claims.succeeded(PARTITIONS);
+    } else if (stream != null && !closed) {
+      TopicPartition first = pending.iterator().next();
+      CallError error =
+          CallErrors.unavailable(
+              "%s-%d is not ready (%d in all); it may be offline, see that node's log"
+                  .formatted(first.getTopic(), first.getPartition(), pending.size()));
+      claims.failed(PARTITIONS, stream.route(), error, error.errorClass());
+    }
   }
 
   private void missing(List<MissingTopic> topics) {
@@ -304,10 +329,10 @@ final class GroupMembership {
     }
   }
 
-  /** Why the member is not in its group; empty if nothing is wrong. */
+  /** Why the member is not in its group, or lacks partitions; empty if nothing is wrong. */
   Optional<ConsumerHealth> health() {
     if (suspended == null) {
-      return problems.health();
+      return problems.health().or(claims::health);
     }
     Duration duration = Duration.ofNanos(System.nanoTime() - suspendedNanos);
     return Optional.of(new ConsumerHealth(ConsumerHealth.State.STALLED, duration, suspended));

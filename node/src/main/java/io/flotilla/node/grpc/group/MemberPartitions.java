@@ -54,7 +54,6 @@ final class MemberPartitions {
   private SessionAssignment latest = SessionAssignment.getDefaultInstance();
   private int retries; // since the latest assignment
   private boolean notified;
-  private boolean announced;
   private boolean late;
   private boolean lateDue;
   private boolean quiet;
@@ -197,7 +196,7 @@ final class MemberPartitions {
         deliver(one);
       }
     }
-    if (!news.isEmpty()) {
+    if (!news.isEmpty() || (!again.isEmpty() && retries == 0 && !delivers())) {
       announce(news);
     }
     revoke(revoked);
@@ -206,10 +205,9 @@ final class MemberPartitions {
     }
   }
 
-  /** The first message names all partitions, because a resumed member drops the others. */
+  /** Also names the unclaimed partitions. A resumed member drops those that are not named. */
   private void announce(List<AssignedPartition> ready) {
-    List<TopicPartition> pending = announced ? List.of() : HeldPartitions.names(held.all(), false);
-    announced = true;
+    List<TopicPartition> pending = HeldPartitions.names(held.all(), false);
     listener.assigned(ConsumeAnswers.assigned(latest.getGeneration(), ready, pending));
   }
 

@@ -15,9 +15,8 @@ import java.util.concurrent.CompletableFuture;
  * others.
  *
  * <p>The client's threads complete the futures: those of one partition in order, those of different
- * partitions concurrently. If a callback blocks for a second, a warning is logged. Later callbacks,
- * {@code flush} and {@code close} then stop waiting for it. This applies to four blocked callbacks
- * per partition.
+ * partitions concurrently. If a callback blocks for a second, a warning is logged. Later callbacks
+ * and {@code close} then stop waiting for it. This applies to four blocked callbacks per partition.
  *
  * <p>A callback may publish and close. A blocking call in a callback ({@code join}, {@code get},
  * {@code flush}) fails immediately with an {@link IllegalStateException}: chain with {@code
@@ -44,9 +43,9 @@ public interface Producer extends AutoCloseable {
   CompletableFuture<Position> publish(String topic, int partition, Event event);
 
   /**
-   * Sends buffered events without lingering, and returns when every event so far has a result. An
-   * interrupt ends the wait with a {@link FlotillaClientException}, and the thread's flag stays
-   * set. The events are still sent.
+   * Sends buffered events without lingering, and returns when every event so far has a result and
+   * its callbacks have ended. An interrupt ends the wait with a {@link FlotillaClientException},
+   * and the thread's flag stays set. The events are still sent.
    */
   void flush();
 

@@ -117,6 +117,22 @@ class ProducerIsolationTest {
   }
 
   @Test
+  void flushWaitsForACallbackThatOthersHavePassed() {
+    Producer producer =
+        client.producer(ProducerOptions.builder().linger(Duration.ofHours(1)).build());
+    var slow = producer.publish("t", 0, EVENT).thenRun(gate::acquireUninterruptibly);
+    var later = producer.publish("t", 0, EVENT);
+
+    var flushed = CompletableFuture.runAsync(producer::flush);
+
+    assertThat(later).succeedsWithin(SOON);
+    assertThat(flushed).failsWithin(Duration.ofMillis(200));
+    gate.release();
+    assertThat(flushed).succeedsWithin(SOON);
+    assertThat(slow).isCompleted();
+  }
+
+  @Test
   void anInterruptedThreadStillDeliversItsEventsWhenItCloses() {
     cluster.answerDelayMs = 1_500;
     var buffered = client.producer().publish("t", 0, EVENT);

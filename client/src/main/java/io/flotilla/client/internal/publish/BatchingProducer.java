@@ -241,6 +241,11 @@ public final class BatchingProducer implements Producer {
     if (!await(done)) {
       throw interrupted(Kind.UNKNOWN, "flushing; the events are still being sent");
     }
+    for (PartitionQueue queue : context.queues()) {
+      if (!Callbacks.running() && !await(queue.completions.callbacks.unblocked())) {
+        throw interrupted(Kind.UNKNOWN, "flushing; a callback is still running");
+      }
+    }
   }
 
   /** False if the thread was interrupted first. Its flag is kept. */

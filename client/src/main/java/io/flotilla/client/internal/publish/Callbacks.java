@@ -1,7 +1,11 @@
 package io.flotilla.client.internal.publish;
 
 import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
@@ -32,7 +36,7 @@ public final class Callbacks {
   private final Queue<Task> tasks = new ArrayDeque<>();
   private volatile boolean due; // there are tasks, and no worker
   private volatile long worker; // the number of the only worker that may begin a step
-  private int blocked;
+  private final Map<Long, CompletableFuture<Void>> blocked = new HashMap<>(); // by worker
   private int checks;
   private int checkedStep;
 
@@ -86,7 +90,7 @@ public final class Callbacks {
 
   private synchronized @Nullable Task next(long number) {
     if (worker != number) {
-      blocked--;
+      Objects.requireNonNull(blocked.remove(number)).complete(null);
       return null;
     }
     checks = 0;
@@ -101,16 +105,21 @@ public final class Callbacks {
     int step = tasks.isEmpty() ? 0 : tasks.element().next().get();
     checks = step > 0 && step == checkedStep && !due ? checks + 1 : 0;
     checkedStep = step;
-    if (checks >= CHECKS_MAX && blocked < BLOCKED_MAX) {
+    if (checks >= CHECKS_MAX && blocked.size() < BLOCKED_MAX) {
       LOG.warn(
           "a callback of publish blocks, and later ones run before it ends; use thenAcceptAsync"
               + " partition={}",
           partition);
-      blocked++;
+      blocked.put(worker, new CompletableFuture<>());
       checks = 0;
       worker++;
       due = true;
     }
+  }
+
+  /** Completes when the callbacks that are blocked now have ended. */
+  synchronized CompletableFuture<Void> unblocked() {
+    return CompletableFuture.allOf(blocked.values().toArray(CompletableFuture[]::new));
   }
 
   /** Whether the current thread is running a callback. */

@@ -38,7 +38,7 @@ final class PartitionQueue {
   final BufferBudget.Share buffer;
   private final ProducerContext context;
   private final ProducerOptions options;
-  private final Completions completions;
+  final Completions completions;
   private final Accumulator pending;
   private final Unacked unacked = new Unacked();
   private @Nullable PublishSession session;

@@ -5,6 +5,7 @@ import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.proto.internal.v1.HelloResponse;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -114,11 +115,10 @@ final class Founding {
 
   /** All addresses of a name. Node ids and Raft ports are not known. */
   private static List<ClusterNode> resolve(String server) {
-    int colon = server.lastIndexOf(':');
-    int port = Integer.parseInt(server.substring(colon + 1));
+    InetSocketAddress named = Joining.parse(server);
     try {
-      return Stream.of(InetAddress.getAllByName(server.substring(0, colon)))
-          .map(ip -> new ClusterNode(0, ip.getHostAddress(), port, 0))
+      return Stream.of(InetAddress.getAllByName(named.getHostString()))
+          .map(ip -> new ClusterNode(0, ip.getHostAddress(), named.getPort(), 0))
           .toList();
     } catch (UnknownHostException e) {
       LOG.debug("could not resolve {}", server, e);

@@ -75,14 +75,14 @@ final class IdentityFile {
 
   /** Fails if data exists without an identity. With a new identity the node would wait forever. */
   private void demandEmpty() throws IOException {
-    Path groups = dir.resolve("raft").resolve("groups");
+    Path groups = dir.resolve(DataFolder.RAFT).resolve("groups");
     boolean logs = false;
     if (Files.isDirectory(groups)) {
       try (Stream<Path> each = Files.list(groups)) {
         logs = each.findAny().isPresent();
       }
     }
-    if (logs || Files.exists(dir.resolve("store").resolve("CURRENT"))) {
+    if (logs || Files.exists(dir.resolve(DataFolder.STORE).resolve("CURRENT"))) {
       throw new IllegalStateException(
           file
               + " is missing, but the folder has a node's data. The file identifies this node to"

@@ -5,11 +5,11 @@ import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.raft.disk.RaftGroupFolders;
+import io.flotilla.node.router.Hellos;
 import io.flotilla.node.router.PeerChannels;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.proto.internal.v1.JoinRequest;
 import io.flotilla.proto.internal.v1.JoinResponse;
-import io.flotilla.proto.internal.v1.NodeAddress;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.retry.GrowingPause;
 import io.grpc.Status;
@@ -102,7 +102,7 @@ public final class Joining {
               answer.getFoundersList());
       if (!known.formed()) {
         // A member without a list of its Raft logs would be treated as damaged.
-        new RaftGroupFolders(config.dir().resolve("raft")).forget(List.of());
+        new RaftGroupFolders(config.dir().resolve(DataFolder.RAFT)).forget(List.of());
         file.writeInstance(instance);
         file.write(self);
         LOG.info("cluster joined cluster={} peer={}", self.clusterId(), self.peerId());
@@ -144,11 +144,7 @@ public final class Joining {
         JoinRequest.newBuilder()
             .setNodeId(self.id())
             .setIncarnation(known.incarnation())
-            .setAddress(
-                NodeAddress.newBuilder()
-                    .setHost(self.host())
-                    .setGrpcPort(self.grpcPort())
-                    .setRaftPort(self.raftPort()))
+            .setAddress(Hellos.message(self))
             .setRack(config.rack())
             .setVersion(Version.get())
             .setClusterId(known.clusterId())
@@ -221,11 +217,16 @@ public final class Joining {
     }
   }
 
-  private static InetSocketAddress address(String server) {
+  /** Splits an entry of {@code cluster.join}, without resolving its name. */
+  static InetSocketAddress parse(String server) {
     int colon = server.lastIndexOf(':');
-    InetSocketAddress address =
-        new InetSocketAddress(
-            server.substring(0, colon), Integer.parseInt(server.substring(colon + 1)));
+    return InetSocketAddress.createUnresolved(
+        server.substring(0, colon), Integer.parseInt(server.substring(colon + 1)));
+  }
+
+  private static InetSocketAddress address(String server) {
+    InetSocketAddress named = parse(server);
+    InetSocketAddress address = new InetSocketAddress(named.getHostString(), named.getPort());
     if (address.isUnresolved()) {
       throw new IllegalArgumentException("the name " + address.getHostString() + " is not known");
     }

@@ -85,11 +85,7 @@ final class NodeProbe {
     int self = identity.self().nodeId();
     Map<ClusterNode, HelloResponse> responses =
         send(nodes, Hellos.request(identity, addresses).setStarting(true).build(), strict, TIMEOUT);
-    responses
-        .values()
-        .removeIf(
-            each ->
-                identity.isForeign(each.getClusterId()) && !identity.admit(Hellos.sender(each)));
+    responses.values().removeIf(each -> identity.reportIfForeign(Hellos.sender(each)));
     responses.forEach(
         (node, response) -> {
           if (response.getRemoved()) {

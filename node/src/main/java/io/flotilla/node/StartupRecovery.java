@@ -54,7 +54,6 @@ final class StartupRecovery {
   private final MetadataCopyFile copy;
   private final Path storeDir;
   private final Path aside;
-  private NodeIdentity identity;
 
   /**
    * @param fatal called when the store has a fatal error
@@ -70,16 +69,16 @@ final class StartupRecovery {
     this.fatal = fatal;
     this.identityFile = identityFile;
     this.probe = probe;
-    this.folders = new RaftGroupFolders(config.dir().resolve("raft"));
+    this.folders = new RaftGroupFolders(config.dir().resolve(DataFolder.RAFT));
     this.copy = new MetadataCopyFile(config.dir());
-    this.storeDir = config.dir().resolve("store");
+    this.storeDir = config.dir().resolve(DataFolder.STORE);
     this.aside = config.dir().resolve("damaged");
-    this.identity = Bootstrap.checked(probe.identity().self(), config.nodes(), config.joins());
+    Bootstrap.checked(probe.identity().self(), config.nodes(), config.joins());
   }
 
   /** This node's identity. Valid after {@link #openStore}. */
   NodeIdentity identity() {
-    return identity;
+    return probe.identity().self();
   }
 
   /** Opens the store. Returns once all Raft data that remains can be trusted. */
@@ -94,7 +93,7 @@ final class StartupRecovery {
     try {
       folders.onDisk().forEach(FeatureLevel::demandKnownRaftGroup);
       List<DamagedReplica> damaged =
-          identity.formed() ? folders.damaged(store, identity.peerId()) : List.of();
+          identity().formed() ? folders.damaged(store, identity().peerId()) : List.of();
       if (!damaged.isEmpty()) {
         rebuild(damaged, store);
       }
@@ -154,7 +153,7 @@ final class StartupRecovery {
    * alone are incomplete after a purge.
    */
   private void replaceStore(CorruptStoreException damage) {
-    if (!identity.formed()) {
+    if (!identity().formed()) {
       throw damage;
     }
     LOG.error(
@@ -169,7 +168,7 @@ final class StartupRecovery {
         folders.setAside(group, aside);
       }
       Files.createDirectories(aside);
-      Files.move(storeDir, aside.resolve("store"));
+      Files.move(storeDir, aside.resolve(DataFolder.STORE));
       folders.forget(groups);
     } catch (IOException e) {
       throw new UncheckedIOException("the damaged data in " + config.dir() + " cannot be moved", e);
@@ -195,7 +194,7 @@ final class StartupRecovery {
 
   private void requireOthers(MetadataImage image, String what) {
     for (RaftGroupInfo group : image.groups().values()) {
-      if (group.nodeIds().contains(identity.nodeId())) {
+      if (group.nodeIds().contains(identity().nodeId())) {
         require(group.group(), group.peers().size(), what);
       }
     }
@@ -213,13 +212,13 @@ final class StartupRecovery {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted while waiting for the other nodes", e);
     }
-    String before = identity.peerId();
-    identity = identity.withIncarnation(IdentityFile.newIncarnation());
-    identityFile.write(identity);
-    probe.identity().become(identity);
+    String before = identity().peerId();
+    NodeIdentity next = identity().withIncarnation(IdentityFile.newIncarnation());
+    identityFile.write(next);
+    probe.identity().become(next);
     LOG.warn(
         "local Raft data was lost; rejoining with a new peer id peer={} previous={}",
-        identity.peerId(),
+        identity().peerId(),
         before);
   }
 

@@ -5,6 +5,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -82,6 +83,15 @@ public final class IdentityCheck {
   /** Whether this node and the other party each have a cluster, and not the same one. */
   public boolean isForeign(String clusterId) {
     return self.formed() && !clusterId.isEmpty() && !clusterId.equals(self.clusterId());
+  }
+
+  /** Reports a node of another cluster. Returns whether the sender is one. */
+  public boolean reportIfForeign(Sender sender) {
+    boolean foreign = isForeign(sender.clusterId());
+    if (foreign) {
+      report(Objects.requireNonNull(mismatch(sender)));
+    }
+    return foreign;
   }
 
   /** Whether this node has a cluster, and it is this one. */

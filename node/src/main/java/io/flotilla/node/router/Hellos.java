@@ -25,11 +25,15 @@ public final class Hellos {
         .setIncarnation(self.incarnation())
         .setClusterId(self.clusterId())
         .setRun(identity.sender().run())
-        .setAddress(
-            NodeAddress.newBuilder()
-                .setHost(at.host())
-                .setGrpcPort(at.grpcPort())
-                .setRaftPort(at.raftPort()));
+        .setAddress(message(at));
+  }
+
+  public static NodeAddress message(ClusterNode at) {
+    return NodeAddress.newBuilder()
+        .setHost(at.host())
+        .setGrpcPort(at.grpcPort())
+        .setRaftPort(at.raftPort())
+        .build();
   }
 
   static Sender sender(HelloRequest hello) {

@@ -135,8 +135,7 @@ public final class ReportExchange implements AutoCloseable {
     HelloRequest own = ownReport();
     HelloResponse.Builder answer =
         HelloResponse.newBuilder().setRun(own.getRun()).setAddress(own.getAddress());
-    if (identity.isForeign(caller.clusterId())) {
-      identity.admit(caller); // Reports it.
+    if (identity.reportIfForeign(caller)) {
       return CompletableFuture.completedFuture(answer);
     }
     boolean member = identity.isOwn(caller.clusterId());
@@ -352,9 +351,8 @@ public final class ReportExchange implements AutoCloseable {
           @Override
           public void onSuccess(@Nullable HelloResponse answer) {
             ended.run();
-            if (answer != null && identity.isForeign(answer.getClusterId())) {
-              identity.admit(Hellos.sender(answer)); // Reports it.
-            } else if (answer != null
+            if (answer != null
+                && !identity.reportIfForeign(Hellos.sender(answer))
                 && answer.getNodeId() == node.id()
                 && identity.isOwn(answer.getClusterId())) {
               onResponse(answer, sentNanos);

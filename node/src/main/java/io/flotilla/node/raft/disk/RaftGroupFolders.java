@@ -3,6 +3,7 @@ package io.flotilla.node.raft.disk;
 import io.flotilla.node.disk.DurableFiles;
 import io.flotilla.node.raft.group.DamagedReplica;
 import io.flotilla.node.raft.group.RaftGroupIds;
+import io.flotilla.node.raft.history.HistoryCheck;
 import io.flotilla.node.raft.ratis.RatisSettings;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.WriteBatch;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -130,8 +132,18 @@ public final class RaftGroupFolders {
     DurableFiles.syncFolder(groups);
   }
 
-  /** Deletes these groups' durable indexes. Call last: until then the groups count as damaged. */
+  /**
+   * Deletes these groups' durable indexes and divergence markers. Call last: until then the groups
+   * count as damaged.
+   */
   public void forget(List<Long> gone) throws IOException {
+    Path markers = dir.resolve(HistoryCheck.MARKERS);
+    for (String name : Objects.requireNonNullElse(markers.toFile().list(), new String[0])) {
+      if (RaftGroupIds.ofFolder(name).stream().anyMatch(gone::contains)) {
+        Files.delete(markers.resolve(name));
+        DurableFiles.syncFolder(markers);
+      }
+    }
     DurableIndexes known = DurableIndexes.read(indexFile);
     TreeMap<Long, DurableIndexes.DurableIndex> left =
         new TreeMap<>(known == null ? DurableIndexes.NONE.byGroup() : known.byGroup());

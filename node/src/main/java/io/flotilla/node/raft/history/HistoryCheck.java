@@ -32,6 +32,9 @@ import org.slf4j.LoggerFactory;
  * restart. If the metadata has diverged, that holds for all replicas. Thread-safe.
  */
 public final class HistoryCheck {
+  /** The name of the markers' folder, in the Raft folder. */
+  public static final String MARKERS = "diverged";
+
   private static final Logger LOG = LoggerFactory.getLogger(HistoryCheck.class);
   private static final Duration REPLAY_MAX = Duration.ofMinutes(1);
   private static final long POLL_NANOS = 10_000_000;
@@ -60,7 +63,7 @@ public final class HistoryCheck {
     this.ids = ids;
     this.self = History.Term.idOf(proposer.toByteString());
     this.listener = listener;
-    this.folder = dir.resolve("diverged");
+    this.folder = dir.resolve(MARKERS);
     for (String name : Objects.requireNonNullElse(folder.toFile().list(), new String[0])) {
       if (RaftGroupIds.ofFolder(name).isPresent()) {
         diverged.add(RaftGroupId.valueOf(UUID.fromString(name)));

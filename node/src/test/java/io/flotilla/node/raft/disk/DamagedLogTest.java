@@ -273,4 +273,16 @@ class DamagedLogTest {
               });
     }
   }
+
+  @Test
+  void aReplicaThatIsRebuiltNoLongerCountsAsDiverged() throws Exception {
+    Path markers = Files.createDirectories(folder.resolve("diverged"));
+    Path rebuilt = Files.createFile(markers.resolve(RaftGroupFolders.folderName(17)));
+    Path other = Files.createFile(markers.resolve(RaftGroupFolders.folderName(18)));
+
+    new RaftGroupFolders(folder).forget(List.of(17L));
+
+    assertThat(rebuilt).doesNotExist();
+    assertThat(other).exists();
+  }
 }

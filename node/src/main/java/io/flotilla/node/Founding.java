@@ -3,6 +3,7 @@ package io.flotilla.node;
 import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.model.NodeIdentity;
+import io.flotilla.node.router.Hellos;
 import io.flotilla.proto.internal.v1.HelloResponse;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -68,6 +69,16 @@ final class Founding {
     configured.forEach(
         each -> each.getCalledByList().forEach(node -> callers.add(ClusterNode.parse(node))));
     List<HelloResponse> formed = formed(configured, callers);
+    for (HelloResponse member : formed) {
+      if (hasIdOfNewNode(member, configured)) {
+        probe.pause(
+            Level.WARN,
+            "node %d is already running at %s, in cluster %s: check cluster.nodes and cluster.join"
+                .formatted(
+                    member.getNodeId(), Hellos.sender(member).address(), member.getClusterId()));
+        return null;
+      }
+    }
     for (HelloResponse response : formed) {
       if (isConfirmed(response, formed)) {
         return join(response, formed);
@@ -98,6 +109,14 @@ final class Founding {
       return form(configured);
     }
     return null;
+  }
+
+  /** Whether a running member has the id of this node, or of another one with an empty disk. */
+  private boolean hasIdOfNewNode(HelloResponse member, List<HelloResponse> configured) {
+    return member.getNodeId() == config.id()
+        || configured.stream()
+            .anyMatch(
+                each -> each.getNodeId() == member.getNodeId() && each.getRun() != member.getRun());
   }
 
   /** The responses of all reachable nodes that have a cluster, one for each node id. */
@@ -139,13 +158,16 @@ final class Founding {
     return there.founder()
         || agree.stream().filter(configured::contains).count()
             >= Bootstrap.mostOthers(config.nodes())
-        || (decided && agree.size() == formed.size() && there.nodes().contains(config.id()));
+        || (decided
+            && agree.size() == formed.size()
+            && there.nodes().contains(config.id())
+            && configured.containsAll(there.nodes()));
   }
 
   private NodeIdentity join(HelloResponse response, List<HelloResponse> formed) {
     NodeIdentity identity = identity(response);
     for (HelloResponse each : formed) {
-      if (each.getClusterId().equals(identity.clusterId()) && each.getNodeId() != config.id()) {
+      if (each.getClusterId().equals(identity.clusterId())) {
         probe.remember(each);
         probe.identity().learnRecoveries(each.getMetadataRecoveries());
       }

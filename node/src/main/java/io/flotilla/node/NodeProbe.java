@@ -120,7 +120,7 @@ final class NodeProbe {
           node,
           PeerServiceGrpc.newFutureStub(channels.to(node.host(), node.grpcPort()))
               .withDeadlineAfter(timeout)
-              .hello(hello));
+              .hello(hello.toBuilder().setToNodeId(node.id()).build()));
     }
     Map<ClusterNode, HelloResponse> answers = new LinkedHashMap<>();
     for (Map.Entry<ClusterNode, ListenableFuture<HelloResponse>> each : asked.entrySet()) {

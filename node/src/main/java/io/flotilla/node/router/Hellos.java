@@ -24,6 +24,7 @@ public final class Hellos {
         .setNodeId(self.nodeId())
         .setIncarnation(self.incarnation())
         .setClusterId(self.clusterId())
+        .addAllFounderIds(self.nodes())
         .setRun(identity.sender().run())
         .setAddress(message(at));
   }
@@ -60,6 +61,16 @@ public final class Hellos {
 
   public static ClusterNode address(NodeInfo node) {
     return new ClusterNode(node.nodeId(), node.host(), node.grpcPort(), node.raftPort());
+  }
+
+  /**
+   * Whether this node may be a founder of the caller's cluster that has lost its disk. Otherwise it
+   * only has an address that a node of that cluster had.
+   */
+  static boolean isForFounder(HelloRequest hello, int self, AddressBook addresses) {
+    return hello.getToNodeId() == self
+        && hello.getFounderIdsList().contains(self)
+        && hello.getFounderIdsList().stream().allMatch(id -> addresses.configured(id) != null);
   }
 
   /** The caller's address. Throws INVALID_ARGUMENT if no node can have it. */

@@ -147,7 +147,7 @@ public final class ReportExchange implements AutoCloseable {
       demandMember(hello.getNodeId());
     }
     if (!identity.self().formed()) {
-      if (!caller.clusterId().isEmpty()) {
+      if (!caller.clusterId().isEmpty() && Hellos.isForFounder(hello, router.nodeId(), addresses)) {
         calledBy.put(hello.getNodeId(), Hellos.checked(hello));
       }
       calledBy().forEach(node -> answer.addCalledBy(node.toString()));
@@ -346,7 +346,7 @@ public final class ReportExchange implements AutoCloseable {
     Futures.addCallback(
         PeerServiceGrpc.newFutureStub(channels.to(node.host(), node.grpcPort()))
             .withDeadlineAfter(EVERY)
-            .hello(own),
+            .hello(own.toBuilder().setToNodeId(node.id()).build()),
         new FutureCallback<>() {
           @Override
           public void onSuccess(@Nullable HelloResponse answer) {

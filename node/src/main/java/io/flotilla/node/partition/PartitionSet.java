@@ -3,6 +3,7 @@ package io.flotilla.node.partition;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.config.RaftConfig;
+import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.LogListener;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.metadata.MetadataImage;
@@ -191,6 +192,11 @@ public final class PartitionSet implements LogListener, AutoCloseable {
 
   /** The log ends of the local replicas of a group's partitions. */
   public List<LogEnd> ends(long group) {
+    if (raft.histories().isStopped(group)) { // Its partitions are closed.
+      return CarriedPartitions.by(group, store).stream()
+          .map(id -> LogEnd.of(new LogReader(store, id), id))
+          .toList();
+    }
     return open.values().stream()
         .filter(partition -> partition.replica().group() == group)
         .map(partition -> LogEnd.of(new LogReader(store, partition.id()), partition.id()))

@@ -78,6 +78,7 @@ public final class Recovery implements AutoCloseable {
                 .setRaftGroup(group)
                 .setRecoveries(raft.recoveries(group))
                 .setLed(state.led())
+                .setStopped(raft.histories().isStopped(group))
                 .addAllMembers(state.members())
                 .setLastTerm(state.term())
                 .setLastIndex(state.index())

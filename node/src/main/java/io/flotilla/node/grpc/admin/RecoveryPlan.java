@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lists the Raft groups that lost the majority of their replicas, and the most up-to-date surviving
  * replica of each. A replica counts as lost when its node does not respond, or responds with a
- * different peer id because its disk was replaced. Immutable.
+ * different peer id because its disk was replaced. A replica that has diverged counts as lost too,
+ * unless no other is left. Immutable.
  */
 record RecoveryPlan(List<Loss> losses) {
 
@@ -34,6 +35,10 @@ record RecoveryPlan(List<Loss> losses) {
 
   /** A replica's copy, and its peer name in the Raft group. */
   record Copy(String peer, RaftGroupCopy state) {
+
+    private boolean votes() {
+      return !state.getStopped();
+    }
 
     int node() {
       return NodeIdentity.nodeIdOf(peer);
@@ -74,15 +79,17 @@ record RecoveryPlan(List<Loss> losses) {
     int newest = copies.stream().mapToInt(c -> c.state().getRecoveries()).max().orElse(0);
     copies.removeIf(copy -> copy.state().getRecoveries() < newest);
     copies.removeIf(copy -> !copy.isMember()); // Non-members may report a stale leader.
-    if (copies.stream().anyMatch(copy -> copy.state().getLed())) {
+    if (copies.stream().anyMatch(copy -> copy.votes() && copy.state().getLed())) {
       return;
     }
     Copy best =
         copies.stream()
             .max(
-                Comparator.comparingLong((Copy copy) -> copy.state().getLastTerm())
+                Comparator.comparing(Copy::votes)
+                    .thenComparingLong(copy -> copy.state().getLastTerm())
                     .thenComparingLong(copy -> copy.state().getLastIndex()))
             .orElse(null);
+    copies.removeIf(copy -> !copy.votes() && !copy.equals(best));
     List<String> members = best == null ? placed : best.state().getMembersList();
     List<String> here = copies.stream().map(Copy::peer).filter(members::contains).toList();
     if (2 * here.size() <= members.size()) {

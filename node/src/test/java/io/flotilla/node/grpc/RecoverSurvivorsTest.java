@@ -1,0 +1,94 @@
+package io.flotilla.node.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.flotilla.node.config.GrpcConfig;
+import io.flotilla.node.config.PartitionConfig;
+import io.flotilla.node.raft.disk.RaftGroupFolders;
+import io.flotilla.node.raft.group.RaftGroupIds;
+import io.flotilla.proto.internal.v1.DescribeRaftGroupsRequest;
+import io.flotilla.proto.internal.v1.PeerServiceGrpc;
+import io.flotilla.proto.internal.v1.RaftGroupCopy;
+import io.flotilla.proto.v1.ClusterServiceGrpc;
+import io.flotilla.proto.v1.ProducerServiceGrpc;
+import io.flotilla.proto.v1.RecoverClusterRequest;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A forced recovery while other nodes than the chosen one are running. */
+@Tag("campaign")
+class RecoverSurvivorsTest {
+
+  private static final Duration SOON = Duration.ofSeconds(60);
+
+  @TempDir Path folder;
+
+  @Test
+  void aNodeThatHasDivergedCountsAsLostAndIsRebuilt() throws Exception {
+    try (LocalCluster cluster = start(3, 1, 3)) {
+      cluster.stop(3);
+      Path markers = Files.createDirectories(folder.resolve("n3/raft/diverged"));
+      Files.createFile(markers.resolve(RaftGroupFolders.folderName(RaftGroupIds.METADATA)));
+      var diverged = cluster.begin(3);
+      cluster.kill(2);
+      await().atMost(SOON).ignoreExceptions().until(() -> copies(cluster, 3).size() > 1);
+      await()
+          .atMost(SOON)
+          .until(() -> copies(cluster, 1).stream().noneMatch(RaftGroupCopy::getLed));
+
+      recover(cluster, List.of(2, 3));
+
+      assertThat(diverged).succeedsWithin(SOON);
+      await()
+          .atMost(SOON)
+          .until(
+              () ->
+                  copies(cluster, 3).stream()
+                      .allMatch(copy -> copy.getRecoveries() == 1 && !copy.getStopped()));
+      assertThat(folder.resolve("n3/set-aside")).isNotEmptyDirectory();
+    }
+  }
+
+  /** A cluster with events in each partition of one topic. */
+  private LocalCluster start(int nodes, int partitions, int replicas) throws Exception {
+    LocalCluster cluster =
+        LocalCluster.of(nodes, folder, GrpcConfig.defaults(), PartitionConfig.defaults());
+    cluster.flotilla(
+        0, "topic", "create", "orders", "--partitions=" + partitions, "--replicas=" + replicas);
+    StubProducer producer =
+        StubProducer.open(ProducerServiceGrpc.newBlockingStub(cluster.channel(1)), "");
+    for (int partition = 0; partition < partitions; partition++) {
+      producer.publish("orders", partition, 0);
+    }
+    await()
+        .atMost(SOON)
+        .until(
+            () ->
+                copies(cluster, nodes).stream()
+                    .flatMap(copy -> copy.getPartitionsList().stream())
+                    .anyMatch(end -> end.getNextOffset() == 1));
+    return cluster;
+  }
+
+  private static void recover(LocalCluster cluster, List<Integer> lost) {
+    var stub = ClusterServiceGrpc.newBlockingStub(cluster.channel(1));
+    var plan = RecoverClusterRequest.newBuilder().setValidateOnly(true).build();
+    await().atMost(SOON).until(() -> stub.recoverCluster(plan).getLostNodesList(), lost::equals);
+    var request = RecoverClusterRequest.newBuilder().addAllLostNodes(lost).build();
+    assertThat(stub.withDeadlineAfter(SOON).recoverCluster(request).getMetadataNode())
+        .isPositive()
+        .isNotIn(lost);
+  }
+
+  private static List<RaftGroupCopy> copies(LocalCluster cluster, int node) {
+    return PeerServiceGrpc.newBlockingStub(cluster.channel(node))
+        .describeRaftGroups(DescribeRaftGroupsRequest.getDefaultInstance())
+        .getCopiesList();
+  }
+}

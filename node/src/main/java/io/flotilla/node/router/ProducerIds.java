@@ -50,11 +50,10 @@ public final class ProducerIds {
               long id =
                   ProducerIdentity.id(
                       outcome.getProducerKey(), outcome.getProducerSerial(), true, open.getOwner());
-              boolean fences = outcome.getProducerEpoch() > 0 && !open.getReopen();
+              int epoch = outcome.getProducerEpoch();
+              boolean fences = epoch > 0 && (!open.getReopen() || epoch == open.getHeldEpoch());
               return (fences ? lease.awaitEverywhere(outcome.getRevision()) : DONE)
-                  .thenApply(
-                      fenced ->
-                          new ProducerIdentity(id, outcome.getProducerEpoch(), open.getOwner()));
+                  .thenApply(fenced -> new ProducerIdentity(id, epoch, open.getOwner()));
             });
   }
 
@@ -125,7 +124,11 @@ public final class ProducerIds {
     if (!producer.named()) {
       return null; // Its owner may raise the epoch, as Kafka's clients do.
     }
-    NamedProducerState now = image.named(producer.serial(image));
+    long serial = producer.serial(image);
+    NamedProducerState now = image.named(serial);
+    if (now == null && image.named().stream().anyMatch(each -> each.getLostSerial() == serial)) {
+      return unknown(producer); // Its instance may still have the name.
+    }
     if (now == null || producer.epoch() < now.getFirstEpoch()) {
       return new FlotillaException(
           ErrorReason.ERROR_REASON_PRODUCER_FENCED,

@@ -13,6 +13,7 @@ import io.flotilla.client.GroupOptions;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Positions;
 import io.flotilla.client.Producer;
+import io.flotilla.client.ProducerOptions;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
@@ -26,6 +27,7 @@ import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
 import io.flotilla.proto.v1.ListTopicsRequest;
+import io.flotilla.proto.v1.OpenProducerRequest;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.SubscribeRequest;
 import java.io.IOException;
@@ -122,6 +124,30 @@ class OtherHistoryTest {
       running.publish("orders", Event.of("stored")).join();
       assertThat(LocalCluster.read(client, "orders")).containsExactly("e0", "e0", "e0", "stored");
     }
+  }
+
+  @Test
+  void namedProducersWhoseEpochsWereLostContinueWithNewIds() throws Exception {
+    var stub = open("billing").stub().withDeadline(null);
+    var request = OpenProducerRequest.newBuilder().setName("shipping").setInstance(7);
+    long id = stub.openProducer(request.build()).getProducer().getProducerId();
+    takeSnapshot();
+    var lost = stub.openProducer(request.setReopen(true).build()).getProducer();
+    try (Producer restarted = client.producer(ProducerOptions.builder().name("billing").build())) {
+      restarted.publish("orders", Event.of("lost")).join();
+
+      restoreSnapshot();
+
+      assertThat(restarted.publish("orders", Event.of("stored"))).succeedsWithin(SOON);
+    }
+    var next = stub.openProducer(request.setHeldEpoch(lost.getEpoch()).build()).getProducer();
+    assertThat(next.getProducerId()).isNotEqualTo(id);
+    assertThat(stub.openProducer(request.build()).getProducer().getProducerId())
+        .as("a retry")
+        .isEqualTo(next.getProducerId());
+    assertThat(new StubProducer(stub, lost).rejection("orders", 0, 0))
+        .isEqualTo("UNKNOWN_PRODUCER");
+    assertThat(new StubProducer(stub, next).publish("orders", 0, 0).getDuplicate()).isFalse();
   }
 
   @Test

@@ -285,11 +285,13 @@ final class ProducerContext implements AutoCloseable {
   private void openProducer() {
     String name = options.name();
     ServerRoute route = topology.anyServer();
+    PublishSession held = session;
     OpenProducerRequest request =
         OpenProducerRequest.newBuilder()
             .setName(name == null ? "" : name)
             .setInstance(instance)
-            .setReopen(session != null)
+            .setReopen(held != null)
+            .setHeldEpoch(held == null ? 0 : held.producer().getEpoch())
             .setExplicitPartitions(true)
             .build();
     ProducerServiceGrpc.newStub(channels.to(route))

@@ -11,6 +11,7 @@ import io.flotilla.proto.state.v1.NamedProducerState;
 import io.flotilla.proto.state.v1.OpenNamedProducer;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies commands that give out the serial numbers of producer ids. Confined to the apply thread.
@@ -46,8 +47,8 @@ record ProducerCommands(MetadataState state) {
       requireRoom(command.getOwner());
     }
     NamedProducerState next =
-        (known == null
-                ? NamedProducerState.newBuilder().setSerial(take(1, batch))
+        (known == null || command.getHeldEpoch() > known.getEpoch()
+                ? first(known, command, batch)
                 : next(known, command, batch))
             .setName(name)
             .setOwner(command.getOwner())
@@ -80,6 +81,18 @@ record ProducerCommands(MetadataState state) {
               + all.stream().filter(one -> one.getOwner() == owner).count()
               + ": use an existing name, or no name");
     }
+  }
+
+  /**
+   * For a new name, and after the metadata has lost epochs. Partitions may still know those, so the
+   * serial number is new. The epoch is the held one, so that a retry finds nothing lost.
+   */
+  private NamedProducerState.Builder first(
+      @Nullable NamedProducerState known, OpenNamedProducer command, WriteBatch batch) {
+    return NamedProducerState.newBuilder()
+        .setSerial(take(1, batch))
+        .setEpoch(command.getHeldEpoch())
+        .setLostSerial(known == null ? 0 : known.getSerial());
   }
 
   /** A name keeps its serial number where it can, so that partitions keep one row for it. */

@@ -32,12 +32,16 @@ final class ProducerSessions {
     if (request.getReopen() && request.getInstance() == 0) {
       throw FlotillaException.invalid("reopen requires instance");
     }
+    if (request.getHeldEpoch() < 0) {
+      throw FlotillaException.invalid("held_epoch must not be negative");
+    }
     return ids.named(
         OpenNamedProducer.newBuilder()
             .setName(request.getName())
             .setOwner(owner)
             .setInstance(request.getInstance())
             .setReopen(request.getReopen())
+            .setHeldEpoch(request.getReopen() ? request.getHeldEpoch() : 0)
             .build(),
         scope.left());
   }

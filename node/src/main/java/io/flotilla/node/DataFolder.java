@@ -1,6 +1,8 @@
 package io.flotilla.node;
 
 import io.flotilla.node.disk.DurableFiles;
+import io.flotilla.node.raft.disk.RaftGroupFolders;
+import io.flotilla.node.raft.group.RaftGroupIds;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -46,14 +48,25 @@ record DataFolder(Path dir) {
     return dir.resolve(SET_ASIDE).resolve(TIME.format(Instant.now()) + "-" + why);
   }
 
-  /** The folders that may have events that the cluster lacks. A removed node was drained. */
+  /** The folders that may have events that the cluster lacks. */
   List<Path> setAside() {
     Path all = dir.resolve(SET_ASIDE);
     return Stream.of(Objects.requireNonNullElse(all.toFile().list(), new String[0]))
-        .filter(name -> !name.endsWith(REMOVED))
+        .filter(name -> !name.endsWith(REMOVED) || hasReplicas(all.resolve(name)))
         .sorted()
         .map(all::resolve)
         .toList();
+  }
+
+  /** A node that was drained has none. One that was removed while it was down still has them. */
+  private static boolean hasReplicas(Path aside) {
+    try {
+      return new RaftGroupFolders(aside.resolve(RAFT))
+          .onDisk().stream().anyMatch(group -> group != RaftGroupIds.METADATA);
+    } catch (IOException e) {
+      LOG.debug("could not list {}", aside, e);
+      return true;
+    }
   }
 
   /** Makes the next start set all data aside. Returns where to. Idempotent. */

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The marker files in a node's data folder, and the data that was set aside there. A node never
- * deletes that data. Blocks on the disk.
+ * deletes the only copy of an event there. Blocks on the disk.
  */
 record DataFolder(Path dir) {
   /** A marker: the node was removed. Also ends the name of the data that such a node sets aside. */

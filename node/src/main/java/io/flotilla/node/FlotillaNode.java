@@ -273,6 +273,7 @@ public final class FlotillaNode implements AutoCloseable {
     long started = System.nanoTime();
     images.listen(partitions::metadataChanged);
     images.listen(coordinators::metadataChanged);
+    images.listen(lost::metadataChanged);
     security.start();
     diskGuard.start();
     grpc.start();

@@ -3,6 +3,7 @@ package io.flotilla.node;
 import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.disk.DurableFiles;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.raft.RaftHost;
@@ -17,7 +18,9 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,6 +43,16 @@ final class LostHistories implements AutoCloseable {
   /** The end offsets in the last copy. Guarded by this. */
   private Map<PartitionId, Long> kept = Map.of();
 
+  /**
+   * A copy that was made only because the metadata is replaced. Topics that the new metadata lacks
+   * may be dropped before this node has it, so the copy cannot wait until then.
+   *
+   * @param recoveries those of the old metadata
+   */
+  private record Precaution(Path folder, int recoveries, Map<Long, List<PartitionId>> groups) {}
+
+  private volatile @Nullable Precaution precaution; // written under this
+
   LostHistories(Path dir, Store store, RaftHost raft, Supplier<MetadataImage> metadata) {
     this.folder = new DataFolder(dir.toAbsolutePath());
     this.store = store;
@@ -60,9 +73,14 @@ final class LostHistories implements AutoCloseable {
   /** Copies the store before a replica is deleted, unless the last copy has its events. Blocks. */
   synchronized void setAside(long group) {
     raft.histories().awaitReplay();
-    if (kept.entrySet().containsAll(ends(group).entrySet())) {
+    Map<PartitionId, Long> discarded = ends(group);
+    if (!discarded.isEmpty()) {
+      precaution = null; // The last copy is needed.
+    }
+    if (kept.entrySet().containsAll(discarded.entrySet())) {
       return;
     }
+    Map<Long, List<PartitionId>> groups = CarriedPartitions.all(store);
     Map<PartitionId, Long> all = ends(RaftGroupIds.METADATA);
     Path aside = folder.newAside("recovery");
     try {
@@ -72,6 +90,45 @@ final class LostHistories implements AutoCloseable {
     }
     kept = all;
     log("replica is set aside", all, aside);
+    if (group == RaftGroupIds.METADATA) {
+      precaution = new Precaution(aside, metadata.get().recoveries(), groups);
+    }
+  }
+
+  /** Deletes a copy if the recovered metadata leaves all its replicas in place. Does not block. */
+  void metadataChanged() {
+    if (precaution != null) {
+      thread.execute(this::deleteUnneededCopy);
+    }
+  }
+
+  private synchronized void deleteUnneededCopy() {
+    Precaution copy = precaution;
+    MetadataImage image = metadata.get();
+    if (copy == null
+        || image.recoveries() <= copy.recoveries()
+        || image.recoveries() < raft.identity().recoveries()) {
+      return;
+    }
+    precaution = null;
+    if (copy.groups().entrySet().stream()
+        .allMatch(each -> stays(image.group(each.getKey()), each.getValue()))) {
+      kept = Map.of(); // A replica that is discarded later needs a new copy.
+      try {
+        RaftGroupFolders.delete(copy.folder());
+        LOG.info("deleted {}: this node still has all of its replicas", copy.folder());
+      } catch (IOException e) {
+        LOG.warn("could not delete {}, which is not needed", copy.folder(), e);
+      }
+    }
+  }
+
+  private boolean stays(@Nullable RaftGroupInfo group, List<PartitionId> partitions) {
+    return group != null
+        && group.isPlacedOn(raft.peerId())
+        && (group.recoveries() == raft.recoveries(group.group())
+            || group.founders().equals(List.of(raft.peerId()))) // The recovery chose it.
+        && Set.copyOf(group.partitions()).containsAll(partitions);
   }
 
   private void copy(Path aside) throws IOException {

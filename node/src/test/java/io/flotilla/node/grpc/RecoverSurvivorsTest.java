@@ -55,6 +55,26 @@ class RecoverSurvivorsTest {
     }
   }
 
+  @Test
+  void aSurvivorThatLosesNoReplicaKeepsNoSecondCopy() throws Exception {
+    try (LocalCluster cluster = start(4, 4, 1)) {
+      cluster.kill(3);
+      cluster.kill(4);
+
+      recover(cluster, List.of(3, 4));
+
+      List<Path> folders = List.of(folder.resolve("n1/set-aside"), folder.resolve("n2/set-aside"));
+      await()
+          .atMost(SOON)
+          .untilAsserted(
+              () ->
+                  assertThat(folders)
+                      .filteredOn(Files::exists)
+                      .singleElement()
+                      .satisfies(aside -> assertThat(aside).isEmptyDirectory()));
+    }
+  }
+
   /** A cluster with events in each partition of one topic. */
   private LocalCluster start(int nodes, int partitions, int replicas) throws Exception {
     LocalCluster cluster =

@@ -148,11 +148,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
             .setNodeId(request.getNodeId())
             .setClusterId(self.clusterId())
             .addAllFounders(self.founders())
-            .setRemoved(
-                router
-                    .image()
-                    .removed()
-                    .contains(request.getNodeId() + "." + request.getIncarnation()));
+            .setRemoved(isRemoved(request.getNodeId(), request.getIncarnation()));
     CallScope scope = CallScope.current();
     var answer =
         (request.getClusterId().isEmpty()

@@ -1,5 +1,6 @@
 package io.flotilla.node.raft;
 
+import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftGroupStatus;
 import io.flotilla.node.raft.group.RaftListener;
 import java.util.List;
@@ -77,6 +78,11 @@ public final class ReplicaCopies {
   public void leaveRecovered(long group) {
     listener.discarding(group);
     leave(group);
+  }
+
+  /** Sets the replicas aside before an observer takes the metadata of a forced recovery. */
+  public void setAllAside() {
+    listener.discarding(RaftGroupIds.METADATA);
   }
 
   void giveUp(long group) {

@@ -265,6 +265,9 @@ public final class MetadataObserver implements AutoCloseable {
     if (!rows.hasCounters() || (!observing && !image.isObserver(nodeId))) {
       return;
     }
+    if (newer && image.recoveries() > recoveries() && image.recoveries() > stored().recoveries()) {
+      raft.copies().setAllAside(); // The recovered metadata may lack their topics.
+    }
     boolean settled = answer.getMembersIndex() >= 0;
     boolean member = answer.getMembersList().contains(raft.peerId());
     boolean out = settled && !member && image.isObserver(nodeId);

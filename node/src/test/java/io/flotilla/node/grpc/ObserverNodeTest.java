@@ -154,6 +154,7 @@ class ObserverNodeTest {
                       .containsExactly("young"));
       there.admin().recoverCluster(List.of(1, 2, 3, 5), false);
       await().atMost(SOON).until(() -> seenBy(OBSERVER).metadataVoters().contains(OBSERVER));
+      assertThat(copyOf(OBSERVER).resolveSibling("set-aside")).exists();
       there.admin().createTopic(NewTopic.of("after", 1).withReplicationFactor(2));
       assertThat(LocalCluster.read(there, TOPIC)).containsExactly("kept");
     }

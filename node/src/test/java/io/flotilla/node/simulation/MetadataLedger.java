@@ -94,6 +94,7 @@ final class MetadataLedger {
           RAISE_FEATURE_LEVEL,
           ADD_JOIN_TOKEN,
           CLAIM_JOIN_TOKEN,
+          ALTER_JOIN_TOKENS,
           ALTER_ACCESS ->
           agree(error, null);
       case COMMAND_NOT_SET -> throw new IllegalStateException("no command");

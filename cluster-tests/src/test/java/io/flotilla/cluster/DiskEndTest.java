@@ -101,17 +101,11 @@ class DiskEndTest {
   }
 
   private static void assertEndsSaying(int node, String advice) throws IOException {
-    long begin = System.nanoTime();
     assertThat(cluster.node(node).awaitEnd(SOON)).isEqualTo(1);
-    // The log contains all runs of the node.
-    List<String> log = cluster.node(node).lastLogLines(60);
-    String why =
-        log.stream()
-            .filter(line -> line.contains("stops immediately"))
-            .reduce((before, last) -> last)
-            .orElseThrow();
-    System.out.printf("after %d ms: %s%n", (System.nanoTime() - begin) / 1_000_000, why);
-    assertThat(String.join("\n", log)).contains("node ended").contains(advice);
+    // The log contains all runs of the node. Each begins with its settings.
+    String log = String.join("\n", cluster.node(node).lastLogLines(Integer.MAX_VALUE));
+    assertThat(log.substring(log.lastIndexOf("Main settings from")))
+        .containsSubsequence("node stops immediately", "node ended", advice);
   }
 
   /** The newest file of that kind, by path: groups and files are numbered. */

@@ -1,5 +1,9 @@
 package io.flotilla.node;
 
+import static ch.qos.logback.classic.Level.ERROR;
+import static ch.qos.logback.classic.Level.OFF;
+
+import ch.qos.logback.classic.LoggerContext;
 import io.flotilla.node.config.ConfigException;
 import io.flotilla.node.config.ConfigLoader;
 import io.flotilla.node.config.NodeConfig;
@@ -13,6 +17,7 @@ import java.security.Security;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.logging.Level;
 import java.util.regex.Pattern;
@@ -171,10 +176,25 @@ public final class Main {
    * Synchronized so that only one error is logged; later callers block until the process ends.
    */
   private static synchronized void halt(String what, Throwable cause) {
+    silenceOtherLoggers();
     LOG.error("node stops immediately: {}", what, cause);
     LOG.error(
         "node ended; acknowledged data is on other nodes or in this node's Raft log: {}",
         DiskFault.advice(cause));
     Runtime.getRuntime().halt(1);
+  }
+
+  /**
+   * Keeps the cause of a halt at the end of the log, which is all that Kubernetes and systemd show.
+   * Other threads meet the same error meanwhile, and their stack traces would follow it.
+   */
+  private static void silenceOtherLoggers() {
+    if (LoggerFactory.getILoggerFactory() instanceof LoggerContext loggers) {
+      loggers.getLogger(Main.class).setLevel(ERROR);
+      loggers.getLoggerList().stream()
+          .filter(logger -> logger.getLevel() != null)
+          .filter(logger -> !Set.of(LOG.getName(), "flotilla.audit").contains(logger.getName()))
+          .forEach(logger -> logger.setLevel(OFF));
+    }
   }
 }

@@ -181,7 +181,7 @@ class ExpensiveCallersTest {
   @Test
   void halfSentMessagesCostTheirSenderItsConnection() throws Exception {
     byte[] piece = new byte[Frames.BYTES_MAX];
-    Frames frames = new Frames(owner("halves"));
+    Frames frames = new Frames(ownerOfEvent("halves", piece)).acknowledgeSettings();
     frames.repeat(
         220,
         f -> f.call(PUBLISH).announce(10 << 20).repeat(30, g -> g.onStream(Frames.DATA, piece)));
@@ -191,12 +191,9 @@ class ExpensiveCallersTest {
 
   @Test
   void unreadResponsesCostTheirReaderItsConnection() throws Exception {
-    String token = owner("unread");
     byte[] value = new byte[1_000_000];
     random.nextBytes(value);
-    ManagedChannel own = channel(token).build();
-    publish(own, "unread", value);
-    own.shutdownNow();
+    String token = ownerOfEvent("unread", value);
     byte[] subscribe = subscribe("unread");
 
     assertStopped(
@@ -275,7 +272,7 @@ class ExpensiveCallersTest {
     assertThat(ratios[ROUNDS / 2]).as("the median part of its rate").isGreaterThan(0.5);
   }
 
-  /** Sends the frames, and reads nothing. */
+  /** Sends the frames, and reads nothing. Keeps the connection alive, however slow the node is. */
   private static void assertStopped(String counter, Frames frames) throws Exception {
     SSLContext tls = SSLContext.getInstance("TLS");
     tls.init(null, new TrustManager[] {cluster.trust()}, null);
@@ -287,10 +284,16 @@ class ExpensiveCallersTest {
       socket.setSSLParameters(parameters);
       try {
         socket.getOutputStream().write(frames.bytes());
+        Await.until(
+            counter + " grows",
+            SOON,
+            () -> {
+              socket.getOutputStream().write(Frames.keepAlive());
+              return metric(counter) > before;
+            });
       } catch (SocketException | SSLException closed) {
-        // The node may close the connection early.
+        assertThat(metric(counter)).as("%s after %s", counter, closed).isGreaterThan(before);
       }
-      Await.until(counter + " grows", SOON, () -> metric(counter) > before);
     }
     Await.until("all is released", SOON, () -> metric("flotilla_budget_used_ratio") < 0.01);
   }
@@ -349,6 +352,15 @@ class ExpensiveCallersTest {
     return user(
         topic,
         List.of(new AccessRule(Operation.OPERATION_ALL, Resource.RESOURCE_TOPIC, topic, false)));
+  }
+
+  /** Also publishes as that user. It has then used a permission, so its reads are not delayed. */
+  private static String ownerOfEvent(String topic, byte[] value) {
+    String token = owner(topic);
+    ManagedChannel own = channel(token).build();
+    publish(own, topic, value);
+    own.shutdownNow();
+    return token;
   }
 
   private static String user(String name, List<AccessRule> rules) {

@@ -21,6 +21,7 @@ final class Frames {
   static final int BYTES_MAX = 16 << 10;
 
   private static final int SETTINGS = 4;
+  private static final int ACK = 1;
   private static final int END_STREAM = 1;
   private static final int END_HEADERS = 4;
 
@@ -35,6 +36,17 @@ final class Frames {
     this.token = token;
     raw("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
     frame(SETTINGS, 0, 0, new byte[0]);
+  }
+
+  /** Raises each stream's window from 64 KiB to the node's 1 MiB. More data resets the stream. */
+  Frames acknowledgeSettings() {
+    return frame(SETTINGS, ACK, 0, new byte[0]);
+  }
+
+  /** The response to gRPC's keepalive ping, whose content is always the same. */
+  static byte[] keepAlive() {
+    ByteBuffer frame = ByteBuffer.allocate(17).putInt(8 << 8 | PING).put((byte) ACK);
+    return frame.putInt(0).putLong(0xDEAD).array();
   }
 
   /** Opens the next stream, and leaves it open. */

@@ -169,7 +169,8 @@ class BudgetSharesTest {
     byte[] read = new byte[64 << 10];
 
     for (int i = 0; i < 3; i++) {
-      anna.execute(() -> channel.pipeline().fireChannelRead(Unpooled.wrappedBuffer(read)));
+      ByteBuf bytes = Unpooled.wrappedBuffer(read); // Anna must not pay for loading classes.
+      anna.execute(() -> channel.pipeline().fireChannelRead(bytes));
       for (int task = 0; task < 2; task++) { // Waits for the read, and then for its turn.
         CompletableFuture.runAsync(() -> {}, anna).get(SOON.toSeconds(), TimeUnit.SECONDS);
       }

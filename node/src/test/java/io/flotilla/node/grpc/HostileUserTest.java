@@ -144,7 +144,14 @@ class HostileUserTest {
   }
 
   @Test
-  void aPublisherThatReadsNoResponsesGetsOnlyTheLatestWindow() throws Exception {
+  void aPublisherThatReadsNoResponsesGetsOnlyTheLatestWindow() {
+    // A node that is only slow looks blocked too, and rightly sends each window. So this repeats.
+    await()
+        .atMost(SOON.multipliedBy(5))
+        .untilAsserted(HostileUserTest::assertThatWindowsDoNotPileUp);
+  }
+
+  private static void assertThatWindowsDoNotPileUp() throws InterruptedException {
     PublishStreamRequest open =
         PublishStreamRequest.newBuilder().setOpen(OpenPublish.getDefaultInstance()).build();
     PublishStreamRequest.Builder invalid = PublishStreamRequest.newBuilder();

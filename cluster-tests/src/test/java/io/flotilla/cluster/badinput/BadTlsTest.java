@@ -197,13 +197,11 @@ class BadTlsTest {
   void halfMessagesWithoutALoginCannotFillTheMemory() throws Exception {
     long before = evicted();
     byte[] piece = new byte[Frames.BYTES_MAX];
-    Frames frames =
-        new Frames("")
-            .repeat(500, f -> f.call(CHECK).announce(10 << 20).onStream(Frames.DATA, piece));
+    Frames frames = new Frames("").acknowledgeSettings();
+    frames.repeat(
+        100, f -> f.call(CHECK).announce(10 << 20).repeat(25, g -> g.onStream(Frames.DATA, piece)));
 
-    for (int i = 0; i < 5; i++) {
-      send(encrypted(), frames.bytes());
-    }
+    send(encrypted(), frames.bytes());
 
     Await.until("a connection is evicted", SOON, () -> evicted() > before);
   }

@@ -76,9 +76,11 @@ public final class Account implements Executor, AutoCloseable {
     scheduler.takeOver(leaf, handshake == null ? null : handshake.leaf);
   }
 
-  /** Marks a connection that carries many users' calls. No large request can close it. */
+  /** Marks a connection that carries many users' calls. It is the last to be closed. */
   public void markFromNode() {
-    leaf.fromNode = true;
+    if (!leaf.fromNode) {
+      ledger.markFromNode(leaf);
+    }
   }
 
   public boolean isClosed() {

@@ -4,12 +4,17 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Counts what each share holds. Anybody may use what is free. When a pool is full, the caller that
  * holds the most loses its largest connection. A caller that asks for more is rejected instead,
- * unless another holds over twice as much. Thread-safe; its monitor also guards the holdings.
+ * unless another holds over twice as much.
+ *
+ * <p>Connections from other nodes carry the calls of many clients. One is closed only if a pool is
+ * over its limit, and they hold nearly all of it. Thread-safe; its monitor also guards the
+ * holdings.
  */
 @SuppressWarnings("EnumOrdinal") // Arrays, since an EnumMap would box each sum.
 final class Ledger {
@@ -64,8 +69,7 @@ final class Ledger {
         return true;
       }
       Share larger = muchLarger(full, leaf, pool, amount);
-      fits =
-          larger != null && !(large && largestLeaf(larger, pool).fromNode) && evict(larger, pool);
+      fits = larger != null && evict(larger, pool);
     }
     rejections[pool.ordinal()]++;
     return false;
@@ -81,9 +85,29 @@ final class Ledger {
     }
     count(leaf, pool, amount);
     Share full = amount > 0 ? full(leaf, pool, 0, limit(pool)) : null;
-    while (full != null && evict(full, pool)) {
+    while (full != null && evict(full, pool, blamed(full, pool))) {
       full = full(leaf, pool, 0, limit(pool));
     }
+  }
+
+  synchronized void markFromNode(Share leaf) { // guards held
+    for (Pool pool : Pool.values()) {
+      long unmarked = ofClients(pool).applyAsLong(leaf);
+      for (Share each = leaf; each != null; each = each.parent) {
+        each.heldByNodes[pool.ordinal()] += unmarked;
+      }
+    }
+    leaf.fromNode = true;
+  }
+
+  /** What counts when a share is over its limit. */
+  private ToLongFunction<Share> blamed(Share full, Pool pool) {
+    ToLongFunction<Share> ofNodes = each -> each.heldByNodes[pool.ordinal()];
+    return ofNodes.applyAsLong(full) > limit(pool) / 8 * 7 ? ofNodes : ofClients(pool);
+  }
+
+  private static ToLongFunction<Share> ofClients(Pool pool) {
+    return each -> each.held[pool.ordinal()] - each.heldByNodes[pool.ordinal()];
   }
 
   /** The ancestor that has no room for the amount; null if all have. */
@@ -104,28 +128,30 @@ final class Ledger {
     if (higher != null) {
       return higher;
     }
-    Share largest = largestChild(share.parent, pool);
-    return largest.held[pool.ordinal()] > 2 * (share.held[pool.ordinal()] + amount)
+    Share largest = largestChild(share.parent, ofClients(pool));
+    return ofClients(pool).applyAsLong(largest) > 2 * (share.held[pool.ordinal()] + amount)
         ? largest
         : null;
   }
 
   /** Of equal children, returns the oldest. */
-  private static Share largestChild(Share parent, Pool pool) {
-    return Collections.max(
-        parent.children.values(), Comparator.comparingLong(each -> each.held[pool.ordinal()]));
+  private static Share largestChild(Share parent, ToLongFunction<Share> size) {
+    return Collections.max(parent.children.values(), Comparator.comparingLong(size));
   }
 
-  private static Share largestLeaf(Share within, Pool pool) {
-    return within.children.isEmpty() ? within : largestLeaf(largestChild(within, pool), pool);
-  }
-
-  /** Closes the leaf that holds the most within the share. False if the share holds nothing. */
+  /** Closes the client that holds the most within the share. False if none holds anything. */
   synchronized boolean evict(Share within, Pool pool) { // guards held and children
-    if (within.held[pool.ordinal()] <= 0) {
+    return evict(within, pool, ofClients(pool));
+  }
+
+  private boolean evict(Share within, Pool pool, ToLongFunction<Share> size) {
+    if (size.applyAsLong(within) <= 0) {
       return false;
     }
-    Share leaf = largestLeaf(within, pool);
+    Share leaf = within;
+    while (!leaf.children.isEmpty()) {
+      leaf = largestChild(leaf, size);
+    }
     close(leaf);
     evicted.accept(leaf, pool);
     return true;
@@ -150,6 +176,7 @@ final class Ledger {
   private static void count(Share leaf, Pool pool, long amount) {
     for (Share each = leaf; each != null; each = each.parent) {
       each.held[pool.ordinal()] += amount;
+      each.heldByNodes[pool.ordinal()] += leaf.fromNode ? amount : 0;
     }
   }
 }

@@ -43,6 +43,9 @@ final class Share {
   final Map<Object, Share> children = new LinkedHashMap<>();
   final long[] held = new long[Pool.values().length];
 
+  /** The part of {@link #held} that belongs to connections from other nodes. */
+  final long[] heldByNodes = new long[Pool.values().length];
+
   /** Heap that calls of this caller still hold although their connections are closed. */
   long orphanedBytes;
 

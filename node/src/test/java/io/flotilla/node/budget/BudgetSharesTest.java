@@ -50,13 +50,20 @@ class BudgetSharesTest {
   }
 
   @Test
-  void aLargeRequestDoesNotCloseTheConnectionOfANode() {
+  void theConnectionOfANodeIsTheLastToBeClosed() {
     Account node = budget.unlimited("forwarded", () -> disconnected.add("node"));
+    Holding forwarded = node.hold(Pool.HEAP);
+    forwarded.add(60 * MIB);
     node.markFromNode();
-    node.hold(Pool.HEAP).add(60 * MIB);
-
     assertThat(user("anna").hold(Pool.HEAP).tryAdd(MIB)).isFalse();
-    assertThat(disconnected).isEmpty();
+
+    user("mallory").hold(Pool.HEAP).add(20 * MIB);
+    assertThat(user("anna").hold(Pool.HEAP).tryAdd(100)).isTrue();
+    user("mallory").hold(Pool.HEAP).add(21 * MIB);
+    assertThat(disconnected).containsExactly("mallory", "mallory");
+
+    forwarded.add(21 * MIB);
+    assertThat(disconnected).containsExactly("mallory", "mallory", "node");
   }
 
   @Test

@@ -56,6 +56,9 @@ final class ChargedFrames extends Http2FrameListenerDecorator {
   private final Http2Connection.PropertyKey callKey;
   private long partialBytes;
 
+  /** What {@link Writes} has charged. The socket's queue holds a part of the same bytes. */
+  private long responseBytes;
+
   /** The size of the DATA frames that the current read has completed. */
   private int deliveredBytes;
 
@@ -151,7 +154,7 @@ final class ChargedFrames extends Http2FrameListenerDecorator {
         long now =
             partialBytes
                 + ((long) http2.numActiveStreams() + unsent.size()) * OBJECT_BYTES
-                + unsent.totalPendingWriteBytes();
+                + Math.max(0, unsent.totalPendingWriteBytes() - responseBytes);
         buffers.add(now - charged);
         charged = now;
       }
@@ -165,10 +168,15 @@ final class ChargedFrames extends Http2FrameListenerDecorator {
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
       if (message instanceof ByteBufHolder frame) {
         long size = (long) frame.content().capacity() + OBJECT_BYTES;
-        buffers.add(size);
-        var unused = promise.addListener(written -> buffers.add(-size));
+        charge(size);
+        var unused = promise.addListener(written -> charge(-size));
       }
       var unused = context.write(message, promise);
+    }
+
+    private void charge(long bytes) {
+      responseBytes += bytes;
+      buffers.add(bytes);
     }
   }
 }

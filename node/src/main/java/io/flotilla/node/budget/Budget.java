@@ -1,5 +1,6 @@
 package io.flotilla.node.budget;
 
+import com.google.common.primitives.Longs;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.metrics.Metric;
 import io.flotilla.node.metrics.NodeMeters;
@@ -27,7 +28,7 @@ public final class Budget implements AutoCloseable {
   private static final Metric HELD =
       Metric.gauge(
           "flotilla_budget_used_ratio",
-          "Part of a pool that callers hold. The kinds are heap, buffers and connections.",
+          "Part of a pool that callers hold. The kinds are heap, streams, buffers and connections.",
           "kind");
   private static final Metric REJECTED =
       Metric.counter(
@@ -64,10 +65,13 @@ public final class Budget implements AutoCloseable {
    */
   public record Limits(long bytes, int connections, int threads, int processors) {
 
+    /** Three quarters of this fit a request of 16 MiB with 34 MiB of objects. */
+    private static final long BYTES_MIN = 72 << 20;
+
     /** Has room for full publish windows beside other calls, and for the largest request. */
     public static Limits of(GrpcConfig config) {
       return new Limits(
-          Math.max(2 * config.publishBytesMax(), 4L * config.messageBytesMax()),
+          Longs.max(2 * config.publishBytesMax(), 4L * config.messageBytesMax(), BYTES_MIN),
           config.connectionsMax(),
           config.callThreads(),
           Runtime.getRuntime().availableProcessors());
@@ -93,7 +97,7 @@ public final class Budget implements AutoCloseable {
     this.ledger = new Ledger(root, limits.bytes, limits.connections, this::evicted);
     this.scheduler = new Scheduler(root, self, limits.threads, limits.processors, time);
     this.own = new Account(self, ledger, scheduler);
-    for (Pool pool : List.of(Pool.HEAP, Pool.BUFFERS, Pool.CONNECTIONS)) {
+    for (Pool pool : List.of(Pool.HEAP, Pool.STREAMS, Pool.BUFFERS, Pool.CONNECTIONS)) {
       meters.gauge(HELD, () -> (double) held(pool) / (double) limit(pool), word(pool));
       meters.counter(REJECTED, () -> ledger.rejections(pool), word(pool));
     }

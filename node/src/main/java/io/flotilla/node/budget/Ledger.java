@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("EnumOrdinal") // Arrays, since an EnumMap would box each sum.
 final class Ledger {
 
-  /** Larger requests leave a quarter of the pool free, so that they cannot keep small ones out. */
+  /** Larger requests leave small ones a quarter of what idle streams do not hold. */
   private static final long SMALL_BYTES_MAX = 16 << 10;
 
   /** Callers without a login share this part of the memory: one eighth. */
@@ -44,6 +44,7 @@ final class Ledger {
   long limit(Pool pool) {
     return switch (pool) {
       case HEAP, BUFFERS -> bytesMax;
+      case STREAMS -> bytesMax / 4 * 3;
       case CONNECTIONS -> connectionsMax;
       case NEW_CONNECTIONS -> Long.MAX_VALUE; // Each port has its own limit.
     };
@@ -60,7 +61,7 @@ final class Ledger {
   /** Adds the amount if there is room, or if room can be taken from a much larger holder. */
   synchronized boolean tryAdd(Share leaf, Pool pool, long amount) { // guards held
     boolean large = amount > SMALL_BYTES_MAX;
-    long limit = large ? limit(pool) / 4 * 3 : limit(pool);
+    long limit = limit(pool) - (large ? (limit(pool) - held(root, Pool.STREAMS)) / 4 : 0);
     boolean fits = !leaf.closed && leaf.caller.orphanedBytes <= (large ? bytesMax / 4 : bytesMax);
     while (fits) {
       Share full = full(leaf, pool, amount, limit);

@@ -4,6 +4,8 @@ package io.flotilla.node.budget;
 public enum Pool {
   /** Bytes of open calls, parsed requests, and the state of streams. */
   HEAP,
+  /** The part of {@link #HEAP} that open streams hold even while they are idle. */
+  STREAMS,
   /** Bytes in the transport: received and not yet parsed, or written and not yet sent. */
   BUFFERS,
   /** Connections on which a call was admitted. */

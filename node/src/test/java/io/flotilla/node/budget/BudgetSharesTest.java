@@ -3,6 +3,7 @@ package io.flotilla.node.budget;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.metrics.NodeMeters;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.net.ChargedSocket;
@@ -78,6 +79,25 @@ class BudgetSharesTest {
     assertThat(user("anna").hold(Pool.HEAP).tryAdd(10 * MIB)).isTrue();
 
     assertThat(disconnected).hasSize(11).containsOnly("mallory");
+  }
+
+  @Test
+  void idleStreamsLeaveRoomForALargeRequest() {
+    Account anna = user("anna");
+    while (anna.hold(Pool.STREAMS).tryAdd(9_000)) {
+      anna.hold(Pool.HEAP).add(9_000);
+    }
+
+    assertThat(anna.hold(Pool.HEAP).tryAdd(14 * MIB)).isTrue();
+    assertThat(disconnected).isEmpty();
+  }
+
+  @Test
+  void theSmallestPoolFitsTheLargestRequest() {
+    var limits = Budget.Limits.of(GrpcConfig.defaults().within(8 * MIB, 9));
+    try (Budget small = new Budget(limits, new NodeMeters(), Time.SYSTEM)) {
+      assertThat(small.user("anna", () -> {}).hold(Pool.HEAP).tryAdd((16 + 34) * MIB)).isTrue();
+    }
   }
 
   @Test

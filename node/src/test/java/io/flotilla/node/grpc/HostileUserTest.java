@@ -195,7 +195,7 @@ class HostileUserTest {
     large.setUnknownFields(UnknownFieldSet.newBuilder().addField(99, padding.build()).build());
     var reader = SecuredNodes.with(powerful, ConsumerServiceGrpc.newFutureStub(nodes.channel(1)));
     List<Future<?>> waiting = new ArrayList<>();
-    for (int i = 0; i < 55; i++) { // Three quarters of 64 MiB admit about fifty.
+    for (int i = 0; i < 62; i++) { // Three quarters of 72 MiB admit about 56.
       waiting.add(reader.fetch(large.clone().setMaxWaitMs(30_000).build()));
     }
 

@@ -59,6 +59,7 @@ public final class ChargedCall implements Executor {
 
   // Written on the event loop before the first callback.
   private boolean begun;
+  private @Nullable Holding stream;
   private @Nullable FlotillaException rejection;
 
   // Confined to gRPC's callbacks.
@@ -130,7 +131,8 @@ public final class ChargedCall implements Executor {
     for (byte[] part : InternalMetadata.serialize(headers)) {
       bytes += HEADER_BYTES + part.length;
     }
-    if (!heap.tryAdd(bytes)) {
+    stream = method.getType().serverSendsOneMessage() ? null : account.hold(Pool.STREAMS);
+    if ((stream != null && !stream.tryAdd(bytes)) || !heap.tryAdd(bytes)) {
       rejection = full();
       return null;
     }
@@ -171,6 +173,9 @@ public final class ChargedCall implements Executor {
     if (!other.equals(account)) {
       account = other;
       heap.moveTo(other);
+      if (stream != null) {
+        stream.moveTo(other);
+      }
     }
   }
 
@@ -286,6 +291,9 @@ public final class ChargedCall implements Executor {
   /** Called once, after gRPC's last callback. */
   void ended() {
     unparsed.close();
+    if (stream != null) {
+      stream.close();
+    }
     disown();
   }
 

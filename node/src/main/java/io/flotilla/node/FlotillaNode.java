@@ -221,6 +221,7 @@ public final class FlotillaNode implements AutoCloseable {
             traces,
             health,
             security);
+    grpc.budget().limitBuffers(() -> memory.bufferBytes(config, raft.groups().size()));
     metricsSetup =
         new MetricsSetup(
             meters,

@@ -1,5 +1,6 @@
 package io.flotilla.node.budget;
 
+import com.google.common.base.Suppliers;
 import com.google.common.primitives.Longs;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.metrics.Metric;
@@ -7,11 +8,13 @@ import io.flotilla.node.metrics.NodeMeters;
 import io.flotilla.node.model.Time;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,7 +64,7 @@ public final class Budget implements AutoCloseable {
   /**
    * The size of a budget.
    *
-   * @param bytes the limit of {@link Pool#HEAP}, and also of {@link Pool#BUFFERS}
+   * @param bytes the limit of {@link Pool#HEAP}, and the highest limit of {@link Pool#BUFFERS}
    */
   public record Limits(long bytes, int connections, int threads, int processors) {
 
@@ -110,6 +113,12 @@ public final class Budget implements AutoCloseable {
   /** The CPU time of this thread. Only the difference between two readings has meaning. */
   public static long threadNanos() {
     return THREADS.getCurrentThreadCpuTime();
+  }
+
+  /** Lowers the limit of {@link Pool#BUFFERS}. Asks once a second at most, under a lock. */
+  public void limitBuffers(LongSupplier bytes) {
+    ledger.bufferBytesMax =
+        Suppliers.memoizeWithExpiration(bytes::getAsLong, Duration.ofSeconds(1))::get;
   }
 
   /** Runs tasks that belong to no caller. */

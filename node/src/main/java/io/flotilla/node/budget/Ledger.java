@@ -4,6 +4,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +31,7 @@ final class Ledger {
   private final int connectionsMax;
   private final BiConsumer<Share, Pool> evicted;
   private final long[] rejections = new long[Pool.values().length];
+  volatile LongSupplier bufferBytesMax = () -> Long.MAX_VALUE;
 
   /**
    * @param evicted called under the monitor for each leaf that was closed to make room
@@ -43,7 +45,8 @@ final class Ledger {
 
   long limit(Pool pool) {
     return switch (pool) {
-      case HEAP, BUFFERS -> bytesMax;
+      case HEAP -> bytesMax;
+      case BUFFERS -> Math.min(bytesMax, bufferBytesMax.getAsLong());
       case STREAMS -> bytesMax / 4 * 3;
       case CONNECTIONS -> connectionsMax;
       case NEW_CONNECTIONS -> Long.MAX_VALUE; // Each port has its own limit.

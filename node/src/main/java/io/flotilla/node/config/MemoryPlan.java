@@ -152,6 +152,15 @@ public record MemoryPlan(
         (int) or(grpc.connectionsMax(), connectionsMax));
   }
 
+  /**
+   * The direct memory that callers may hold beside the write buffers of this many Raft groups. A
+   * third of what is free remains for replication and the allocator. The largest message fits.
+   */
+  public long bufferBytes(NodeConfig config, int groups) {
+    long free = machine.directBytes - (long) groups * config.raft().directBytesPerGroup();
+    return Math.max(free / 3 * 2, 2L * config.grpc().messageBytesMax());
+  }
+
   private static int groups(NodeConfig config, Machine machine) {
     long buffers = Math.max(0, machine.directBytes - DIRECT_BESIDE);
     long most =
@@ -189,6 +198,10 @@ public record MemoryPlan(
               + " of a heap of "
               + mib(machine.heapBytes)
               + ": raise -Xmx or lower them");
+    } else if (raftCache + 2 * grpc(config).publishBytesMax() > machine.heapBytes / 10 * 9) {
+      warnings.add(
+          "calls may hold twice grpc.publish-bytes-max, which does not fit in the heap beside"
+              + " memory.raft-cache: raise -Xmx or lower them");
     }
     if (connectionsMax < CONNECTIONS_FEW) {
       warnings.add(

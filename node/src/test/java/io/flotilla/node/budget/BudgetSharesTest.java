@@ -101,6 +101,15 @@ class BudgetSharesTest {
   }
 
   @Test
+  void buffersStayWithinTheFreeDirectMemory() {
+    budget.limitBuffers(() -> 40 * MIB);
+
+    user("mallory").hold(Pool.BUFFERS).add(41 * MIB);
+
+    assertThat(disconnected).containsExactly("mallory");
+  }
+
+  @Test
   void withoutSecurityTheLargestConnectionGivesWay() {
     budget.unlimited("anybody", () -> disconnected.add("large")).hold(Pool.BUFFERS).add(79 * MIB);
     budget.unlimited("anybody", () -> disconnected.add("small")).hold(Pool.BUFFERS).add(2 * MIB);

@@ -149,6 +149,22 @@ class MemoryPlanTest {
   }
 
   @Test
+  void callersGetOnlyDirectMemoryThatRaftLeaves() {
+    NodeConfig node = node(MemoryConfig.defaults());
+    MemoryPlan plan = MemoryPlan.of(node, ROOMY);
+
+    assertThat(plan.bufferBytes(node, 10)).isGreaterThan(256 * MIB);
+    assertThat(plan.bufferBytes(node, plan.groupsMax())).isBetween(40 * MIB, 48 * MIB);
+  }
+
+  @Test
+  void aRaftCacheThatLeavesCallsNoRoomCausesAWarning() {
+    NodeConfig node = node(new MemoryConfig(0, 0, 220 * MIB, 0));
+
+    assertThat(MemoryPlan.of(node, ROOMY).warnings(node)).asString().contains("calls may hold");
+  }
+
+  @Test
   void aHeapThatIsTooSmallCausesAWarning() {
     NodeConfig node = node(MemoryConfig.defaults());
     MemoryPlan plan =

@@ -20,10 +20,13 @@ import io.flotilla.proto.v1.SubscribeResponse;
 import io.flotilla.proto.v1.Topic;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.assertj.core.util.introspection.FieldSupport;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that well-behaved streams survive while other callers hold a node's resources. */
 class FullPoolTest extends ClusterFixture {
@@ -80,17 +83,27 @@ class FullPoolTest extends ClusterFixture {
     assertThat(read.refusal()).isNull();
   }
 
-  @Test
-  void aBatchWithoutRoomIsRejectedAndItsStreamContinues() {
+  /** The last has room as bytes, but not as objects. */
+  @ParameterizedTest
+  @CsvSource({"identity, 10, 500000", "gzip, 10, 500000", "identity, 1000, 1"})
+  void aBatchWithoutRoomIsRejectedAndItsStreamContinues(String encoding, int events, int bytes) {
     Topic topic = topic();
     int node = leader(topic, 0);
-    var stream = open(cluster.channel(node), responses);
+    var stub = ProducerServiceGrpc.newStub(cluster.channel(node)).withCompression(encoding);
+    var stream = stub.publishStream(responses);
+    stream.onNext(
+        PublishStreamRequest.newBuilder().setOpen(OpenPublish.getDefaultInstance()).build());
     PublishStreamRequest batch = batch(topic, Compression.COMPRESSION_NONE);
+    PublishStreamRequest.Builder large = batch.toBuilder();
+    large
+        .getBatchBuilder()
+        .getEventsBuilder()
+        .addAllEvents(Collections.nCopies(events, event("x".repeat(bytes))));
 
     whileFull(
         node,
         () -> {
-          stream.onNext(batch);
+          stream.onNext(large.build());
           var reject = responses.await(2).get(1).getReject();
           assertThat(reject.getBatchId()).isEqualTo(7);
           assertThat(reject.getFailure().getReason()).isEqualTo(ErrorReason.ERROR_REASON_THROTTLED);

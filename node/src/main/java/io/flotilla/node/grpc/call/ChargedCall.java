@@ -1,5 +1,7 @@
 package io.flotilla.node.grpc.call;
 
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Message;
 import io.flotilla.node.budget.Account;
 import io.flotilla.node.budget.Holding;
 import io.flotilla.node.budget.Pool;
@@ -10,6 +12,8 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
+import java.io.IOException;
+import java.io.InputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,9 +45,6 @@ public final class ChargedCall implements Executor {
   /** gRPC splits binary headers at commas, so a few bytes can become megabytes. */
   private static final int HEADERS_MAX = 1000;
 
-  /** Up to this size, the number of threads limits the memory for parsing well enough. */
-  private static final int UNCHARGED_BYTES_MAX = 4 << 20;
-
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
 
   private final ClientConnection connection;
@@ -64,8 +65,8 @@ public final class ChargedCall implements Executor {
 
   // Confined to gRPC's callbacks.
   private long requestBytes;
-  private long unchargedBytes;
-  private boolean handlerRejects;
+  private Parsing.@Nullable Summary summary;
+  private boolean requestFits = true;
   private boolean firstRequest = true;
   private boolean userAsNode;
 
@@ -248,23 +249,31 @@ public final class ChargedCall implements Executor {
 
   /** Like {@link #reserve}, for the request that is being parsed. */
   void reserveForRequest(long bytes) {
-    if (unchargedBytes == 0 && heap.tryAdd(bytes)) {
-      requestBytes += bytes;
-    } else if (handlerRejects && !firstRequest && unchargedBytes + bytes <= UNCHARGED_BYTES_MAX) {
-      unchargedBytes += bytes;
-    } else {
+    reserve(bytes);
+    requestBytes += bytes;
+  }
+
+  /** Delivers the summary of a later request that has no room. See {@link #requestFits}. */
+  public void letHandlerReject(Parsing.Summary parser) {
+    summary = parser;
+  }
+
+  /** Reads the summary of a request that has no room. Throws if the handler takes none. */
+  Message summarize(InputStream request) throws IOException {
+    if (summary == null || firstRequest) {
       throw full();
     }
+    Message parsed = summary.parse(CodedInputStream.newInstance(request));
+    release(keepRequest());
+    requestBytes = 2L * parsed.getSerializedSize();
+    add(requestBytes);
+    requestFits = false;
+    return parsed;
   }
 
-  /** Delivers later requests even without room. The handler must check {@link #requestFits}. */
-  public void letHandlerReject() {
-    handlerRejects = true;
-  }
-
-  /** If false, the handler must reject the request that is being delivered, and not keep it. */
+  /** If false, only a summary is being delivered, and the handler must reject the request. */
   public boolean requestFits() {
-    return unchargedBytes == 0;
+    return requestFits;
   }
 
   /** Returns the heap of the request that is being delivered. The handler must release it. */
@@ -279,7 +288,7 @@ public final class ChargedCall implements Executor {
     long bytes = keepRequest();
     handledBytes.addAndGet(firstRequest ? 0 : bytes);
     firstRequest = false;
-    unchargedBytes = 0;
+    requestFits = true;
   }
 
   /** Keeps the heap charged until the work is done, even if the client cancels the call. */

@@ -6,6 +6,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.Marshaller;
@@ -15,8 +16,10 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -46,6 +49,12 @@ public final class Parsing {
 
   /** Why this thread's last message was not parsed. Read immediately afterwards. */
   private static final ThreadLocal<@Nullable Exception> FAULT = new ThreadLocal<>();
+
+  /** Parses the few fields of a request that its rejection needs, and skips the others. */
+  @FunctionalInterface
+  public interface Summary {
+    Message parse(CodedInputStream request) throws IOException;
+  }
 
   private Parsing() {}
 
@@ -125,16 +134,10 @@ public final class Parsing {
 
     @Override
     public @Nullable Q parse(InputStream stream) {
-      Message type = (Message) Objects.requireNonNull(marshaller.getMessagePrototype());
       ChargedCall call = ChargedCall.current();
       try {
         requireSize(call.unparsed().nextBytes(), call);
-        byte[] bytes = stream instanceof KnownLength ? read(stream, call) : inflate(stream, call);
-        long heapBytes = RequestMemory.estimate(bytes, type.getDescriptorForType());
-        call.reserveForRequest(heapBytes - bytes.length);
-        CodedInputStream in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
-        in.enableAliasing(true); // Payloads are not copied again.
-        return marshaller.getMessageClass().cast(type.getParserForType().parseFrom(in));
+        return marshaller.getMessageClass().cast(parse(stream, call));
       } catch (IOException | StatusRuntimeException | FlotillaException e) {
         LOG.debug("could not parse a request", e);
         FAULT.set(e);
@@ -142,6 +145,35 @@ public final class Parsing {
         return null;
       } finally {
         call.unparsed().parsed();
+      }
+    }
+
+    private Message parse(InputStream stream, ChargedCall call) throws IOException {
+      Message type = (Message) Objects.requireNonNull(marshaller.getMessagePrototype());
+      List<ByteString> consumed = new ArrayList<>(1);
+      try {
+        byte[] bytes =
+            stream instanceof KnownLength ? read(stream, call) : inflate(stream, call, consumed);
+        ByteString whole = UnsafeByteOperations.unsafeWrap(bytes);
+        consumed.clear();
+        consumed.add(whole);
+        long heapBytes = RequestMemory.estimate(bytes, type.getDescriptorForType());
+        call.reserveForRequest(heapBytes - bytes.length);
+        CodedInputStream in = whole.newCodedInput();
+        in.enableAliasing(true); // Payloads are not copied again.
+        return type.getParserForType().parseFrom(in);
+      } catch (FlotillaException e) {
+        if (e.reason() != ErrorReason.ERROR_REASON_THROTTLED) {
+          throw e;
+        }
+        // A sequence closes its parts, but gRPC must close its stream itself, and only once.
+        InputStream rest =
+            new FilterInputStream(stream) {
+              @Override
+              public void close() {}
+            };
+        return call.summarize(
+            new SequenceInputStream(ByteString.copyFrom(consumed).newInput(), rest));
       }
     }
 
@@ -153,8 +185,8 @@ public final class Parsing {
     }
 
     /** Reads in chunks, since the size is not known before. */
-    private byte[] inflate(InputStream stream, ChargedCall call) throws IOException {
-      List<ByteString> chunks = new ArrayList<>();
+    private byte[] inflate(InputStream stream, ChargedCall call, List<ByteString> chunks)
+        throws IOException {
       long reserved = 0;
       long size = 0;
       try {

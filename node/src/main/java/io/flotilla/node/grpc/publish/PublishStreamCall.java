@@ -99,7 +99,7 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
 
   StreamObserver<PublishStreamRequest> begin() {
     observer.disableAutoRequest();
-    charged.letHandlerReject();
+    charged.letHandlerReject(BatchSummary::parse);
     windows.join(scope.caller().name(), windowChanged);
     register();
     serial.execute(
@@ -114,27 +114,8 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
 
   @Override
   public void onNext(PublishStreamRequest request) {
-    if (charged.requestFits()) {
-      submit(request, charged.keepRequest(), true);
-      return;
-    }
-    if (!request.hasBatch()) {
-      throw ChargedCall.full();
-    }
-    PublishBatch batch = request.getBatch();
-    PublishStreamRequest.Builder withoutEvents = PublishStreamRequest.newBuilder();
-    withoutEvents
-        .getBatchBuilder()
-        .setBatchId(batch.getBatchId())
-        .setTopic(batch.getTopic())
-        .setPartition(batch.getPartition());
-    long heapBytes = 2L * batch.getTopic().length();
-    charged.release(charged.keepRequest());
-    charged.add(heapBytes);
-    submit(withoutEvents.build(), heapBytes, false);
-  }
-
-  private void submit(PublishStreamRequest request, long heapBytes, boolean fits) {
+    long heapBytes = charged.keepRequest();
+    boolean fits = charged.requestFits();
     serial.execute(
         () -> {
           asked--;

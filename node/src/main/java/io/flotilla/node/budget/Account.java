@@ -38,6 +38,11 @@ public final class Account implements Executor, AutoCloseable {
     }
   }
 
+  /** Makes this the youngest connection for {@link #shrinkTo}. */
+  public void renew() {
+    ledger.renew(leaf);
+  }
+
   /**
    * Runs a task on a call thread when it is this account's turn, and charges its CPU time. Never
    * rejects it: whoever queues tasks must have charged their memory.

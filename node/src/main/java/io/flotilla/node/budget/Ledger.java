@@ -161,6 +161,13 @@ final class Ledger {
     return true;
   }
 
+  synchronized void renew(Share leaf) { // guards children
+    Share parent = Objects.requireNonNull(leaf.parent);
+    if (parent.children.remove(leaf) != null) {
+      parent.children.put(leaf, leaf);
+    }
+  }
+
   synchronized void close(Share leaf) { // guards held and children
     if (leaf.closed) {
       return;

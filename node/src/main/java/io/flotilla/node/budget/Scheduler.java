@@ -37,6 +37,10 @@ final class Scheduler {
   /** The lead of a share that was idle. It lets a new connection log in ahead of busy ones. */
   private static final long LEAD_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
+  // Enough for a TLS handshake and the first call.
+  private static final int LOGIN_TURNS = 8;
+  private static final long LOGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
   /** How often idle threads check whether a delayed caller may continue. */
   private static final long RECHECK_MS = 5;
 
@@ -104,13 +108,24 @@ final class Scheduler {
       return;
     }
     leaf.tasks.add(task);
+    leaf.turns++;
     for (Share each = leaf; each.parent != null && !each.queued; each = each.parent) {
-      each.virtualNanos = Math.max(each.virtualNanos, each.parent.clockNanos - LEAD_NANOS);
-      each.arrival = arrivals++;
+      if (each.turns == 1 || !keepsItsPlace(each)) {
+        each.virtualNanos = Math.max(each.virtualNanos, each.parent.clockNanos - LEAD_NANOS);
+        each.arrival = arrivals++;
+      }
       each.queued = true;
       each.parent.waiting.add(each);
     }
     work.signal();
+  }
+
+  /** A login takes several turns. If each began at the end of the queue, it would time out. */
+  private static boolean keepsItsPlace(Share share) {
+    return share.kind == Share.Kind.ANONYMOUS
+        && share.turns > 0
+        && share.turns <= LOGIN_TURNS
+        && share.spentNanos < LOGIN_NANOS;
   }
 
   /** Stops delaying the tasks of a leaf that was closed. */
@@ -226,7 +241,7 @@ final class Scheduler {
       if (each.queued) {
         parent.waiting.remove(each);
       }
-      each.virtualNanos += nanos;
+      each.virtualNanos += keepsItsPlace(each) ? 0 : nanos;
       // The clock must advance even if only new shares run. Otherwise they would starve the others.
       parent.clockNanos += nanos / (2L * (parent.waiting.size() + 1));
       if (each.queued) {

@@ -64,6 +64,9 @@ final class Share {
 
   long spentNanos;
 
+  /** How many tasks this leaf has queued so far. */
+  long turns;
+
   /** Shared by all shares of one caller. */
   final CpuAllowance allowance;
 

@@ -32,6 +32,7 @@ public final class ChargedSocket extends ChannelDuplexHandler {
   private final Holding buffers;
   private volatile Account account;
   private boolean delayed;
+  private boolean served;
 
   /**
    * @param firstReadWaits false if a connection's first bytes are cheap, and must never wait
@@ -94,6 +95,10 @@ public final class ChargedSocket extends ChannelDuplexHandler {
     if (payer.isClosed()) {
       bytes.release();
       return;
+    }
+    if (!served) { // After a long wait it is the oldest, and would be closed during its login.
+      served = true;
+      payer.renew();
     }
     long before = Budget.threadNanos();
     context.fireChannelRead(bytes);

@@ -172,6 +172,43 @@ class BudgetSharesTest {
   }
 
   @Test
+  void aLoginThatHasBegunIsNotOvertakenButLosesItsPlaceAfterAFewTurns() {
+    List<String> ran = new CopyOnWriteArrayList<>();
+    var unused = stranger("proxy").spend(3 * SECOND);
+    takeTurns(stranger("proxy"), "login", 20, ran);
+    for (int i = 0; i < 10; i++) {
+      takeTurns(stranger("proxy"), "flood", 1, ran);
+    }
+
+    now.addAndGet(60 * SECOND);
+
+    await().atMost(SOON).until(() -> ran.size() == 30);
+    assertThat(ran.indexOf("flood")).isEqualTo(8);
+  }
+
+  private static void takeTurns(Account account, String name, int turns, List<String> ran) {
+    if (turns > 0) {
+      account.execute(
+          () -> {
+            ran.add(name);
+            takeTurns(account, name, turns - 1, ran);
+          });
+    }
+  }
+
+  @Test
+  void aLoginThatHasBegunIsClosedAfterThoseThatStillWait() {
+    Account login = budget.anonymous("grpc", "proxy", () -> disconnected.add("login"));
+    login.hold(Pool.NEW_CONNECTIONS).add(1);
+    stranger("proxy").hold(Pool.NEW_CONNECTIONS).add(1);
+    new EmbeddedChannel(new ChargedSocket(login, true)).writeInbound(Unpooled.EMPTY_BUFFER);
+
+    login.shrinkTo(Pool.NEW_CONNECTIONS, 1);
+
+    assertThat(disconnected).containsExactly("proxy");
+  }
+
+  @Test
   void aClosedConnectionIsCleanedUpWithoutDelay() {
     Account forger = stranger("proxy");
     var unused = forger.spend(3 * SECOND);

@@ -1,5 +1,6 @@
 package io.flotilla.retry;
 
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.ErrorSpec;
 
 /**
@@ -16,6 +17,11 @@ public enum ErrorClass {
   TEMPORARY,
   /** Does not pass. The request is not repeated. */
   PERMANENT;
+
+  /** Whether errors with this reason are {@link #TRANSIENT}. */
+  public static boolean isTransient(ErrorReason reason) {
+    return of(ErrorCatalogue.spec(reason)) == TRANSIENT;
+  }
 
   /** The class of an error with these options. */
   public static ErrorClass of(ErrorSpec spec) {

@@ -7,6 +7,7 @@ import io.flotilla.client.Leader;
 import io.flotilla.client.ServerAttempt;
 import io.flotilla.client.ServerAttempt.Reached;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.ErrorSpec;
 import io.flotilla.proto.types.v1.Retry;
 import io.flotilla.retry.ErrorCatalogue;
 import io.flotilla.retry.ErrorClass;
@@ -20,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  * built by {@link CallErrors} only.
  *
  * @param reason from the error catalogue; UNSPECIFIED when the cluster sent none
- * @param retry whether and how the call may be retried
  * @param code the gRPC status code
  * @param message human-readable text
  * @param metadata machine-readable details
@@ -31,7 +31,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record CallError(
     ErrorReason reason,
-    Retry retry,
     Status.Code code,
     String message,
     Map<String, String> metadata,
@@ -52,8 +51,17 @@ public record CallError(
     return reason == other;
   }
 
+  private ErrorSpec spec() {
+    return ErrorCatalogue.spec(reason, Code.forNumber(code.value()));
+  }
+
+  /** Whether and how the call may be retried. */
+  Retry retry() {
+    return spec().getRetry();
+  }
+
   public ErrorClass errorClass() {
-    return ErrorClass.of(ErrorCatalogue.spec(reason, Code.forNumber(code.value())));
+    return ErrorClass.of(spec());
   }
 
   /** Whether the error passes by itself, so that a call retries until its timeout. */
@@ -68,7 +76,7 @@ public record CallError(
 
   /** Whether the server or its connection is at fault, so that another one should be tried. */
   public boolean serverFault() {
-    return unreachable() || retry == Retry.RETRY_ELSEWHERE || (outcomeUnknown() && !permanent());
+    return unreachable() || retry() == Retry.RETRY_ELSEWHERE || (outcomeUnknown() && !permanent());
   }
 
   /** Whether no server received the call, so nothing was written. */
@@ -81,7 +89,7 @@ public record CallError(
     if (unreachable()) {
       return false;
     }
-    return retry == Retry.RETRY_UNKNOWN_OUTCOME
+    return retry() == Retry.RETRY_UNKNOWN_OUTCOME
         || code == Status.Code.INTERNAL
         || code == Status.Code.DATA_LOSS
         || code == Status.Code.UNKNOWN;

@@ -11,7 +11,6 @@ import io.flotilla.client.ServerAttempt.Reached;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Failure;
 import io.flotilla.proto.types.v1.LeaderHint;
-import io.flotilla.proto.types.v1.Retry;
 import io.flotilla.retry.ErrorCatalogue;
 import io.flotilla.retry.ErrorClass;
 import io.grpc.Metadata;
@@ -84,7 +83,6 @@ public final class CallErrors {
     }
     return new CallError(
         reason,
-        retryOf(reason, status.getCode()),
         status.getCode(),
         text(status),
         metadata,
@@ -92,10 +90,6 @@ public final class CallErrors {
         retryAfterMs,
         ours ? Reached.GRPC_ANSWERED : reached(status),
         status.getCause());
-  }
-
-  private static Retry retryOf(ErrorReason reason, Status.Code code) {
-    return ErrorCatalogue.spec(reason, Code.forNumber(code.value())).getRetry();
   }
 
   /** The class of an error that a call of this client has thrown. */
@@ -109,7 +103,6 @@ public final class CallErrors {
     return text(status).contains("not an SSL/TLS record")
         ? new CallError(
             reason,
-            Retry.RETRY_NEVER,
             Status.fromCodeValue(ErrorCatalogue.spec(reason).getCode()).getCode(),
             "this server does not use TLS, and this client requires it"
                 + Credentials.explanation(status),
@@ -130,7 +123,6 @@ public final class CallErrors {
     Status.Code code = Status.fromCodeValue(failure.getCode()).getCode();
     return new CallError(
         failure.getReason(),
-        retryOf(failure.getReason(), code),
         code,
         failure.getMessage(),
         failure.getMetadataMap(),

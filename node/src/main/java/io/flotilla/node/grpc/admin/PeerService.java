@@ -46,8 +46,7 @@ import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.RegisterNode;
 import io.flotilla.proto.types.v1.ErrorReason;
-import io.flotilla.proto.types.v1.Retry;
-import io.flotilla.retry.ErrorCatalogue;
+import io.flotilla.retry.ErrorClass;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
@@ -208,8 +207,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
   /** Converts a permanent rejection to a normal outcome. Rethrows all other errors. */
   private static MetadataOutcome refusal(Throwable thrown) {
     Throwable cause = FlotillaException.unwrap(thrown);
-    if (cause instanceof FlotillaException e
-        && ErrorCatalogue.retry(e.reason()) == Retry.RETRY_NEVER) {
+    if (cause instanceof FlotillaException e && !ErrorClass.isTransient(e.reason())) {
       return MetadataOutcome.newBuilder()
           .setError(e.reason())
           .setMessage(String.valueOf(e.getMessage()))

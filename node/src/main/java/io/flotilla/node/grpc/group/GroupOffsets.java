@@ -22,8 +22,7 @@ import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.types.v1.Position;
-import io.flotilla.proto.types.v1.Retry;
-import io.flotilla.retry.ErrorCatalogue;
+import io.flotilla.retry.ErrorClass;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -74,7 +73,7 @@ public final class GroupOffsets {
 
     /** Whether the result is final, so that a retry would return the same. */
     boolean isFinal() {
-      return failure == null || ErrorCatalogue.retry(failure.reason()) == Retry.RETRY_NEVER;
+      return failure == null || !ErrorClass.isTransient(failure.reason());
     }
   }
 
@@ -166,13 +165,9 @@ public final class GroupOffsets {
         scope,
         led -> local.read(led, request),
         (node, some) -> there(node, some, request, scope),
-        snapshot -> !snapshot.hasFailure() || isDefinite(snapshot),
+        one -> !one.hasFailure() || !ErrorClass.isTransient(one.getFailure().getReason()),
         LocalOffsets::unreadable,
         (id, snapshot) -> {});
-  }
-
-  private static boolean isDefinite(OffsetSnapshot snapshot) {
-    return ErrorCatalogue.retry(snapshot.getFailure().getReason()) == Retry.RETRY_NEVER;
   }
 
   private CompletableFuture<List<OffsetSnapshot>> there(

@@ -18,8 +18,7 @@ import io.flotilla.proto.internal.v1.SessionPartition;
 import io.flotilla.proto.internal.v1.SessionRelease;
 import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.types.v1.ErrorReason;
-import io.flotilla.proto.types.v1.Retry;
-import io.flotilla.retry.ErrorCatalogue;
+import io.flotilla.retry.ErrorClass;
 import io.flotilla.retry.GrowingPause;
 import io.grpc.stub.StreamObserver;
 import java.util.Collection;
@@ -135,8 +134,7 @@ final class MemberSession {
     if (closed) {
       return;
     }
-    Retry retry = ErrorCatalogue.retry(why.reason());
-    if (retry == Retry.RETRY_NEVER) {
+    if (!ErrorClass.isTransient(why.reason())) {
       closed = true;
       if (whenLeft == null) {
         listener.over(why);

@@ -11,11 +11,10 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.types.v1.ErrorReason;
-import io.flotilla.proto.types.v1.Retry;
 import io.flotilla.proto.types.v1.StoredBatch;
 import io.flotilla.proto.v1.FetchStreamResponse;
 import io.flotilla.proto.v1.Skipped;
-import io.flotilla.retry.ErrorCatalogue;
+import io.flotilla.retry.ErrorClass;
 import io.flotilla.retry.GrowingPause;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -314,10 +313,8 @@ public final class TopicReader implements EventSource {
       }
       return;
     }
-    Retry retry = ErrorCatalogue.retry(why.reason());
-    boolean helps = retry != Retry.RETRY_NEVER && retry != Retry.RETRY_UNSPECIFIED;
     int inRow = failures.merge(partition, 1, Integer::sum);
-    if (direct || !helps || inRow > FAILURES_MAX) {
+    if (direct || !ErrorClass.isTransient(why.reason()) || inRow > FAILURES_MAX) {
       fail.accept(why);
       return;
     }

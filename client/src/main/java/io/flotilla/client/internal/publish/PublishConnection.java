@@ -133,8 +133,9 @@ final class PublishConnection
             .setReason(reason)
             .setCode(ErrorCatalogue.spec(reason).getCode())
             .setMessage(
-                batch.getEncoded().getUncompressedBytes()
-                    + " bytes are over the node's batch.max-bytes of "
+                "a payload of "
+                    + batch.getEncoded().getPayload().size()
+                    + " bytes is over the node's batch.max-bytes of "
                     + batchBytesMax);
     return PublishStreamResponse.newBuilder()
         .setReject(Reject.newBuilder().setBatchId(batch.getBatchId()).setFailure(failure))

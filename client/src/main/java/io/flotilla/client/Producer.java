@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
  * <p>The client's threads complete the futures: those of one partition in order, those of different
  * partitions concurrently. If a callback blocks for a second, a warning is logged. Later callbacks
  * and {@code close} then stop waiting for it. This applies to four blocked callbacks per partition.
+ * A producer runs at most 64 callbacks at a time.
  *
  * <p>A callback may publish and close. A blocking call in a callback ({@code join}, {@code get},
  * {@code flush}) fails immediately with an {@link IllegalStateException}: chain with {@code

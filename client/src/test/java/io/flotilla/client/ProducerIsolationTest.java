@@ -2,6 +2,7 @@ package io.flotilla.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
 import io.flotilla.client.toy.ToyCluster;
 import java.time.Duration;
@@ -114,6 +115,26 @@ class ProducerIsolationTest {
     assertThat(blocking).isNotDone();
     assertThat(sameBatch).isCompleted();
     assertThat(otherPartition).isCompleted();
+  }
+
+  @Test
+  void blockedCallbacksTakeLimitedThreadsAndDoNotStopOtherProducers() {
+    cluster.create("wide", 100);
+    Producer producer =
+        client.producer(ProducerOptions.builder().linger(Duration.ofHours(1)).build());
+    for (int partition = 0; partition < 100; partition++) {
+      var unused = producer.publish("wide", partition, EVENT).thenRun(gate::acquireUninterruptibly);
+    }
+    var flushed = CompletableFuture.runAsync(producer::flush);
+    try {
+      await()
+          .until(() -> producer.stats().eventsAcknowledged() == 100 && gate.getQueueLength() >= 64);
+      assertThat(client.producer().publish("t", 0, EVENT)).succeedsWithin(SOON);
+      assertThat(gate.getQueueLength()).isEqualTo(64);
+    } finally {
+      gate.release(100);
+    }
+    assertThat(flushed).succeedsWithin(SOON);
   }
 
   @Test

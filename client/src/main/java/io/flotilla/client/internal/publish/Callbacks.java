@@ -6,7 +6,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +31,7 @@ public final class Callbacks {
   private record Task(int steps, IntConsumer step, AtomicInteger next) {}
 
   private final String partition;
-  private final Executor threads;
+  private final CallbackWorkers workers;
   private final Queue<Task> tasks = new ArrayDeque<>();
   private volatile boolean due; // there are tasks, and no worker
   private volatile long worker; // the number of the only worker that may begin a step
@@ -40,9 +39,9 @@ public final class Callbacks {
   private int checks;
   private int checkedStep;
 
-  Callbacks(String partition, Executor threads) {
+  Callbacks(String partition, CallbackWorkers workers) {
     this.partition = partition;
-    this.threads = threads;
+    this.workers = workers;
   }
 
   /** Queues the steps from 0 to {@code steps - 1}. Call {@link #start} afterwards. */
@@ -68,17 +67,23 @@ public final class Callbacks {
       due = false;
       number = worker;
     }
-    threads.execute(() -> work(number));
+    workers.start(() -> work(number));
   }
 
   private void work(long number) {
     boolean outermost = !running();
     RUNNING.set(true);
     try {
-      for (Task task = next(number); task != null; task = next(number)) {
+      Task task = next(number);
+      while (task != null) {
         int step;
         while (worker == number && (step = task.next().getAndIncrement()) < task.steps()) {
           task.step().accept(step);
+        }
+        task = next(number);
+        if (task != null && workers.hasWaiting()) { // Partitions take turns.
+          workers.start(() -> work(number));
+          return;
         }
       }
     } finally {

@@ -32,7 +32,7 @@ final class Completions {
     this.partition = partition;
     this.context = context;
     this.buffer = buffer;
-    this.callbacks = new Callbacks(topic + "-" + partition, context.callbackThreads());
+    this.callbacks = new Callbacks(topic + "-" + partition, context.callbackWorkers);
   }
 
   void written(Batch batch, long firstOffset, boolean duplicate) {

@@ -29,7 +29,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -69,6 +68,7 @@ final class ProducerContext implements AutoCloseable {
 
   private record Key(ServerRoute route, PublishSession session) {}
 
+  final CallbackWorkers callbackWorkers;
   private final ProducerOptions options;
   private final Channels channels;
   private final Topology topology;
@@ -97,6 +97,7 @@ final class ProducerContext implements AutoCloseable {
     this.channels = cluster.channels();
     this.topology = cluster.topology();
     this.timer = cluster.timer();
+    this.callbackWorkers = new CallbackWorkers(channels.callbackThreads());
     this.budget = new BufferBudget(options.bufferBytes());
     this.compressor = new BatchCompressor(options.compression());
     this.stopTicks = timer.every(this::tick, TICK_MS);
@@ -153,10 +154,6 @@ final class ProducerContext implements AutoCloseable {
 
   void batchBytesMax(int bytes) {
     batchBytesMax = bytes > 0 ? bytes : options.batchBytes();
-  }
-
-  Executor callbackThreads() {
-    return channels.callbackThreads();
   }
 
   /** Starts the close timeout. */

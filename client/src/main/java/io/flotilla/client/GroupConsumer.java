@@ -38,6 +38,10 @@ import java.util.concurrent.CompletableFuture;
  * connects to another server, and reading continues meanwhile. If the membership has ended, the
  * next poll calls {@link GroupListener#lost} and joins again.
  *
+ * <p>A pattern leaves out the topics that a rule denies. A denied topic that the member names
+ * itself is a temporary error: the member gives up all its partitions, so that others can read
+ * them.
+ *
  * <p>Permanent errors include INSTANCE_FENCED (another consumer has taken the instance id) and
  * INVALID_ARGUMENT. A batch that does not match its checksum causes kind DATA_LOSS, until the
  * partition is moved by {@code seek}, paused or no longer assigned.
@@ -99,14 +103,15 @@ public interface GroupConsumer extends EventReader {
    * for the coordinator to confirm, even if the coordinator changes. With an instance id, the
    * membership is kept for the session timeout, for a successor with the same id.
    *
-   * <p>Before that it waits for a handler in another thread, at most for {@link
-   * GroupOptions#closeTimeout}. It then calls {@link GroupListener#revoked}, and commits the
-   * processed events. Polled events that do not count as processed are not committed, not even by a
-   * {@code commit()} in the listener: call {@code commit} before closing.
+   * <p>Before that it waits for another thread that is processing events, at most for {@link
+   * GroupOptions#closeTimeout}: until its handler returns, or until it commits its polled events,
+   * polls again, closes the consumer or ends. It then calls {@link GroupListener#revoked}, and
+   * commits the processed events. A commit during closing waits 5 s at most. Polled events that do
+   * not count as processed are not committed, not even by a {@code commit()} in the listener: call
+   * {@code commit} before closing.
    *
    * <p>Several threads may call this, for example a shutdown hook. Each waits until the consumer is
-   * closed. It does not wait for a thread that is between two polls. So a shutdown hook should
-   * signal a poll loop and wait for its thread, or the loop should use {@link #process}.
+   * closed.
    */
   @Override
   void close();

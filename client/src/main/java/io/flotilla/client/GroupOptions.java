@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param maxPollInterval the longest time between two polls, or in one call of a handler; default 5
  *     minutes. The member then logs a warning and leaves the group, until it polls again. Its polls
  *     then return half as many events, until it is faster
- * @param closeTimeout how long {@code close} waits for a running handler and the last commit;
- *     default 30 s. That commit gets at least 5 s
+ * @param closeTimeout how long {@code close} waits for another thread that is processing events;
+ *     default 30 s
  * @param assignor how partitions are assigned
  * @param rack this member's rack, for {@link Assignor#RACK_AWARE}; empty: not set
  * @param clientId a name that is shown in group descriptions

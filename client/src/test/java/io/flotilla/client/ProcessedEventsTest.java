@@ -3,6 +3,7 @@ package io.flotilla.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.proto.types.v1.ErrorReason;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,6 +13,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** An event counts as processed only when the application says so. */
 class ProcessedEventsTest extends ConsumerFixture {
@@ -211,6 +214,58 @@ class ProcessedEventsTest extends ConsumerFixture {
     assertThat(listener.revoked).containsExactly(T0, T1);
     assertThat(committed(0)).isEqualTo(3);
     assertThat(cluster.members("g")).isEmpty();
+  }
+
+  /** Returns when another thread is waiting in {@code close}, or has closed the consumer. */
+  private static CompletableFuture<Void> beginClosing(GroupConsumer consumer) {
+    CompletableFuture<Void> closing = inThread(consumer::close);
+    until(() -> consumer.health().state() == ConsumerHealth.State.CLOSED);
+    return closing;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void closingWaitsForAThreadThatIsBetweenTwoPolls(boolean commitOnNextPoll) {
+    publish(0, 10);
+    GroupConsumer consumer = client.join(member().commitOnNextPoll(commitOnNextPoll).build());
+    assertThat(consumer.poll(LONG)).hasSize(10);
+
+    CompletableFuture<Void> closing = beginClosing(consumer);
+    if (commitOnNextPoll) {
+      assertThat(consumer.poll(LONG)).isEmpty();
+    } else {
+      consumer.commit();
+    }
+
+    assertThat(closing).succeedsWithin(LONG);
+    assertThat(committed(0)).isEqualTo(10);
+  }
+
+  @Test
+  void closingStopsWaitingWhenThePollingThreadEnds() {
+    publish(0, 10);
+    GroupConsumer consumer = client.join(member().commitOnNextPoll(true).build());
+    List<CompletableFuture<Void>> closing = new ArrayList<>();
+    Runnable endsWithoutACommit =
+        () -> {
+          assertThat(consumer.poll(LONG)).hasSize(10);
+          closing.add(beginClosing(consumer));
+        };
+    inThread(endsWithoutACommit).join();
+
+    assertThat(closing.get(0)).succeedsWithin(LONG);
+    assertThat(committed(0)).isZero();
+  }
+
+  @Test
+  void closingDoesNotSpendTheCloseTimeoutOnACommitThatKeepsFailing() {
+    publish(0, 1);
+    GroupConsumer consumer = client.join(member().build());
+    cluster.rejectCommits.put(0, ErrorReason.ERROR_REASON_LEADER_UNKNOWN);
+    consumer.process(LONG, 1, events -> {});
+
+    assertThat(inThread(consumer::close)).succeedsWithin(LONG);
+    assertThat(log).anyMatch(line -> line.startsWith("WARN processed events may be delivered"));
   }
 
   private static final class Revocations implements GroupListener {

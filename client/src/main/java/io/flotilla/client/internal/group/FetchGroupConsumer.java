@@ -26,6 +26,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,11 +41,14 @@ public final class FetchGroupConsumer extends FetchReader implements GroupConsum
 
   private static final Logger LOG = LoggerFactory.getLogger(FetchGroupConsumer.class);
 
-  /** How long run() waits for its last commit, and close() at least. */
+  /** How long run() and close() wait for their last commit. */
   private static final Duration LAST_COMMIT = Duration.ofSeconds(5);
 
   /** How long close() waits for another thread that commits and leaves the group. */
-  private static final Duration FINISH_MAX = LAST_COMMIT.multipliedBy(2);
+  private static final Duration FINISH_MAX = LAST_COMMIT.multipliedBy(3);
+
+  /** How often close() looks at the polling thread, whose end notifies nobody. */
+  private static final long CHECK_NANOS = Duration.ofMillis(20).toNanos();
 
   private final GroupOptions options;
   private final Duration timeout;
@@ -55,6 +59,7 @@ public final class FetchGroupConsumer extends FetchReader implements GroupConsum
   private final ListenerCalls listener;
   private final Runnable stopWatching;
 
+  private CompletableFuture<Void> explicitCommit = CompletableFuture.completedFuture(null);
   private long closeBy;
   private @Nullable Thread finisher; // the thread that completes the closing
   private boolean finished;
@@ -158,17 +163,17 @@ public final class FetchGroupConsumer extends FetchReader implements GroupConsum
     try {
       handleEach(handler);
     } finally {
-      flush(LAST_COMMIT);
+      flush();
     }
   }
 
-  private void flush(Duration within) {
+  private void flush() {
     CompletableFuture<Void> flushed;
     synchronized (fetcher) {
       flushed = commits.flush(assignment.owned());
     }
     try {
-      OffsetCommitClient.await(flushed, within);
+      OffsetCommitClient.await(flushed, LAST_COMMIT);
     } catch (FlotillaClientException e) {
       commits.warnUncommitted(e);
     }
@@ -176,19 +181,26 @@ public final class FetchGroupConsumer extends FetchReader implements GroupConsum
 
   @Override
   public void commit() {
-    OffsetCommitClient.await(commitAsync(), timeout);
+    commitAndWait(commits::commitPositions);
   }
 
   @Override
   public void commit(Map<TopicPartition, Long> offsets) {
     Arguments.notNull("offsets", offsets);
     offsets.values().forEach(offset -> Arguments.range("an offset", offset, 0, Long.MAX_VALUE));
+    commitAndWait(() -> commits.commit(offsets));
+  }
+
+  private void commitAndWait(Supplier<CompletableFuture<Void>> commit) {
     CompletableFuture<Void> committed;
+    Duration within;
     synchronized (fetcher) {
       requireOpen();
-      committed = commits.commit(offsets);
+      committed = commit.get();
+      explicitCommit = committed;
+      within = closed ? LAST_COMMIT : timeout;
     }
-    OffsetCommitClient.await(committed, timeout);
+    OffsetCommitClient.await(committed, within);
   }
 
   @Override
@@ -199,7 +211,7 @@ public final class FetchGroupConsumer extends FetchReader implements GroupConsum
     }
   }
 
-  /** While the consumer is closing, its last handler and then its listener may still commit. */
+  /** While the consumer is closing, the polling thread and then the listener may still commit. */
   private void requireOpen() {
     if (finished || (finisher != null && finisher != Thread.currentThread())) {
       throw new IllegalStateException("the consumer is closed");
@@ -285,22 +297,28 @@ public final class FetchGroupConsumer extends FetchReader implements GroupConsum
   public void close() {
     synchronized (fetcher) {
       closing();
-      Thread other = caller;
-      if (other != null && other != Thread.currentThread()) {
-        while (finisher == null && Deadlines.until(fetcher, closeBy)) {
-          // until the polling thread has left its handler
-        }
-        if (finisher == null) {
+      boolean polling = inCall; // That call completes the closing.
+      while (finisher == null && isUsedByAnotherThread(polling)) {
+        if (closeBy - System.nanoTime() <= 0 || Thread.currentThread().isInterrupted()) {
           LOG.warn(
-              "closing although thread {} is still in a handler or listener; its events will be"
-                  + " delivered again. closeTimeout is {} consumerGroup={}",
-              other.getName(),
+              "closing although thread {} {}; its events will be delivered again."
+                  + " closeTimeout is {} consumerGroup={}",
+              caller.getName(),
+              inCall ? "is still in a handler or listener" : "has not committed its last poll",
               Deadlines.text(options.closeTimeout()),
               options.group());
+          break;
         }
+        Deadlines.until(fetcher, System.nanoTime() + CHECK_NANOS);
       }
     }
     finishClosing();
+  }
+
+  private boolean isUsedByAnotherThread(boolean polling) {
+    return caller != Thread.currentThread()
+        && caller.isAlive()
+        && (polling || progress.hasUnprocessed() || !explicitCommit.isDone());
   }
 
   /** The first thread calls the listener, commits, and leaves the group. Others wait for it. */
@@ -324,16 +342,16 @@ public final class FetchGroupConsumer extends FetchReader implements GroupConsum
     try {
       listener.revokeAll();
     } finally {
-      leave(interrupted ? 0 : closeBy - System.nanoTime());
+      leave();
       if (interrupted) {
         Thread.currentThread().interrupt();
       }
     }
   }
 
-  private void leave(long leftNanos) {
+  private void leave() {
     try {
-      flush(Duration.ofNanos(Math.max(LAST_COMMIT.toNanos(), leftNanos)));
+      flush();
       membership.close();
     } finally {
       synchronized (fetcher) {

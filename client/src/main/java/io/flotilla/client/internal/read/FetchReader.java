@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Delivers events to the application, for subscribers and group members alike. A {@link Fetcher}
@@ -31,8 +30,11 @@ public abstract class FetchReader implements EventReader {
   protected final Progress progress;
   private final boolean confirmOnNextPoll;
 
-  /** The thread that is polling or running a handler; null if there is none. */
-  protected @Nullable Thread caller;
+  /** The thread that has asked for events last. */
+  protected Thread caller = Thread.currentThread();
+
+  /** Whether that thread is polling or running a handler. */
+  protected boolean inCall;
 
   protected boolean closed;
   private long delivered;
@@ -190,7 +192,7 @@ public abstract class FetchReader implements EventReader {
     Call(boolean forHandler) {
       this.forHandler = forHandler;
       synchronized (fetcher) {
-        if (caller != null) {
+        if (inCall) {
           throw new IllegalStateException(
               "thread "
                   + caller.getName()
@@ -209,6 +211,7 @@ public abstract class FetchReader implements EventReader {
           progress.rewind(); // The handler's success must not cover events of an earlier poll.
         }
         caller = Thread.currentThread();
+        inCall = true;
       }
     }
 
@@ -257,7 +260,7 @@ public abstract class FetchReader implements EventReader {
     @Override
     public void close() {
       synchronized (fetcher) {
-        caller = null;
+        inCall = false;
         if (!closed) {
           return;
         }

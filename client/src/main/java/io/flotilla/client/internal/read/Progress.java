@@ -27,6 +27,11 @@ public final class Progress {
     unprocessed.putIfAbsent(reader, firstOffset);
   }
 
+  /** Whether any delivered event does not count as processed yet. */
+  public boolean hasUnprocessed() {
+    return !unprocessed.isEmpty();
+  }
+
   /** The offset before which all events are processed. */
   public long processed(PartitionReader reader) {
     return unprocessed.getOrDefault(reader, reader.handedOut);

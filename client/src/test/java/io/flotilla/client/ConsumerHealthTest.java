@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.client.ConsumerHealth.State;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.grpc.Status;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -121,6 +122,20 @@ class ConsumerHealthTest extends ConsumerFixture {
           member.assignment().forEach(partition -> member.seek(partition, 0));
           return member.poll(LONG).size() == 3; // A fast loop gets all of them again.
         });
+  }
+
+  @Test
+  void aMemberKeepsItsPartitionsIfItCanResumeAfterATemporaryError() {
+    publish(0, 3);
+    GroupConsumer member = client.join(member().build());
+    assertThat(member.poll(LONG)).hasSize(3);
+
+    cluster.node(1).cutMembersWith = Status.PERMISSION_DENIED;
+    cluster.node(1).cutStreams();
+    until(() -> log.contains("INFO can join again consumerGroup=g"));
+
+    member.commit();
+    assertThat(committed(0)).isEqualTo(3);
   }
 
   @Test

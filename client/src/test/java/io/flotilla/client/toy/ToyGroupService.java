@@ -13,7 +13,6 @@ import io.flotilla.proto.v1.GoAway;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
 import io.flotilla.proto.v1.OffsetCommit;
 import io.flotilla.proto.v1.Topic;
-import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
@@ -139,7 +138,7 @@ final class ToyGroupService extends GroupConsumerServiceGrpc.GroupConsumerServic
 
     private void cut() {
       if (forget()) {
-        observer.onError(Status.UNAVAILABLE.withDescription("cut").asRuntimeException());
+        observer.onError(node.cutMembersWith.withDescription("cut").asRuntimeException());
         disconnected();
       }
     }

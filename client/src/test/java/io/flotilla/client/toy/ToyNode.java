@@ -12,6 +12,7 @@ import io.grpc.Server;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.StatusProto;
@@ -77,6 +78,9 @@ public final class ToyNode {
       server = null;
     }
   }
+
+  /** The status with which {@link #cutStreams} ends the streams of group members. */
+  public volatile Status cutMembersWith = Status.UNAVAILABLE;
 
   /** Ends every stream as a lost connection would. */
   public void cutStreams() {

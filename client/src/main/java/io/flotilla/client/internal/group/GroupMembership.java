@@ -260,8 +260,8 @@ final class GroupMembership {
     }
     problems.failed(options.group(), ended.route(), error, error.errorClass());
     failed = error.permanent();
-    if (!error.retryable()) {
-      assignment.loseAll(); // The session expires before anybody has fixed the cause.
+    if (failed || (!error.retryable() && !ended.joined)) {
+      assignment.loseAll(); // The session cannot be resumed, so it expires.
     }
     if (error.serverFault() && (isDown(error) || failures % SAME_SERVER_FAILURES == 0)) {
       cluster.topology().avoid(ended.route());

@@ -35,6 +35,7 @@ public abstract class App<C extends EventReader> {
   private final Thread thread = new Thread(this::loop, "application");
   private volatile @Nullable C consumer;
   private volatile @Nullable CompletableFuture<Boolean> gate;
+  private volatile String gateTopic = "";
   private volatile boolean held;
   private volatile boolean calm;
   private volatile boolean stopping;
@@ -89,7 +90,8 @@ public abstract class App<C extends EventReader> {
     }
   }
 
-  private void judged(Runnable action) {
+  /** Continues after any exception, as a careless application does. */
+  final void judged(Runnable action) {
     try {
       action.run();
     } catch (Injected expected) {
@@ -115,7 +117,7 @@ public abstract class App<C extends EventReader> {
   final void process(ReceivedEvent event) {
     hasWorked = true;
     CompletableFuture<Boolean> fails = gate;
-    if (fails != null && !fails.isDone()) {
+    if (fails != null && !fails.isDone() && event.topic().equals(gateTopic)) {
       held = true;
       if (fails.join()) {
         throw new Injected();
@@ -135,9 +137,10 @@ public abstract class App<C extends EventReader> {
     }
   }
 
-  /** Makes the next event wait for the future, which says whether its processing fails. */
-  public final void holdUntil(CompletableFuture<Boolean> fails) {
+  /** Makes the topic's next event wait for the future, which says whether its processing fails. */
+  public final void holdUntil(String topic, CompletableFuture<Boolean> fails) {
     held = false;
+    gateTopic = topic;
     gate = fails;
   }
 

@@ -45,7 +45,7 @@ final class MemberApp extends App<GroupConsumer> implements GroupListener {
 
   @Override
   void turn(GroupConsumer consumer) {
-    consumer.resume(consumer.assignment());
+    judged(() -> consumer.resume(consumer.assignment())); // No failure prevents the next poll.
     paused.clear();
     if (style == Style.RUN) {
       consumer.run(this::handle);
@@ -84,7 +84,7 @@ final class MemberApp extends App<GroupConsumer> implements GroupListener {
     try {
       events.forEach(this::check);
     } catch (Injected e) {
-      if (oneIn(4)) {
+      if (oneIn(8)) {
         reopen();
       } else {
         before.forEach(

@@ -178,7 +178,8 @@ class SeededClientTest {
   private void holdProcessing() {
     awaitProcessed(any -> true);
     fails = new CompletableFuture<>();
-    apps.forEach(app -> app.holdUntil(fails));
+    // Members wait in the topic that a rebalance revokes first, and that a fault deletes.
+    apps.forEach(app -> app.holdUntil(app.style.isGroup() ? OTHER : Topics.MAIN, fails));
     topics.publish(5);
     awaitNone(
         "no event was given to",
@@ -206,6 +207,7 @@ class SeededClientTest {
         "no member has joined",
         () -> GROUPS.stream().filter(group -> old.containsAll(members(group))));
     fails.complete(true);
+    awaitCommitted(any -> true);
   }
 
   private void restartApplications() throws InterruptedException {
@@ -256,6 +258,10 @@ class SeededClientTest {
 
   private void awaitProcessedAndCommitted(Predicate<String> which) {
     awaitProcessed(which);
+    awaitCommitted(which);
+  }
+
+  private void awaitCommitted(Predicate<String> which) {
     awaitNone(
         "commits have stopped:",
         () -> GROUPS.stream().flatMap(app -> topics.judgeCommits(app, which).stream()));
@@ -267,12 +273,10 @@ class SeededClientTest {
         .filter(one -> one.state() != ConsumerHealth.State.WORKING);
   }
 
+  /** Also waits after a violation, so that the judge sees its consequences. */
   private void awaitNone(String problem, Supplier<Stream<?>> cases) {
     try {
-      await()
-          .pollInSameThread()
-          .atMost(SOON)
-          .until(() -> cases.get().findAny().isEmpty() || !judge.violations().isEmpty());
+      await().pollInSameThread().atMost(SOON).until(() -> cases.get().findAny().isEmpty());
     } catch (ConditionTimeoutException e) {
       judge.violation("timeout:", problem, cases.get().toList() + " " + unhealthy().toList());
     }

@@ -64,7 +64,7 @@ final class LostHistories implements AutoCloseable {
   void diverged(long group) {
     thread.execute(
         () -> {
-          raft.histories().awaitReplay();
+          raft.divergence().awaitReplay();
           store.flush();
           log("replica is stopped", ends(group), folder.dir());
         });
@@ -72,7 +72,7 @@ final class LostHistories implements AutoCloseable {
 
   /** Copies the store before a replica is deleted, unless the last copy has its events. Blocks. */
   synchronized void setAside(long group) {
-    raft.histories().awaitReplay();
+    raft.divergence().awaitReplay();
     Map<PartitionId, Long> discarded = ends(group);
     if (!discarded.isEmpty()) {
       precaution = null; // The last copy is needed.
@@ -174,7 +174,7 @@ final class LostHistories implements AutoCloseable {
 
   /** One sentence for each Raft group that has diverged. */
   List<String> divergedReplicas() {
-    return raft.histories().diverged().stream().limit(LISTED_MAX).map(this::describe).toList();
+    return raft.divergence().diverged().stream().limit(LISTED_MAX).map(this::describe).toList();
   }
 
   private String describe(long group) {

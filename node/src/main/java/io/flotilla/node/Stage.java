@@ -23,7 +23,7 @@ enum Stage {
     if (router.departure().begun()) {
       return LEAVING.text;
     }
-    if (!raft.histories().diverged().isEmpty()) {
+    if (!raft.divergence().diverged().isEmpty()) {
       return "replicas have diverged from the cluster's; run flotilla doctor";
     }
     return switch (this) {

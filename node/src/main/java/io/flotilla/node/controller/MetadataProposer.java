@@ -25,7 +25,7 @@ public final class MetadataProposer {
   private final RaftHost raft;
   private final Time time;
   private final SecureRandom random = new SecureRandom();
-  private final long history = random.nextLong();
+  private final long producerKey = random.nextLong();
   private volatile UnaryOperator<MetadataCommand> completion = command -> command;
 
   public MetadataProposer(RaftHost raft, Time time) {
@@ -54,7 +54,7 @@ public final class MetadataProposer {
     ByteString stamped =
         complete.toBuilder()
             .setTimeUnixMs(time.unixMs())
-            .setHistory(history)
+            .setHistory(producerKey)
             .setTopicSkip(random.nextInt())
             .setRecoveries(raft.recoveries(RaftGroupIds.METADATA))
             .build()

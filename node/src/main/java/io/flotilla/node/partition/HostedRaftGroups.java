@@ -39,7 +39,7 @@ final class HostedRaftGroups {
    */
   boolean isStopped(long group, MetadataImage image) {
     RaftGroupInfo known = image.group(group);
-    return raft.histories().isStopped(group)
+    return raft.divergence().isStopped(group)
         || (known != null && isRecovered(known))
         || image.recoveries() < raft.identity().recoveries();
   }

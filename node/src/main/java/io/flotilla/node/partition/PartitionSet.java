@@ -192,7 +192,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
 
   /** The log ends of the local replicas of a group's partitions. */
   public List<LogEnd> ends(long group) {
-    if (raft.histories().isStopped(group)) { // Its partitions are closed.
+    if (raft.divergence().isStopped(group)) { // Its partitions are closed.
       return CarriedPartitions.by(group, store).stream()
           .map(id -> LogEnd.of(new LogReader(store, id), id))
           .toList();

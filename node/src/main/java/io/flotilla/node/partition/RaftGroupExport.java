@@ -9,7 +9,7 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.RaftGroupChunk;
 import io.flotilla.node.model.RaftGroupTotals;
 import io.flotilla.node.raft.group.RaftGroupIds;
-import io.flotilla.node.raft.history.HistoryRows;
+import io.flotilla.node.raft.history.LeaderTermRows;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.RowBlock;
 import io.flotilla.node.store.Snapshot;
@@ -92,7 +92,7 @@ public final class RaftGroupExport {
                 ? List.of(new Range(Table.METADATA, 0, Keys.FIRST, Keys.last(), 0))
                 : partitionRanges(group, snapshot));
     ranges.add(
-        new Range(Table.RAFT, 0, HistoryRows.from(group), HistoryRows.to(group), Long.BYTES));
+        new Range(Table.RAFT, 0, LeaderTermRows.from(group), LeaderTermRows.to(group), Long.BYTES));
     return ranges;
   }
 

@@ -84,7 +84,7 @@ public final class RaftGroupExports implements AutoCloseable {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND, "group " + group + " is not here");
     }
-    if (raft.histories().isStopped(group)) {
+    if (raft.divergence().isStopped(group)) {
       throw FlotillaException.corrupt("the replica of group " + group + " here has diverged");
     }
     if (before.index() < minIndex) {

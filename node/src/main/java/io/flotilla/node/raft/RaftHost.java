@@ -17,7 +17,7 @@ import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftGroupUuids;
 import io.flotilla.node.raft.group.RaftListener;
 import io.flotilla.node.raft.group.RebuildSource;
-import io.flotilla.node.raft.history.HistoryCheck;
+import io.flotilla.node.raft.history.DivergenceCheck;
 import io.flotilla.node.raft.interceptor.ApplyBacklogInterceptor;
 import io.flotilla.node.raft.interceptor.ClosedRaftGroupInterceptor;
 import io.flotilla.node.raft.interceptor.IdentityInterceptor;
@@ -83,7 +83,7 @@ public final class RaftHost implements AutoCloseable {
   private final RaftGroupLifecycle lifecycle;
   private final RaftTls tls;
   private final IdentityCheck identity;
-  private final HistoryCheck histories;
+  private final DivergenceCheck divergence;
 
   /**
    * @param addresses the peers' addresses; may change at any time
@@ -102,7 +102,7 @@ public final class RaftHost implements AutoCloseable {
     ReplacedRatisClasses.check(RaftHost.class.getClassLoader());
     this.identity = identity;
     this.peerId = identity.self().peerId();
-    this.histories = new HistoryCheck(this::server, ids, clientId, dir, listener);
+    this.divergence = new DivergenceCheck(this::server, ids, clientId, dir, listener);
     this.tls = new RaftTls(security);
     this.config = config;
     this.store = store;
@@ -130,7 +130,7 @@ public final class RaftHost implements AutoCloseable {
               .setProperties(properties)
               .setParameters(
                   RatisSettings.port(
-                      new IdentityInterceptor(identity, histories, this::isOpen),
+                      new IdentityInterceptor(identity, divergence, this::isOpen),
                       closedGroups,
                       new VoteInterceptor(this::server, listener::votesFrom),
                       new ApplyBacklogInterceptor(
@@ -170,11 +170,11 @@ public final class RaftHost implements AutoCloseable {
   /** Starts the server with the groups found on disk, and starts the checkpoints. */
   public void start() {
     try {
-      OutgoingCalls.identify(server, identity, histories);
+      OutgoingCalls.identify(server, identity, divergence);
       tls.start(() -> PeerConnections.replace(server));
       ServerLifecycle.start(server, config);
       server.getGroupIds().forEach(id -> open(RaftGroupIds.fromRatis(id)));
-      histories.start();
+      divergence.start();
       RatisSettings.started(properties);
       leaderWatch.start(server);
     } catch (IOException e) {
@@ -306,7 +306,7 @@ public final class RaftHost implements AutoCloseable {
       removals.begin(group);
       lifecycle.remove(group);
       adapters.remove(group);
-      histories.removed(group);
+      divergence.removed(group);
       removals.end(group);
     }
     LOG.info("group removed raftGroup={}", group);
@@ -372,8 +372,8 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /** Knows which local replicas have diverged. */
-  public HistoryCheck histories() {
-    return histories;
+  public DivergenceCheck divergence() {
+    return divergence;
   }
 
   public IdentityCheck identity() {

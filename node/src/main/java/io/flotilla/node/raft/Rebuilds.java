@@ -7,7 +7,7 @@ import io.flotilla.node.core.log.LogStaging;
 import io.flotilla.node.core.metadata.MetadataStaging;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RebuildSource;
-import io.flotilla.node.raft.history.HistoryRows;
+import io.flotilla.node.raft.history.LeaderTermRows;
 import io.flotilla.node.store.Store;
 import io.flotilla.retry.GrowingPause;
 import io.flotilla.work.ByteRateLimiter;
@@ -143,7 +143,7 @@ final class Rebuilds implements AutoCloseable {
       throw new InterruptedException("closed");
     }
     rebuildSwitch.follow(group);
-    Staging staging = HistoryRows.staging(group, staging(group));
+    Staging staging = LeaderTermRows.staging(group, staging(group));
     Rebuild rebuild = new Rebuild(group, minIndex, staging, pace);
     boolean switched = false;
     try {

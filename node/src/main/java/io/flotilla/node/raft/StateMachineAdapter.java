@@ -6,8 +6,8 @@ import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.raft.disk.AppliedRow;
 import io.flotilla.node.raft.disk.PurgedFiles;
 import io.flotilla.node.raft.group.RaftListener;
-import io.flotilla.node.raft.history.History;
-import io.flotilla.node.raft.history.ReplicaHistory;
+import io.flotilla.node.raft.history.LeaderTerms;
+import io.flotilla.node.raft.history.ReplicaTerms;
 import io.flotilla.node.store.CorruptStoreException;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.WriteBatch;
@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * <p>The Ratis "snapshot" is the store itself, so no snapshot file is written. The snapshot index
  * is the entry up to which the store is durable (see {@link Checkpoints}).
  */
-final class StateMachineAdapter extends BaseStateMachine implements ReplicaHistory.Owner {
+final class StateMachineAdapter extends BaseStateMachine implements ReplicaTerms.Owner {
 
   private static final Logger LOG = LoggerFactory.getLogger(StateMachineAdapter.class);
 
@@ -57,7 +57,7 @@ final class StateMachineAdapter extends BaseStateMachine implements ReplicaHisto
   private final RaftListener listener;
   private final PurgeLimit purgeLimit;
   private final Rebuilds rebuilds;
-  private final ReplicaHistory history;
+  private final ReplicaTerms leaderTerms;
   private final PendingProposals proposals = new PendingProposals();
   private @Nullable Path logFolder;
 
@@ -75,7 +75,7 @@ final class StateMachineAdapter extends BaseStateMachine implements ReplicaHisto
       PurgeLimit purgeLimit,
       Rebuilds rebuilds,
       long committedBefore) {
-    this.history = new ReplicaHistory(group, store, committedBefore);
+    this.leaderTerms = new ReplicaTerms(group, store, committedBefore);
     this.group = group;
     this.store = store;
     this.opener = opener;
@@ -86,8 +86,8 @@ final class StateMachineAdapter extends BaseStateMachine implements ReplicaHisto
   }
 
   @Override
-  public ReplicaHistory history() {
-    return history;
+  public ReplicaTerms leaderTerms() {
+    return leaderTerms;
   }
 
   private void open() {
@@ -127,7 +127,7 @@ final class StateMachineAdapter extends BaseStateMachine implements ReplicaHisto
     StateMachineLogEntryProto command = entry.getStateMachineLogEntry();
     ByteString outcome =
         at.index() > stored.index()
-            ? apply(at, History.Term.of(entry), RatisByteStrings.ofRatis(command.getLogData()))
+            ? apply(at, LeaderTerms.Term.of(entry), RatisByteStrings.ofRatis(command.getLogData()))
             : null;
     updateLastAppliedTermIndex(at.term(), at.index());
     if (outcome != null) {
@@ -156,7 +156,7 @@ final class StateMachineAdapter extends BaseStateMachine implements ReplicaHisto
     super.notifyTermIndexUpdated(term, index);
   }
 
-  private ByteString apply(Applied at, History.Term term, ByteString command) {
+  private ByteString apply(Applied at, LeaderTerms.Term term, ByteString command) {
     StateMachine target = machine;
     if (target == null) {
       throw new IllegalStateException(
@@ -166,7 +166,7 @@ final class StateMachineAdapter extends BaseStateMachine implements ReplicaHisto
     try (WriteBatch batch = store.newBatch()) {
       outcome = target.apply(at, command, batch);
       AppliedRow.put(batch, group, at, false);
-      history.record(term, batch);
+      leaderTerms.record(term, batch);
       store.commit(batch);
     } catch (CorruptStoreException e) {
       // This process cannot continue. After a restart, the store is rebuilt from other nodes.

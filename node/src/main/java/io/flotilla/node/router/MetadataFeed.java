@@ -8,7 +8,7 @@ import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftGroupStatus;
-import io.flotilla.node.raft.history.HistoryRows;
+import io.flotilla.node.raft.history.LeaderTermRows;
 import io.flotilla.node.store.Snapshot;
 import io.flotilla.node.store.Store;
 import io.flotilla.proto.internal.v1.FetchMetadataRequest;
@@ -67,7 +67,7 @@ public final class MetadataFeed {
     try (Snapshot rows = store.snapshot()) {
       answer.setRevision(MetadataReader.revision(rows));
       answer.setHistory(
-          ByteString.copyFrom(HistoryRows.read(rows, RaftGroupIds.METADATA).toBytes()));
+          ByteString.copyFrom(LeaderTermRows.read(rows, RaftGroupIds.METADATA).toBytes()));
       if (answer.getRevision() > request.getRevision()) {
         if (answer.getRevision() != copyRevision) {
           copy =

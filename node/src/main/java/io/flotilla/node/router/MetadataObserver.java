@@ -13,7 +13,7 @@ import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.node.raft.group.RaftGroupIds;
-import io.flotilla.node.raft.history.History;
+import io.flotilla.node.raft.history.LeaderTerms;
 import io.flotilla.node.store.Store;
 import io.flotilla.proto.internal.v1.FetchMetadataRequest;
 import io.flotilla.proto.internal.v1.FetchMetadataResponse;
@@ -248,13 +248,13 @@ public final class MetadataObserver implements AutoCloseable {
 
   /** Stops this node if the voters have lost commands whose effects are in the local copy. */
   private boolean hasDiverged(FetchMetadataResponse answer) {
-    History.Term own = History.parse(copy.getHistory().asReadOnlyByteBuffer()).last();
+    LeaderTerms.Term own = LeaderTerms.parse(copy.getHistory().asReadOnlyByteBuffer()).last();
     if (own != null
         && answer.getRecoveries() == recoveries()
-        && History.parse(answer.getHistory().asReadOnlyByteBuffer()).excludes(own)) {
-      raft.histories().stop(RaftGroupIds.METADATA, "the voters lack the entry " + own.lastIndex());
+        && LeaderTerms.parse(answer.getHistory().asReadOnlyByteBuffer()).excludes(own)) {
+      raft.divergence().stop(RaftGroupIds.METADATA, "the voters lack the entry " + own.lastIndex());
     }
-    return raft.histories().isStopped(RaftGroupIds.METADATA);
+    return raft.divergence().isStopped(RaftGroupIds.METADATA);
   }
 
   private void take(FetchMetadataResponse answer) throws InvalidProtocolBufferException {

@@ -50,7 +50,7 @@ public final class Recovery implements AutoCloseable {
 
   /** Why this node's metadata must not be served; empty if it may. Cheap enough for each call. */
   public String obstacle() {
-    if (raft.histories().isStopped(RaftGroupIds.METADATA)) {
+    if (raft.divergence().isStopped(RaftGroupIds.METADATA)) {
       return "this node's metadata has diverged from the cluster's; run flotilla doctor";
     }
     return metadata.images().get().recoveries() < metadataRecoveries()
@@ -78,7 +78,7 @@ public final class Recovery implements AutoCloseable {
                 .setRaftGroup(group)
                 .setRecoveries(raft.recoveries(group))
                 .setLed(state.led())
-                .setStopped(raft.histories().isStopped(group))
+                .setStopped(raft.divergence().isStopped(group))
                 .addAllMembers(state.members())
                 .setLastTerm(state.term())
                 .setLastIndex(state.index())

@@ -15,7 +15,7 @@ import io.flotilla.node.raft.disk.RaftGroupFolders;
 import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RebuildSource;
-import io.flotilla.node.raft.history.HistoryRows;
+import io.flotilla.node.raft.history.LeaderTermRows;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.RowBlock;
 import io.flotilla.node.store.Snapshot;
@@ -215,7 +215,7 @@ public final class RaftNodes implements AutoCloseable {
       sink.chunk(chunk);
       RowBlock terms = new RowBlock();
       try (View.Cursor rows =
-          view.scan(Table.RAFT, HistoryRows.from(GROUP), HistoryRows.to(GROUP))) {
+          view.scan(Table.RAFT, LeaderTermRows.from(GROUP), LeaderTermRows.to(GROUP))) {
         while (rows.next()) {
           terms.add(rows.key(), Long.BYTES, rows.value());
         }

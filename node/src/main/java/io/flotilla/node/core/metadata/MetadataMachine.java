@@ -69,7 +69,7 @@ public final class MetadataMachine implements StateMachine {
     if (command.hasCreateTopics()
         || command.hasAllocateProducerIds()
         || command.hasOpenNamedProducer()) {
-      recoveries.enterHistory(command, batch);
+      recoveries.changeProducerKey(command, batch);
     }
     switch (command.getCommandCase()) {
       case REGISTER_NODE -> nodes.register(command.getRegisterNode(), batch, outcome);

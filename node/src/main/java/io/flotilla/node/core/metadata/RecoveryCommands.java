@@ -113,7 +113,7 @@ record RecoveryCommands(MetadataState state) {
    * snapshots, and its counters went back. But its leader then is another process. So each leader's
    * process gives out ids that differ from those of any other history.
    */
-  void enterHistory(MetadataCommand command, WriteBatch batch) {
+  void changeProducerKey(MetadataCommand command, WriteBatch batch) {
     MetadataCounters now = state.counters();
     long serial = now.getNextProducerSerial();
     if (command.getHistory() == state.producers().key(serial)) {

@@ -3,7 +3,7 @@ package io.flotilla.node.raft.disk;
 import io.flotilla.node.disk.DurableFiles;
 import io.flotilla.node.raft.group.DamagedReplica;
 import io.flotilla.node.raft.group.RaftGroupIds;
-import io.flotilla.node.raft.history.HistoryCheck;
+import io.flotilla.node.raft.history.DivergenceCheck;
 import io.flotilla.node.raft.ratis.RatisSettings;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.WriteBatch;
@@ -137,7 +137,7 @@ public final class RaftGroupFolders {
    * count as damaged.
    */
   public void forget(List<Long> gone) throws IOException {
-    Path markers = dir.resolve(HistoryCheck.MARKERS);
+    Path markers = dir.resolve(DivergenceCheck.MARKERS);
     for (String name : Objects.requireNonNullElse(markers.toFile().list(), new String[0])) {
       if (RaftGroupIds.ofFolder(name).stream().anyMatch(gone::contains)) {
         Files.delete(markers.resolve(name));

@@ -2,7 +2,7 @@ package io.flotilla.node.raft.disk;
 
 import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.raft.group.RaftGroupIds;
-import io.flotilla.node.raft.history.HistoryRows;
+import io.flotilla.node.raft.history.LeaderTermRows;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.WriteBatch;
@@ -18,7 +18,7 @@ public final class RaftGroupRows {
    */
   public static void drop(long group, WriteBatch batch) {
     AppliedRow.drop(group, batch);
-    HistoryRows.drop(group, batch);
+    LeaderTermRows.drop(group, batch);
     if (group == RaftGroupIds.METADATA) {
       batch.deleteRange(Table.METADATA, Keys.FIRST, Keys.last());
     }

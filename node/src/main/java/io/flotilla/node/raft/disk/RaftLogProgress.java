@@ -2,7 +2,7 @@ package io.flotilla.node.raft.disk;
 
 import io.flotilla.node.raft.disk.DurableIndexes.DurableIndex;
 import io.flotilla.node.raft.group.RaftGroupUuids;
-import io.flotilla.node.raft.history.ReplicaHistory;
+import io.flotilla.node.raft.history.ReplicaTerms;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -43,7 +43,7 @@ final class RaftLogProgress {
         RaftServer.Division division = server.get().getDivision(ids.of(group));
         long term = division.getInfo().getCurrentTerm();
         // Record a term only once it is stable, because Ratis reports it before it is on disk.
-        long committed = ReplicaHistory.of(division).committedIndex();
+        long committed = ReplicaTerms.of(division).committedIndex();
         Long before = terms.put(group, term);
         progress.put(
             group,

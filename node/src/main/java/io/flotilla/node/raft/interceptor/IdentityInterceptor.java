@@ -4,8 +4,8 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.IdentityCheck;
 import io.flotilla.node.model.Sender;
 import io.flotilla.node.raft.group.RaftGroupIds;
-import io.flotilla.node.raft.history.History;
-import io.flotilla.node.raft.history.HistoryCheck;
+import io.flotilla.node.raft.history.DivergenceCheck;
+import io.flotilla.node.raft.history.LeaderTerms;
 import java.io.IOException;
 import java.util.function.Predicate;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IdentityInterceptor implements ServerInterceptor {
   private final IdentityCheck identity;
-  private final HistoryCheck histories;
+  private final DivergenceCheck divergence;
   private final ByteString self;
   private final Predicate<RaftGroupId> isOpen;
 
@@ -46,9 +46,9 @@ public final class IdentityInterceptor implements ServerInterceptor {
    * @param isOpen true only if a group is certainly open on this node
    */
   public IdentityInterceptor(
-      IdentityCheck identity, HistoryCheck histories, Predicate<RaftGroupId> isOpen) {
+      IdentityCheck identity, DivergenceCheck divergence, Predicate<RaftGroupId> isOpen) {
     this.identity = identity;
-    this.histories = histories;
+    this.divergence = divergence;
     this.isOpen = isOpen;
     this.self = RaftPeerId.valueOf(identity.self().peerId()).toByteString();
   }
@@ -72,7 +72,7 @@ public final class IdentityInterceptor implements ServerInterceptor {
   /** One call. All messages of a stream come from the leader of one group in one term. */
   private final class Call {
     private final Sender sender;
-    private @Nullable History history;
+    private @Nullable LeaderTerms leaderTerms;
     private boolean compared;
 
     Call(Sender sender) {
@@ -98,7 +98,7 @@ public final class IdentityInterceptor implements ServerInterceptor {
       }
       try {
         return (compared || compare((Message) message, group))
-                && !histories.isStopped(RaftGroupIds.fromRatis(group))
+                && !divergence.isStopped(RaftGroupIds.fromRatis(group))
             ? null
             : Status.FAILED_PRECONDITION.withDescription("this replica has another history");
       } catch (IOException | IllegalStateException e) { // Also while the log opens or closes.
@@ -110,13 +110,13 @@ public final class IdentityInterceptor implements ServerInterceptor {
     private boolean compare(Message message, RaftGroupId group) throws IOException {
       long term = SenderInterceptor.leaderTerm(message);
       if (term > 0) {
-        history = history == null ? SenderInterceptor.history(message) : history;
-        compared = histories.compareLeader(group, sender.peerId(), term, history);
+        leaderTerms = leaderTerms == null ? SenderInterceptor.leaderTerms(message) : leaderTerms;
+        compared = divergence.compareLeader(group, sender.peerId(), term, leaderTerms);
       } else if (message instanceof RequestVoteRequestProto vote
-          && histories.contradictsCandidate(
+          && divergence.contradictsCandidate(
               group,
               TermIndex.valueOf(vote.getCandidateLastEntry()),
-              SenderInterceptor.history(vote))) {
+              SenderInterceptor.leaderTerms(vote))) {
         identity.report("node " + sender.nodeId() + " asks for votes, but has another history");
         return false;
       }

@@ -3,8 +3,8 @@ package io.flotilla.node.raft.interceptor;
 import io.flotilla.node.model.IdentityCheck;
 import io.flotilla.node.model.Sender;
 import io.flotilla.node.raft.group.RaftGroupIds;
-import io.flotilla.node.raft.history.History;
-import io.flotilla.node.raft.history.HistoryCheck;
+import io.flotilla.node.raft.history.DivergenceCheck;
+import io.flotilla.node.raft.history.LeaderTerms;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -27,10 +27,10 @@ import org.apache.ratis.util.ProtoUtils;
 
 /**
  * Adds this node's identity to the headers of each Raft call. A leader or candidate also adds its
- * {@link History} to the first message, in a field that Ratis does not know. Cancels the calls of a
- * replica that has diverged. Thread-safe; runs on the sending thread.
+ * {@link LeaderTerms} to the first message, in a field that Ratis does not know. Cancels the calls
+ * of a replica that has diverged. Thread-safe; runs on the sending thread.
  */
-public record SenderInterceptor(IdentityCheck identity, HistoryCheck histories)
+public record SenderInterceptor(IdentityCheck identity, DivergenceCheck divergence)
     implements ClientInterceptor {
   static final Metadata.Key<String> CLUSTER =
       Metadata.Key.of(Sender.CLUSTER_HEADER, Metadata.ASCII_STRING_MARSHALLER);
@@ -38,7 +38,7 @@ public record SenderInterceptor(IdentityCheck identity, HistoryCheck histories)
       Metadata.Key.of(Sender.NODE_HEADER, Metadata.ASCII_STRING_MARSHALLER);
 
   /** Far above the field numbers of Ratis. */
-  private static final int HISTORY_FIELD = 2_000;
+  private static final int TERMS_FIELD = 2_000;
 
   @Override
   public <Q, A> ClientCall<Q, A> interceptCall(
@@ -54,22 +54,22 @@ public record SenderInterceptor(IdentityCheck identity, HistoryCheck histories)
     return message instanceof InstallSnapshotRequestProto snapshot ? snapshot.getLeaderTerm() : 0;
   }
 
-  static History history(Message message) throws IOException {
+  static LeaderTerms leaderTerms(Message message) throws IOException {
     List<ByteString> values =
-        message.getUnknownFields().getField(HISTORY_FIELD).getLengthDelimitedList();
+        message.getUnknownFields().getField(TERMS_FIELD).getLengthDelimitedList();
     if (values.isEmpty()) {
       throw new IOException("the caller sent no history");
     }
-    return History.parse(values.get(0).asReadOnlyByteBuffer());
+    return LeaderTerms.parse(values.get(0).asReadOnlyByteBuffer());
   }
 
   @SuppressWarnings("unchecked") // The same message with one more field.
-  static <Q> Q with(Q message, History history) {
+  static <Q> Q with(Q message, LeaderTerms leaderTerms) {
     UnknownFieldSet.Field field =
         UnknownFieldSet.Field.newBuilder()
-            .addLengthDelimited(ByteString.copyFrom(history.toBytes()))
+            .addLengthDelimited(ByteString.copyFrom(leaderTerms.toBytes()))
             .build();
-    UnknownFieldSet fields = UnknownFieldSet.newBuilder().addField(HISTORY_FIELD, field).build();
+    UnknownFieldSet fields = UnknownFieldSet.newBuilder().addField(TERMS_FIELD, field).build();
     return (Q) ((Message) message).toBuilder().setUnknownFields(fields).build();
   }
 
@@ -93,7 +93,7 @@ public record SenderInterceptor(IdentityCheck identity, HistoryCheck histories)
     public void sendMessage(Q message) {
       Q complete = message;
       try {
-        if (!introduced || histories.stopsAny()) {
+        if (!introduced || divergence.stopsAny()) {
           complete = complete(message);
         }
       } catch (IOException | IllegalStateException e) { // Also while the log closes.
@@ -109,14 +109,14 @@ public record SenderInterceptor(IdentityCheck identity, HistoryCheck histories)
     private Q complete(Q message) throws IOException {
       RaftRpcRequestProto request = Objects.requireNonNull(CheckedListener.request(message));
       RaftGroupId group = ProtoUtils.toRaftGroupId(request.getRaftGroupId());
-      if (histories.isStopped(RaftGroupIds.fromRatis(group))) {
+      if (divergence.isStopped(RaftGroupIds.fromRatis(group))) {
         throw new IOException("the local replica has diverged");
       }
       if (message instanceof RequestVoteRequestProto) {
-        return with(message, histories.asCandidate(group));
+        return with(message, divergence.asCandidate(group));
       }
       long term = leaderTerm(message);
-      return term == 0 || introduced ? message : with(message, histories.asLeader(group, term));
+      return term == 0 || introduced ? message : with(message, divergence.asLeader(group, term));
     }
 
     @Override

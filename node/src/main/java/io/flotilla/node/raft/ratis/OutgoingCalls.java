@@ -1,7 +1,7 @@
 package io.flotilla.node.raft.ratis;
 
 import io.flotilla.node.model.IdentityCheck;
-import io.flotilla.node.raft.history.HistoryCheck;
+import io.flotilla.node.raft.history.DivergenceCheck;
 import io.flotilla.node.raft.interceptor.SenderInterceptor;
 import java.io.IOException;
 import java.util.List;
@@ -23,8 +23,9 @@ public final class OutgoingCalls {
 
   /** Call before the server starts. */
   @SuppressWarnings("unchecked") // The class of the peer's client is not public.
-  public static void identify(RaftServer server, IdentityCheck identity, HistoryCheck histories) {
-    SenderInterceptor interceptor = new SenderInterceptor(identity, histories);
+  public static void identify(
+      RaftServer server, IdentityCheck identity, DivergenceCheck divergence) {
+    SenderInterceptor interceptor = new SenderInterceptor(identity, divergence);
     Object proxies = ((RaftServerRpcWithProxy<?, ?>) server.getServerRpc()).getProxies();
     var plain =
         (CheckedFunction<RaftPeer, Object, IOException>)

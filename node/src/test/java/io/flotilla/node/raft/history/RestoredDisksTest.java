@@ -57,7 +57,7 @@ class RestoredDisksTest {
     awaitStopped(4);
     nodes.close(1);
     open(1);
-    assertThat(nodes.node(1).host.histories().diverged())
+    assertThat(nodes.node(1).host.divergence().diverged())
         .as("after a restart")
         .containsExactly(GROUP);
   }
@@ -95,8 +95,8 @@ class RestoredDisksTest {
   }
 
   private void awaitStopped(long counted) throws Exception {
-    await().atMost(SOON).until(() -> nodes.node(1).host.histories().isStopped(GROUP));
-    nodes.node(1).host.histories().awaitReplay();
+    await().atMost(SOON).until(() -> nodes.node(1).host.divergence().isStopped(GROUP));
+    nodes.node(1).host.divergence().awaitReplay();
     count(1, 2, 3);
     assertThat(nodes.node(1).counted()).as("its own history, complete").isEqualTo(counted);
   }

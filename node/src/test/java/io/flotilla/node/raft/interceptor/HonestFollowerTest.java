@@ -13,7 +13,7 @@ import io.flotilla.node.raft.RaftConfigs;
 import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.node.raft.group.RaftGroupIds;
-import io.flotilla.node.raft.history.History;
+import io.flotilla.node.raft.history.LeaderTerms;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.node.store.MemoryStore;
 import io.flotilla.node.store.WriteBatch;
@@ -217,7 +217,7 @@ class HonestFollowerTest {
     }
 
     void send(AppendEntriesRequestProto request) {
-      History own = new History(List.of(History.Term.of(entry(Long.MAX_VALUE))));
+      LeaderTerms own = new LeaderTerms(List.of(LeaderTerms.Term.of(entry(Long.MAX_VALUE))));
       requests.onNext(SenderInterceptor.with(request, own));
     }
 

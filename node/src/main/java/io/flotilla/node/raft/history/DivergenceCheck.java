@@ -31,11 +31,11 @@ import org.slf4j.LoggerFactory;
  * <em>diverged</em>: it keeps its data, but takes no part in Raft and serves nothing, also after a
  * restart. If the metadata has diverged, that holds for all replicas. Thread-safe.
  */
-public final class HistoryCheck {
+public final class DivergenceCheck {
   /** The name of the markers' folder, in the Raft folder. */
   public static final String MARKERS = "diverged";
 
-  private static final Logger LOG = LoggerFactory.getLogger(HistoryCheck.class);
+  private static final Logger LOG = LoggerFactory.getLogger(DivergenceCheck.class);
   private static final Duration REPLAY_MAX = Duration.ofMinutes(1);
   private static final long POLL_NANOS = 10_000_000;
 
@@ -53,7 +53,7 @@ public final class HistoryCheck {
    * @param proposer the id with which this process proposes commands
    * @param dir the Raft folder
    */
-  public HistoryCheck(
+  public DivergenceCheck(
       Supplier<RaftServer> server,
       RaftGroupUuids ids,
       ClientId proposer,
@@ -61,7 +61,7 @@ public final class HistoryCheck {
       RaftListener listener) {
     this.server = server;
     this.ids = ids;
-    this.self = History.Term.idOf(proposer.toByteString());
+    this.self = LeaderTerms.Term.idOf(proposer.toByteString());
     this.listener = listener;
     this.folder = dir.resolve(MARKERS);
     for (String name : Objects.requireNonNullElse(folder.toFile().list(), new String[0])) {
@@ -80,7 +80,7 @@ public final class HistoryCheck {
       RaftServer.Division division = server.get().getDivision(id);
       division
           .getRaftLog()
-          .updateCommitIndex(ReplicaHistory.of(division).committedIndex(), 0, false);
+          .updateCommitIndex(ReplicaTerms.of(division).committedIndex(), 0, false);
     }
     diverged().forEach(listener::diverged);
   }
@@ -90,7 +90,7 @@ public final class HistoryCheck {
     long deadline = System.nanoTime() + REPLAY_MAX.toNanos();
     for (RaftGroupId id : server.get().getGroupIds()) {
       RaftServer.Division division = division(id);
-      long committed = division == null ? -1 : ReplicaHistory.of(division).committedIndex();
+      long committed = division == null ? -1 : ReplicaTerms.of(division).committedIndex();
       while (division != null
           && division.getInfo().isAlive()
           && division.getStateMachine().getLastAppliedTermIndex().getIndex() < committed) {
@@ -103,23 +103,23 @@ public final class HistoryCheck {
     }
   }
 
-  /** The history that this node presents as the leader in a term. It includes future commands. */
-  public History asLeader(RaftGroupId id, long term) throws IOException {
+  /** The terms that this node presents as the leader in a term. They include future commands. */
+  public LeaderTerms asLeader(RaftGroupId id, long term) throws IOException {
     RaftServer.Division division = server.get().getDivision(id);
-    History history = ReplicaHistory.of(division).read(division, term).history();
+    LeaderTerms leaderTerms = ReplicaTerms.of(division).read(division, term).leaderTerms();
     if (division.getInfo().getCurrentTerm() != term) { // A later leader may have changed the log.
       throw new IOException("term " + term + " has ended");
     }
-    return history.plus(new History.Term(term, self, Long.MAX_VALUE));
+    return leaderTerms.plus(new LeaderTerms.Term(term, self, Long.MAX_VALUE));
   }
 
-  /** The history that this node presents as a candidate. */
-  public History asCandidate(RaftGroupId id) throws IOException {
-    return read(server.get().getDivision(id)).history();
+  /** The terms that this node presents as a candidate. */
+  public LeaderTerms asCandidate(RaftGroupId id) throws IOException {
+    return read(server.get().getDivision(id)).leaderTerms();
   }
 
-  private static ReplicaHistory.Log read(RaftServer.Division division) throws IOException {
-    return ReplicaHistory.of(division).read(division, Long.MAX_VALUE);
+  private static ReplicaTerms.Log read(RaftServer.Division division) throws IOException {
+    return ReplicaTerms.of(division).read(division, Long.MAX_VALUE);
   }
 
   /**
@@ -127,13 +127,13 @@ public final class HistoryCheck {
    *
    * @return false if the group is not open here, so that nothing was compared
    */
-  public boolean compareLeader(RaftGroupId id, String leader, long term, History theirs)
+  public boolean compareLeader(RaftGroupId id, String leader, long term, LeaderTerms theirs)
       throws IOException {
     RaftServer.Division division = division(id);
     if (division == null) {
       return false;
     }
-    ReplicaHistory.Log own = read(division);
+    ReplicaTerms.Log own = read(division);
     // Only a current leader must have all committed entries. Ratis rejects the others.
     if (term >= Math.max(division.getInfo().getCurrentTerm(), own.end().getTerm())) {
       String contradiction = contradiction(own, theirs);
@@ -145,25 +145,25 @@ public final class HistoryCheck {
   }
 
   /** Whether a candidate's log seems up to date by Raft's rules, but is of another history. */
-  public boolean contradictsCandidate(RaftGroupId id, TermIndex theirEnd, History theirs)
+  public boolean contradictsCandidate(RaftGroupId id, TermIndex theirEnd, LeaderTerms theirs)
       throws IOException {
     RaftServer.Division division = division(id);
-    ReplicaHistory.Log own = division == null ? null : read(division);
+    ReplicaTerms.Log own = division == null ? null : read(division);
     return own != null
         && own.committed() != null
         && theirEnd.compareTo(own.end()) >= 0
         && theirs.lacks(own.committed());
   }
 
-  private static @Nullable String contradiction(ReplicaHistory.Log own, History theirs) {
-    History.Term committed = own.committed();
+  private static @Nullable String contradiction(ReplicaTerms.Log own, LeaderTerms theirs) {
+    LeaderTerms.Term committed = own.committed();
     if (committed != null && theirs.lacks(committed)) {
       return "lacks the committed entry "
           + committed.lastIndex()
           + " of term "
           + committed.number();
     }
-    return own.history().reusesTermOf(theirs, own.end().getTerm())
+    return own.leaderTerms().reusesTermOf(theirs, own.end().getTerm())
         ? "has other entries under the same term"
         : null;
   }

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param terms the terms that have commands, in order; older ones may be missing if there are
  *     {@link #TERMS_MAX} or more
  */
-public record History(List<Term> terms) {
-  public static final History EMPTY = new History(List.of());
+public record LeaderTerms(List<Term> terms) {
+  public static final LeaderTerms EMPTY = new LeaderTerms(List.of());
 
   /** How many terms a replica remembers. */
   static final int TERMS_MAX = 256;
@@ -50,13 +50,13 @@ public record History(List<Term> terms) {
     return terms.isEmpty() ? null : terms.get(terms.size() - 1);
   }
 
-  /** Returns this history with later commands. Older ones change nothing. */
-  History plus(Term next) {
+  /** Returns these terms with later commands. Older ones change nothing. */
+  LeaderTerms plus(Term next) {
     Term last = last();
     if (last != null && (next.number < last.number || next.lastIndex <= last.lastIndex)) {
       return this;
     }
-    return new History(
+    return new LeaderTerms(
         Stream.concat(terms.stream().filter(term -> term.number < next.number), Stream.of(next))
             .toList());
   }
@@ -66,7 +66,7 @@ public record History(List<Term> terms) {
   }
 
   private @Nullable Term before(long number) {
-    return new History(terms.stream().filter(term -> term.number < number).toList()).last();
+    return new LeaderTerms(terms.stream().filter(term -> term.number < number).toList()).last();
   }
 
   private boolean hasForgotten(long number) {
@@ -97,7 +97,7 @@ public record History(List<Term> terms) {
    *
    * @param lastTerm the term of this log's last entry, which need not be a command
    */
-  boolean reusesTermOf(History other, long lastTerm) {
+  boolean reusesTermOf(LeaderTerms other, long lastTerm) {
     for (Term own : terms) {
       Term theirs = other.term(own.number);
       if (theirs != null && theirs.leader != own.leader) {
@@ -117,11 +117,11 @@ public record History(List<Term> terms) {
   }
 
   /** Reads the result of {@link #toBytes}. */
-  public static History parse(ByteBuffer bytes) {
+  public static LeaderTerms parse(ByteBuffer bytes) {
     List<Term> terms = new ArrayList<>();
     while (bytes.remaining() >= TERM_BYTES) {
       terms.add(new Term(bytes.getLong(), bytes.getLong(), bytes.getLong()));
     }
-    return new History(List.copyOf(terms));
+    return new LeaderTerms(List.copyOf(terms));
   }
 }

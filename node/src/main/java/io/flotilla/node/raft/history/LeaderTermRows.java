@@ -14,11 +14,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The {@link History} of a group's applied commands, in table RAFT: one row for each term. It is
- * written together with each command, and copied by a rebuild. Stateless.
+ * The {@link LeaderTerms} of a group's applied commands, in table RAFT: one row for each term. It
+ * is written together with each command, and copied by a rebuild. Stateless.
  */
-public final class HistoryRows {
-  private HistoryRows() {}
+public final class LeaderTermRows {
+  private LeaderTermRows() {}
 
   /** The lower bound of a group's keys. */
   public static byte[] from(long group) {
@@ -30,36 +30,36 @@ public final class HistoryRows {
     return Keys.of(group + 1);
   }
 
-  public static History read(View view, long group) {
-    List<History.Term> terms = new ArrayList<>();
+  public static LeaderTerms read(View view, long group) {
+    List<LeaderTerms.Term> terms = new ArrayList<>();
     try (View.Cursor rows = view.scan(Table.RAFT, from(group), to(group))) {
       while (rows.next()) {
         byte[] value = rows.value();
         terms.add(
-            new History.Term(
+            new LeaderTerms.Term(
                 Keys.number(rows.key(), 1), Keys.number(value, 0), Keys.number(value, 1)));
       }
     }
-    return new History(List.copyOf(terms));
+    return new LeaderTerms(List.copyOf(terms));
   }
 
-  static void put(WriteBatch batch, long group, History.Term term) {
+  static void put(WriteBatch batch, long group, LeaderTerms.Term term) {
     batch.put(Table.RAFT, Keys.of(group, term.number()), Keys.of(term.leader(), term.lastIndex()));
   }
 
-  /** Deletes a group's history. */
+  /** Deletes a group's terms. */
   public static void drop(long group, WriteBatch batch) {
     read(batch, group)
         .terms()
         .forEach(term -> batch.delete(Table.RAFT, Keys.of(group, term.number())));
   }
 
-  /** Extends the staging of a rebuild, so that it also takes the group's history. */
+  /** Extends the staging of a rebuild, so that it also takes the group's terms. */
   public static Staging staging(long group, Staging rows) {
-    return new WithHistory(group, rows, new TreeMap<>());
+    return new WithTerms(group, rows, new TreeMap<>());
   }
 
-  private record WithHistory(long group, Staging rows, Map<Long, byte[]> terms) implements Staging {
+  private record WithTerms(long group, Staging rows, Map<Long, byte[]> terms) implements Staging {
     @Override
     public void clear() {
       terms.clear();
@@ -74,9 +74,9 @@ public final class HistoryRows {
       }
       RowBlock.read(
           block.asReadOnlyByteBuffer(), (key, value) -> terms.put(Keys.number(key, 0), value));
-      if (terms.size() > History.TERMS_MAX) {
+      if (terms.size() > LeaderTerms.TERMS_MAX) {
         throw FlotillaException.corrupt(
-            "the history has more than " + History.TERMS_MAX + " terms");
+            "the history has more than " + LeaderTerms.TERMS_MAX + " terms");
       }
     }
 

@@ -2,7 +2,7 @@ package io.flotilla.node.raft.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.node.raft.history.History.Term;
+import io.flotilla.node.raft.history.LeaderTerms.Term;
 import io.flotilla.node.store.MemoryStore;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.WriteBatch;
@@ -11,16 +11,16 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The comparisons of histories. A term is written as number, leader, last index. */
-class HistoryTest {
+class LeaderTermsTest {
   private static final Term COMMON = new Term(1, 7, 10);
 
-  private static History of(Term... terms) {
-    return new History(List.of(terms));
+  private static LeaderTerms of(Term... terms) {
+    return new LeaderTerms(List.of(terms));
   }
 
   @Test
   void aHistoryLacksCommandsBeyondItsTermsAndThoseOfOtherLeaders() {
-    History history = of(COMMON, new Term(3, 8, 20));
+    LeaderTerms history = of(COMMON, new Term(3, 8, 20));
 
     assertThat(List.of(COMMON, new Term(1, 7, 4), new Term(3, 8, 20))).noneMatch(history::lacks);
     assertThat(
@@ -35,7 +35,7 @@ class HistoryTest {
 
   @Test
   void aTermWithTwoLeadersOrTwoBeginningsIsNoticedButAnUncommittedTailIsNot() {
-    History leader = of(COMMON, new Term(3, 8, 20));
+    LeaderTerms leader = of(COMMON, new Term(3, 8, 20));
 
     assertThat(of(COMMON, new Term(3, 9, 12)).reusesTermOf(leader, 3)).isTrue();
     assertThat(of(new Term(1, 7, 11)).reusesTermOf(leader, 3)).isTrue();
@@ -47,22 +47,22 @@ class HistoryTest {
   @Test
   void oldTermsAreForgottenAndThenContradictNothing() {
     Store store = new MemoryStore();
-    ReplicaHistory replica = new ReplicaHistory(1, store, -1);
-    for (int index = 2; index < 4 * History.TERMS_MAX; index++) {
+    ReplicaTerms replica = new ReplicaTerms(1, store, -1);
+    for (int index = 2; index < 4 * LeaderTerms.TERMS_MAX; index++) {
       try (WriteBatch batch = store.newBatch()) {
         replica.record(new Term(index / 2, 7, index), batch);
         store.commit(batch);
       }
       if (index % 7 == 0) {
-        replica = new ReplicaHistory(1, store, -1);
+        replica = new ReplicaTerms(1, store, -1);
       }
     }
-    History stored = HistoryRows.read(store, 1);
+    LeaderTerms stored = LeaderTermRows.read(store, 1);
 
-    assertThat(stored.terms()).hasSize(History.TERMS_MAX);
+    assertThat(stored.terms()).hasSize(LeaderTerms.TERMS_MAX);
     assertThat(stored.lacks(COMMON)).isFalse();
     Term oldest = stored.terms().get(0);
     assertThat(of(COMMON, oldest).reusesTermOf(stored, oldest.number())).isFalse();
-    assertThat(History.parse(ByteBuffer.wrap(stored.toBytes()))).isEqualTo(stored);
+    assertThat(LeaderTerms.parse(ByteBuffer.wrap(stored.toBytes()))).isEqualTo(stored);
   }
 }

@@ -15,16 +15,16 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The history of one open replica: its applied commands, and those that are only in its Raft log.
- * The apply thread records commands; any thread may read.
+ * The terms of one open replica: its applied commands, and those that are only in its Raft log. The
+ * apply thread records commands; any thread may read.
  */
-public final class ReplicaHistory {
+public final class ReplicaTerms {
   /** Reading repeats if the log is truncated or purged meanwhile. */
   private static final int READS_MAX = 3;
 
-  /** A state machine that has a history. */
+  /** A state machine that records its terms. */
   public interface Owner {
-    ReplicaHistory history();
+    ReplicaTerms leaderTerms();
   }
 
   /**
@@ -33,11 +33,11 @@ public final class ReplicaHistory {
    * @param committed up to the last command that is known to be committed; null if there is none
    * @param end the last entry of any kind
    */
-  record Log(History history, History.@Nullable Term committed, TermIndex end) {}
+  record Log(LeaderTerms leaderTerms, LeaderTerms.@Nullable Term committed, TermIndex end) {}
 
   /** The newest term is apart, so that a command copies no list. */
-  private record State(History earlier, History.@Nullable Term newest) {
-    History all() {
+  private record State(LeaderTerms earlier, LeaderTerms.@Nullable Term newest) {
+    LeaderTerms all() {
       return newest == null ? earlier : earlier.plus(newest);
     }
   }
@@ -50,41 +50,41 @@ public final class ReplicaHistory {
    * @param committedBefore the last command that was applied before this start; -1 = none. After a
    *     crash the store may lack it.
    */
-  public ReplicaHistory(long group, View store, long committedBefore) {
+  public ReplicaTerms(long group, View store, long committedBefore) {
     this.group = group;
     this.committedBefore = committedBefore;
-    History stored = HistoryRows.read(store, group);
+    LeaderTerms stored = LeaderTermRows.read(store, group);
     this.applied = new State(stored, stored.last());
   }
 
-  public static ReplicaHistory of(RaftServer.Division division) {
-    return ((Owner) division.getStateMachine()).history();
+  public static ReplicaTerms of(RaftServer.Division division) {
+    return ((Owner) division.getStateMachine()).leaderTerms();
   }
 
   /** Records a command that is being applied, here and in the command's batch. */
-  public void record(History.Term command, WriteBatch batch) {
+  public void record(LeaderTerms.Term command, WriteBatch batch) {
     State before = applied;
-    History earlier = before.earlier;
+    LeaderTerms earlier = before.earlier;
     if (before.newest != null && before.newest.number() != command.number()) {
       earlier = before.all();
-      List<History.Term> terms = earlier.terms();
-      if (terms.size() >= History.TERMS_MAX) {
+      List<LeaderTerms.Term> terms = earlier.terms();
+      if (terms.size() >= LeaderTerms.TERMS_MAX) {
         batch.delete(Table.RAFT, Keys.of(group, terms.get(0).number()));
-        earlier = new History(List.copyOf(terms.subList(1, terms.size())));
+        earlier = new LeaderTerms(List.copyOf(terms.subList(1, terms.size())));
       }
     }
-    HistoryRows.put(batch, group, command);
+    LeaderTermRows.put(batch, group, command);
     applied = new State(earlier, command);
   }
 
   /** The index of the last command that is known to be committed; -1 = none. */
   public long committedIndex() {
-    History.Term newest = applied.newest;
+    LeaderTerms.Term newest = applied.newest;
     return Math.max(committedBefore, newest == null ? -1 : newest.lastIndex());
   }
 
   /**
-   * Reads the history. May read an entry from disk for each term that is not applied yet.
+   * Reads the terms. May read an entry from disk for each term that is not applied yet.
    *
    * @param termsBelow entries of this term and later ones are not read
    */
@@ -92,31 +92,31 @@ public final class ReplicaHistory {
     RaftLog log = division.getRaftLog();
     for (int attempt = 0; attempt < READS_MAX; attempt++) {
       TermIndex done = division.getStateMachine().getLastAppliedTermIndex();
-      History history = applied.all(); // Read second, so that it includes that entry.
-      History.Term committed = history.last();
+      LeaderTerms leaderTerms = applied.all(); // Read second, so that it includes that entry.
+      LeaderTerms.Term committed = leaderTerms.last();
       TermIndex end = log.getLastEntryTermIndex();
       if (end == null || end.getIndex() <= done.getIndex() || end.getTerm() < done.getTerm()) {
-        return new Log(history, committed, done);
+        return new Log(leaderTerms, committed, done);
       }
-      Deque<History.Term> tail = tail(log, done.getIndex(), end.getIndex(), termsBelow);
+      Deque<LeaderTerms.Term> tail = tail(log, done.getIndex(), end.getIndex(), termsBelow);
       if (tail != null && log.contains(end)) {
-        for (History.Term term : tail) {
-          history = history.plus(term);
+        for (LeaderTerms.Term term : tail) {
+          leaderTerms = leaderTerms.plus(term);
           long known = committed == null ? -1 : committed.lastIndex();
           if (known < committedBefore && committedBefore <= term.lastIndex()) {
-            committed = new History.Term(term.number(), term.leader(), committedBefore);
+            committed = new LeaderTerms.Term(term.number(), term.leader(), committedBefore);
           }
         }
-        return new Log(history, committed, end);
+        return new Log(leaderTerms, committed, end);
       }
     }
     throw new IOException("the log of group " + group + " changed while it was read");
   }
 
   /** The terms of the commands after an index; null if an entry is gone. */
-  private static @Nullable Deque<History.Term> tail(
+  private static @Nullable Deque<LeaderTerms.Term> tail(
       RaftLog log, long after, long end, long termsBelow) throws IOException {
-    Deque<History.Term> terms = new ArrayDeque<>();
+    Deque<LeaderTerms.Term> terms = new ArrayDeque<>();
     for (long index = end; index > after; index--) {
       TermIndex at = log.getTermIndex(index);
       if (at != null
@@ -128,7 +128,7 @@ public final class ReplicaHistory {
         return null;
       }
       if (entry.hasStateMachineLogEntry()) {
-        terms.addFirst(History.Term.of(entry));
+        terms.addFirst(LeaderTerms.Term.of(entry));
       }
     }
     return terms;

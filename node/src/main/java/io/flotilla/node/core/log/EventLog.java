@@ -11,6 +11,7 @@ import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.CommitOffset;
 import io.flotilla.proto.state.v1.Compact;
+import io.flotilla.proto.state.v1.HistoryList;
 import io.flotilla.proto.state.v1.LogMark;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.PartitionState;
@@ -37,6 +38,7 @@ final class EventLog {
   private final CommittedOffsets committedOffsets;
   private final TimeBlocks times;
   private PartitionState state;
+  private HistoryList historyList = HistoryList.getDefaultInstance();
   private long history; // of the last batch
   // Not replicated: deleted bytes that may still be on this disk, and the compacted range's end.
   private long bytesToReclaim;
@@ -64,12 +66,13 @@ final class EventLog {
             new LogReader(view, partition).state(),
             Producers.open(view, place),
             CommittedOffsets.open(view, place));
-    log.history = log.histories(view).before(log.state.getNextOffset());
+    log.historyList = Histories.parse(view.get(Table.HISTORIES, place.from()), place);
+    log.history = log.histories().before(log.state.getNextOffset());
     return log;
   }
 
-  private Histories histories(View view) {
-    return Histories.read(view, place, state.getNextOffset());
+  private Histories histories() {
+    return new Histories(place.partition(), historyList, state.getNextOffset());
   }
 
   PartitionState state() {
@@ -96,7 +99,7 @@ final class EventLog {
     }
     long firstOffset = state.getNextOffset();
     if (leaderHistory != history) {
-      histories(batch).begin(leaderHistory, place, batch);
+      historyList = histories().begin(leaderHistory, place, batch);
       history = leaderHistory;
     }
     write(append, timeMs, logTimeMs, batch);
@@ -114,8 +117,7 @@ final class EventLog {
   /** Applies a command for a consumer group's committed offset. */
   AppendOutcome offsetCommand(long commandTimeMs, OffsetCommand command, WriteBatch batch) {
     CommitOffset commit = command.getCommit();
-    if (commit.getHistory() != 0
-        && !histories(batch).contain(commit.getOffset(), commit.getHistory())) {
+    if (!histories().contain(commit.getOffset(), commit.getHistory())) {
       return AppendOutcome.newBuilder().setError(ErrorReason.ERROR_REASON_HISTORY_LOST).build();
     }
     long timeMs = Math.max(commandTimeMs, state.getLastAppendTimeUnixMs());

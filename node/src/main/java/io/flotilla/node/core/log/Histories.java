@@ -4,12 +4,12 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Table;
-import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.HistoryList;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Which leader appended which offsets of a partition. Immutable.
@@ -26,31 +26,29 @@ public record Histories(PartitionId partition, HistoryList list, long end) {
   /** Positions from before this many changes of the leader are not checked. */
   static final int COUNT_MAX = 1_000;
 
-  static Histories read(View view, LogPlace place, long end) {
-    byte[] row = view.get(Table.HISTORIES, place.from());
+  /** Parses a row of table HISTORIES; null is an empty list. */
+  static HistoryList parse(byte @Nullable [] row, LogPlace place) {
     try {
-      return new Histories(
-          place.partition(),
-          row == null ? HistoryList.getDefaultInstance() : HistoryList.parseFrom(row),
-          end);
+      return row == null ? HistoryList.getDefaultInstance() : HistoryList.parseFrom(row);
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException(
           "the histories of " + place.partition() + " cannot be read", e);
     }
   }
 
-  /** Stores the list with another history, which begins at the end. */
-  void begin(long history, LogPlace place, WriteBatch batch) {
+  /** Stores and returns the list with another history, which begins at the end. */
+  HistoryList begin(long history, LogPlace place, WriteBatch batch) {
     int count = list.getHistoriesCount();
     int first = Math.max(0, count + 1 - COUNT_MAX);
-    HistoryList.Builder next =
+    HistoryList next =
         HistoryList.newBuilder()
             .addAllHistories(list.getHistoriesList().subList(first, count))
-            .addAllFirstOffsets(list.getFirstOffsetsList().subList(first, count));
-    batch.put(
-        Table.HISTORIES,
-        place.from(),
-        next.addHistories(history).addFirstOffsets(end).build().toByteArray());
+            .addAllFirstOffsets(list.getFirstOffsetsList().subList(first, count))
+            .addHistories(history)
+            .addFirstOffsets(end)
+            .build();
+    batch.put(Table.HISTORIES, place.from(), next.toByteArray());
+    return next;
   }
 
   /** The history of the event before an offset; 0 if there is no such event, or it is too old. */

@@ -10,9 +10,12 @@ import io.flotilla.node.store.Store;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
+import io.flotilla.proto.state.v1.HistoryList;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.types.v1.StoredBatch;
+import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +30,11 @@ public final class LogReader {
   private final View view;
   private final LogPlace place;
   private final PartitionId partition;
+
+  /** A row of table HISTORIES. It changes only with the leader, so it is parsed once. */
+  private record Parsed(@Nullable ByteBuffer row, HistoryList list) {}
+
+  private volatile Parsed parsed = new Parsed(null, HistoryList.getDefaultInstance());
 
   public LogReader(View view, PartitionId partition) {
     this.view = view;
@@ -124,7 +132,15 @@ public final class LogReader {
 
   /** Which leader appended which offsets. */
   public Histories histories() {
-    return Histories.read(view, place, state().getNextOffset());
+    long end = state().getNextOffset(); // First, so that the list covers it.
+    byte[] bytes = view.get(Table.HISTORIES, place.from());
+    ByteBuffer row = bytes == null ? null : ByteBuffer.wrap(bytes);
+    Parsed known = parsed;
+    if (!Objects.equals(row, known.row())) {
+      known = new Parsed(row, Histories.parse(bytes, place));
+      parsed = known;
+    }
+    return new Histories(partition, known.list(), end);
   }
 
   /** Whether the log is to be compacted, and how far. */

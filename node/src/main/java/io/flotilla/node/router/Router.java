@@ -300,10 +300,12 @@ public final class Router {
     return open == null || open.joining() ? null : open;
   }
 
-  /** Like {@link #local}, for readers: also null while its rows are known to be wrong. */
+  /** Like {@link #local}, for readers: also null while its rows are wrong or unchecked. */
   public @Nullable Partition readable(PartitionId id) {
     Partition open = local(id);
-    return open == null || open.quarantined() ? null : open;
+    RaftGroupInfo group = group(id);
+    boolean unchecked = group != null && raft.divergence().awaitsLeader(group.group());
+    return open == null || open.quarantined() || unchecked ? null : open;
   }
 
   /** The exports through which other nodes copy this node's Raft groups. */

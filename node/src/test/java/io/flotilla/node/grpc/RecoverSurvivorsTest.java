@@ -11,6 +11,8 @@ import io.flotilla.proto.internal.v1.DescribeRaftGroupsRequest;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.internal.v1.RaftGroupCopy;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
+import io.flotilla.proto.v1.ConsumerServiceGrpc;
+import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.RecoverClusterRequest;
 import java.nio.file.Files;
@@ -73,6 +75,28 @@ class RecoverSurvivorsTest {
                       .singleElement()
                       .satisfies(aside -> assertThat(aside).isEmptyDirectory()));
     }
+  }
+
+  @Test
+  void aRestartedReplicaWaitsForALeaderBeforeItServesReadersWithoutOne() throws Exception {
+    try (LocalCluster cluster = start(3, 1, 3)) {
+      List.of(1, 2).forEach(cluster::kill);
+      cluster.stop(3);
+      long began = System.nanoTime();
+      cluster.restart(3);
+
+      await().atMost(SOON).ignoreExceptions().until(() -> readable(cluster, 3) == 1);
+
+      assertThat(Duration.ofNanos(System.nanoTime() - began)).isGreaterThan(Duration.ofSeconds(10));
+    }
+  }
+
+  /** How many events the node serves from its own replica. */
+  private static int readable(LocalCluster cluster, int node) {
+    return ClusterFixture.direct(ConsumerServiceGrpc.newBlockingStub(cluster.channel(node)))
+        .withDeadlineAfter(SOON)
+        .fetch(FetchRequest.newBuilder().setTopic("orders").build())
+        .getEventsCount();
   }
 
   /** A cluster with events in each partition of one topic. */

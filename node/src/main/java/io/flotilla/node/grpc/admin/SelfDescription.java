@@ -61,8 +61,8 @@ public final class SelfDescription {
     for (int topicId : Set.copyOf(topicIds)) {
       TopicInfo topic = image.topic(topicId);
       for (int i = 0; topic != null && i < topic.partitionCount(); i++) {
-        var partition = router.readable(new PartitionId(topicId, i));
-        if (partition != null) {
+        var partition = router.local(new PartitionId(topicId, i));
+        if (partition != null && !partition.quarantined()) {
           statuses.add(partition.status());
         }
       }

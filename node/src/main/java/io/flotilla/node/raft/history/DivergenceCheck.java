@@ -39,6 +39,9 @@ public final class DivergenceCheck {
   private static final Duration REPLAY_MAX = Duration.ofMinutes(1);
   private static final long POLL_NANOS = 10_000_000;
 
+  /** Any election has ended after this time. The replica then serves readers without a leader. */
+  private static final Duration LEADER_WAIT_MAX = Duration.ofSeconds(10);
+
   private final Supplier<RaftServer> server;
   private final RaftGroupUuids ids;
   private final long self;
@@ -48,6 +51,11 @@ public final class DivergenceCheck {
   private final Path folder;
 
   private final Set<RaftGroupId> diverged = ConcurrentHashMap.newKeySet();
+
+  /** The groups that were on disk at the start, until a leader is compared or the wait ends. */
+  private final Set<RaftGroupId> uncompared = ConcurrentHashMap.newKeySet();
+
+  private volatile long startedNanos;
 
   /**
    * @param proposer the id with which this process proposes commands
@@ -78,10 +86,12 @@ public final class DivergenceCheck {
   public void start() throws IOException {
     for (RaftGroupId id : server.get().getGroupIds()) {
       RaftServer.Division division = server.get().getDivision(id);
-      division
-          .getRaftLog()
-          .updateCommitIndex(ReplicaTerms.of(division).committedIndex(), 0, false);
+      division.getRaftLog().updateCommitIndex(ReplicaTerms.of(division).committedIndex(), 0, false);
+      if (division.getRaftConf().getAllPeers().size() > 1) {
+        uncompared.add(id);
+      }
     }
+    startedNanos = System.nanoTime();
     diverged().forEach(listener::diverged);
   }
 
@@ -140,6 +150,7 @@ public final class DivergenceCheck {
       if (contradiction != null) {
         stop(RaftGroupIds.fromRatis(id), "its leader " + leader + " " + contradiction);
       }
+      uncompared.remove(id);
     }
     return true;
   }
@@ -216,6 +227,20 @@ public final class DivergenceCheck {
         .sorted()
         .distinct()
         .toList();
+  }
+
+  /** Whether a restarted replica still waits to be compared with a leader. It serves no reader. */
+  public boolean awaitsLeader(long group) {
+    RaftGroupId id = ids.of(group);
+    if (!uncompared.contains(id)) {
+      return false;
+    }
+    RaftServer.Division division = division(id);
+    if ((division != null && division.getInfo().getLeaderId() != null)
+        || System.nanoTime() - startedNanos > LEADER_WAIT_MAX.toNanos()) {
+      uncompared.remove(id);
+    }
+    return uncompared.contains(id);
   }
 
   /** Whether any replica may be stopped. Cheap enough for each message. */

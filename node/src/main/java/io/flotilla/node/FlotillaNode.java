@@ -272,6 +272,7 @@ public final class FlotillaNode implements AutoCloseable {
   /** Starts, and returns when this node serves. */
   public void start() throws InterruptedException {
     long started = System.nanoTime();
+    images.listen(() -> learnRecoveries(images.get()));
     images.listen(partitions::metadataChanged);
     images.listen(coordinators::metadataChanged);
     images.listen(lost::metadataChanged);
@@ -282,6 +283,7 @@ public final class FlotillaNode implements AutoCloseable {
     MetadataImage known = observer.stored();
     FeatureLevel.demandKnown(known.featureLevel());
     new Bootstrap(config, known, probe).enter(identityFile, reports::calledBy);
+    learnRecoveries(known);
     stage = Stage.OPENING;
     reports.start(known);
     raft.start();
@@ -303,6 +305,10 @@ public final class FlotillaNode implements AutoCloseable {
         DisplayFormat.address(config.self().host(), grpc.port()),
         identity.self().clusterId(),
         (System.nanoTime() - started) / 1_000_000);
+  }
+
+  private void learnRecoveries(MetadataImage image) {
+    identity.learnRecoveries(image.recoveries(), image.recoveredUnixMs());
   }
 
   /** Runs the {@link WarmUp}. Call it once per process, after {@link #start}. */

@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,13 +37,15 @@ public final class IdentityCheck {
    */
   private record Owner(Sender sender, long nanos, long predecessor, long rival) {}
 
+  private record Recoveries(int count, long lastUnixMs) {}
+
   private final long run = new SecureRandom().nextLong() | 1;
   private final String address;
   private final Time time;
-  private final AtomicInteger recoveries = new AtomicInteger();
   private final Map<Integer, Owner> owners = new ConcurrentHashMap<>(); // written under this
   private final Map<String, Long> mismatches = new TreeMap<>(); // guarded by this
   private volatile NodeIdentity self;
+  private volatile Recoveries recoveries = new Recoveries(0, 0); // written under this
 
   /**
    * @param address the client port that this node advertises, as host:port
@@ -67,17 +68,38 @@ public final class IdentityCheck {
   /** What this node sends with its calls. */
   public Sender sender() {
     NodeIdentity now = self;
-    return new Sender(now.clusterId(), now.peerId(), run, recoveries(), address);
+    Recoveries known = recoveries;
+    return new Sender(now.clusterId(), now.peerId(), run, known.count, known.lastUnixMs, address);
   }
 
   /** The forced recoveries of the metadata that this node knows of. */
   public int recoveries() {
-    return recoveries.get();
+    return recoveries.count;
   }
 
   /** Records a number of forced recoveries. A lower one than before changes nothing. */
   public void learnRecoveries(int count) {
-    recoveries.accumulateAndGet(count, Math::max);
+    learnRecoveries(count, 0);
+  }
+
+  /** The same, with the time of the last recovery according to this node's own metadata. */
+  public synchronized void learnRecoveries(int count, long lastUnixMs) {
+    if (count > recoveries.count || (count == recoveries.count && lastUnixMs > 0)) {
+      recoveries = new Recoveries(count, Math.max(0, lastUnixMs));
+    }
+  }
+
+  /**
+   * Two parts of a cluster that were recovered separately have the same number of recoveries. The
+   * later recovery has given up the nodes of the earlier one.
+   *
+   * @return positive if the sender has a later such recovery, negative for an earlier one, else 0
+   */
+  public int compareRecovery(Sender sender) {
+    Recoveries own = recoveries;
+    return sender.recoveries() != own.count || sender.recoveredUnixMs() == 0 || own.lastUnixMs == 0
+        ? 0
+        : Long.compare(sender.recoveredUnixMs(), own.lastUnixMs);
   }
 
   /** Whether this node and the other party each have a cluster, and not the same one. */
@@ -118,7 +140,8 @@ public final class IdentityCheck {
    */
   public void requirePeer(Sender sender) {
     String why = mismatch(sender);
-    if (why == null && self.formed() && sender.recoveries() < recoveries()) {
+    boolean missed = sender.recoveries() < recoveries() || compareRecovery(sender) < 0;
+    if (why == null && self.formed() && missed) {
       why = "node " + sender.nodeId() + " has missed a forced recovery";
     }
     if (why != null) {

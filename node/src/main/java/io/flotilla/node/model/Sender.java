@@ -12,9 +12,16 @@ import org.jspecify.annotations.Nullable;
  * @param peerId the node id and the incarnation of its disk
  * @param run random for each start. A copy of a disk differs from its original only in this.
  * @param recoveries the forced recoveries of the metadata that the node knows of
+ * @param recoveredUnixMs the time of the last of them; 0 = not known
  * @param address the client port that it advertises, as host:port
  */
-public record Sender(String clusterId, String peerId, long run, int recoveries, String address) {
+public record Sender(
+    String clusterId,
+    String peerId,
+    long run,
+    int recoveries,
+    long recoveredUnixMs,
+    String address) {
   /** The header with the cluster id. Clients may send it, too. Responses to clients have it. */
   public static final String CLUSTER_HEADER = "flotilla-cluster";
 
@@ -22,7 +29,8 @@ public record Sender(String clusterId, String peerId, long run, int recoveries, 
   public static final String NODE_HEADER = "flotilla-node";
 
   private static final Pattern NODE =
-      Pattern.compile("(\\d{1,10}\\.\\w{1,32}) (-?\\d{1,19}) (\\d{1,5}) ([!-~]{1,300})");
+      Pattern.compile(
+          "(\\d{1,10}\\.\\w{1,32}) (-?\\d{1,19}) (\\d{1,5}) (\\d{1,18}) ([!-~]{1,300})");
 
   /** Reads the values of the two headers. Throws INVALID_ARGUMENT if they are malformed. */
   public static Sender parse(@Nullable String cluster, @Nullable String node) {
@@ -37,7 +45,8 @@ public record Sender(String clusterId, String peerId, long run, int recoveries, 
           fields.group(1),
           Long.parseLong(fields.group(2)),
           Integer.parseInt(fields.group(3)),
-          fields.group(4));
+          Long.parseLong(fields.group(4)),
+          fields.group(5));
     } catch (NumberFormatException e) {
       throw FlotillaException.invalid(expected);
     }
@@ -45,7 +54,7 @@ public record Sender(String clusterId, String peerId, long run, int recoveries, 
 
   /** The value of {@link #NODE_HEADER}. */
   public String header() {
-    return peerId + " " + run + " " + recoveries + " " + address;
+    return peerId + " " + run + " " + recoveries + " " + recoveredUnixMs + " " + address;
   }
 
   public int nodeId() {

@@ -43,6 +43,7 @@ public final class Hellos {
         hello.getNodeId() + "." + hello.getIncarnation(),
         hello.getRun(),
         hello.getMetadataRecoveries(),
+        hello.getRecoveredUnixMs(),
         address(hello.getNodeId(), hello.getAddress()).grpcAddress());
   }
 
@@ -52,6 +53,7 @@ public final class Hellos {
         hello.getNodeId() + "." + hello.getIncarnation(),
         hello.getRun(),
         hello.getMetadataRecoveries(),
+        0,
         address(hello.getNodeId(), hello.getAddress()).grpcAddress());
   }
 

@@ -3,6 +3,7 @@ package io.flotilla.node.router;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Sender;
 import io.flotilla.node.partition.LogEnd;
 import io.flotilla.node.partition.PartitionSet;
 import io.flotilla.node.raft.RaftHost;
@@ -108,8 +109,13 @@ public final class Recovery implements AutoCloseable {
     raft.recover(RaftGroupIds.METADATA, recoveries);
   }
 
-  /** Handles another node's count of forced metadata recoveries. Never blocks. */
-  void onReport(int recoveries) {
+  /** Handles another node's forced metadata recoveries. May sync one file. */
+  void onReport(Sender sender) {
+    if (raft.identity().compareRecovery(sender) > 0) {
+      String why = "node " + sender.nodeId() + " has a separate, later forced recovery";
+      raft.divergence().stop(RaftGroupIds.METADATA, why);
+    }
+    int recoveries = sender.recoveries();
     if (recoveries > metadataRecoveries()) {
       raft.identity().learnRecoveries(recoveries);
       partitions.closeStopped(); // Events published to them would be lost.

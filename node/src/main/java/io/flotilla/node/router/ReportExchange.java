@@ -165,7 +165,8 @@ public final class ReportExchange implements AutoCloseable {
         onReport(hello, Time.SYSTEM.nanos());
       }
     }
-    return member && hello.hasLeaders() && identity.hasId(caller)
+    boolean current = identity.hasId(caller) && identity.compareRecovery(caller) == 0;
+    return member && hello.hasLeaders() && current
         ? commit(hello.getLeaders()).thenApply(outcome -> answer)
         : CompletableFuture.completedFuture(answer);
   }
@@ -201,9 +202,11 @@ public final class ReportExchange implements AutoCloseable {
   }
 
   private HelloRequest ownReport() {
+    Sender self = identity.sender();
     return Hellos.request(identity, addresses)
         .setRetention(retention.own())
-        .setMetadataRecoveries(identity.recoveries())
+        .setMetadataRecoveries(self.recoveries())
+        .setRecoveredUnixMs(self.recoveredUnixMs())
         .setTimeUnixMs(Time.SYSTEM.unixMs())
         .setDisk(PeerReports.disk(disk.status()))
         .build();
@@ -224,7 +227,7 @@ public final class ReportExchange implements AutoCloseable {
     }
     if (admitted) {
       retention.onReport(node, report.getRetention());
-      recovery.onReport(report.getMetadataRecoveries());
+      recovery.onReport(Hellos.sender(report));
     }
   }
 

@@ -93,6 +93,7 @@ class MovePlanTest {
             AccessImage.EMPTY,
             hidden,
             0,
+            0,
             ProducerImage.EMPTY);
     return new MovePlan(image, states, PartitionConfig.defaults(), uses);
   }

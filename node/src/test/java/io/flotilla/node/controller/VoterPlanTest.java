@@ -73,6 +73,7 @@ class VoterPlanTest {
         AccessImage.EMPTY,
         null,
         0,
+        0,
         ProducerImage.EMPTY);
   }
 

@@ -186,6 +186,7 @@ class CoordinatorTest {
         AccessImage.EMPTY,
         null,
         recoveries,
+        0,
         ProducerImage.EMPTY);
   }
 

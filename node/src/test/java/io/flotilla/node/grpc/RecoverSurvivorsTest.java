@@ -1,6 +1,7 @@
 package io.flotilla.node.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.node.config.GrpcConfig;
@@ -44,7 +45,7 @@ class RecoverSurvivorsTest {
           .atMost(SOON)
           .until(() -> copies(cluster, 1).stream().noneMatch(RaftGroupCopy::getLed));
 
-      recover(cluster, List.of(2, 3));
+      recover(cluster, 1, List.of(2, 3));
 
       assertThat(diverged).succeedsWithin(SOON);
       await()
@@ -63,7 +64,7 @@ class RecoverSurvivorsTest {
       cluster.kill(3);
       cluster.kill(4);
 
-      recover(cluster, List.of(3, 4));
+      recover(cluster, 1, List.of(3, 4));
 
       List<Path> folders = List.of(folder.resolve("n1/set-aside"), folder.resolve("n2/set-aside"));
       await()
@@ -75,6 +76,42 @@ class RecoverSurvivorsTest {
                       .singleElement()
                       .satisfies(aside -> assertThat(aside).isEmptyDirectory()));
     }
+  }
+
+  @Test
+  void theLaterOfTwoSeparateRecoveriesContinuesWhateverTheirTerms() throws Exception {
+    try (LocalCluster cluster = start(2, 1, 2)) {
+      cluster.stop(2);
+      recover(cluster, 1, List.of(2));
+      for (int term = 0; term < 4; term++) {
+        publish(cluster, 1);
+        cluster.restart(1);
+      }
+      cluster.stop(1);
+      cluster.restart(2);
+      recover(cluster, 2, List.of(1));
+      publish(cluster, 2);
+
+      cluster.restart(1);
+
+      await()
+          .atMost(SOON)
+          .untilAsserted(
+              () -> assertThatThrownBy(() -> readable(cluster, 1)).hasMessageContaining("diverged"));
+      publish(cluster, 2);
+      assertThat(readable(cluster, 2)).isEqualTo(3);
+      assertThat(copies(cluster, 2)).noneMatch(RaftGroupCopy::getStopped);
+
+      cluster.stop(1);
+      cluster.wipe(1);
+      cluster.restart(1);
+      await().atMost(SOON).ignoreExceptions().until(() -> readable(cluster, 1) == 3);
+    }
+  }
+
+  private static void publish(LocalCluster cluster, int node) {
+    var stub = ProducerServiceGrpc.newBlockingStub(cluster.channel(node));
+    StubProducer.open(stub.withWaitForReady().withDeadlineAfter(SOON), "").publish("orders", 0, 0);
   }
 
   @Test
@@ -120,8 +157,8 @@ class RecoverSurvivorsTest {
     return cluster;
   }
 
-  private static void recover(LocalCluster cluster, List<Integer> lost) {
-    var stub = ClusterServiceGrpc.newBlockingStub(cluster.channel(1));
+  private static void recover(LocalCluster cluster, int node, List<Integer> lost) {
+    var stub = ClusterServiceGrpc.newBlockingStub(cluster.channel(node)).withWaitForReady();
     var plan = RecoverClusterRequest.newBuilder().setValidateOnly(true).build();
     await().atMost(SOON).until(() -> stub.recoverCluster(plan).getLostNodesList(), lost::equals);
     var request = RecoverClusterRequest.newBuilder().addAllLostNodes(lost).build();

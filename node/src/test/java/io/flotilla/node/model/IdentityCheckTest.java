@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 /** Node 1 of the cluster "ours" gets calls from several processes that claim to be node 2. */
 class IdentityCheckTest {
-  private static final Sender FIRST = new Sender("ours", "2.aa", 1, 0, "one:1");
+  private static final Sender FIRST = new Sender("ours", "2.aa", 1, 0, 0, "one:1");
 
   private final ManualTime time = new ManualTime();
   private final IdentityCheck check =
@@ -17,8 +17,8 @@ class IdentityCheckTest {
 
   @Test
   void theFirstProcessKeepsItsIdAsLongAsItCalls() {
-    Sender copy = new Sender("ours", "2.aa", 2, 0, "two:1");
-    Sender newDisk = new Sender("ours", "2.bb", 3, 0, "one:1");
+    Sender copy = new Sender("ours", "2.aa", 2, 0, 0, "two:1");
+    Sender newDisk = new Sender("ours", "2.bb", 3, 0, 0, "one:1");
     for (int second = 0; second < 10; second++) {
       assertThat(check.admit(FIRST)).isTrue();
       assertThat(check.admit(copy)).isFalse();
@@ -37,7 +37,7 @@ class IdentityCheckTest {
 
   @Test
   void aRestartGetsTheIdAtOnceAndLosesItIfTheFirstProcessStillRuns() {
-    Sender second = new Sender("ours", "2.aa", 2, 0, "one:1");
+    Sender second = new Sender("ours", "2.aa", 2, 0, 0, "one:1");
     long before = time.nanos();
     check.admit(FIRST);
     time.pass(Duration.ofSeconds(1));
@@ -52,7 +52,7 @@ class IdentityCheckTest {
 
   @Test
   void anotherClusterIsRejectedAndReportedUntilItStopsCalling() {
-    Sender foreign = new Sender("theirs", "2.aa", 2, 0, "one:1");
+    Sender foreign = new Sender("theirs", "2.aa", 2, 0, 0, "one:1");
 
     assertThat(check.admit(foreign)).isFalse();
     assertThatThrownBy(() -> check.requirePeer(foreign)).hasMessageContaining("another cluster");
@@ -69,7 +69,19 @@ class IdentityCheckTest {
 
     assertThatThrownBy(() -> check.requirePeer(FIRST))
         .hasMessageContaining("missed a forced recovery");
-    check.requirePeer(new Sender("ours", "2.aa", 1, 1, "one:1"));
+    check.requirePeer(new Sender("ours", "2.aa", 1, 1, 0, "one:1"));
+  }
+
+  @Test
+  void aNodeWithASeparateEarlierRecoveryIsRejected() {
+    check.learnRecoveries(1, 2_000);
+    check.learnRecoveries(1);
+
+    assertThatThrownBy(() -> check.requirePeer(new Sender("ours", "2.aa", 1, 1, 1_000, "one:1")))
+        .hasMessageContaining("missed a forced recovery");
+    for (long unknownSameOrLater : List.of(0L, 2_000L, 3_000L)) {
+      check.requirePeer(new Sender("ours", "2.aa", 1, 1, unknownSameOrLater, "one:1"));
+    }
   }
 
   @Test
@@ -79,9 +91,9 @@ class IdentityCheckTest {
         List.of(
             "",
             "2.aa",
-            "0.aa 1 0 a:1",
-            "9999999999.aa 1 0 a:1",
-            "2.aa 9999999999999999999 0 a:1")) {
+            "0.aa 1 0 0 a:1",
+            "9999999999.aa 1 0 0 a:1",
+            "2.aa 9999999999999999999 0 0 a:1")) {
       assertThatThrownBy(() -> Sender.parse("ours", header))
           .hasMessageContaining("must identify a node");
     }

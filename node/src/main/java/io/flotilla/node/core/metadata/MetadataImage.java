@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param hiddenTopic the topic of the {@link io.flotilla.node.model.Coordinators}; null until it is
  *     needed. It is not in {@code topics} or {@code topicsById}, so no listing or lookup finds it
  * @param recoveries how often the metadata was recovered from a single replica
+ * @param recoveredUnixMs the time of the last recovery; 0 = none
  * @param producers the keys of producer ids, and the epochs of named producers
  */
 public record MetadataImage(
@@ -44,6 +45,7 @@ public record MetadataImage(
     AccessImage access,
     @Nullable TopicInfo hiddenTopic,
     int recoveries,
+    long recoveredUnixMs,
     ProducerImage producers) {
 
   /** Exceeds the generations that a consumer group uses between two forced recoveries. */
@@ -74,6 +76,7 @@ public record MetadataImage(
         JoinTokenSet.getDefaultInstance(),
         AccessImage.EMPTY,
         null,
+        0,
         0,
         ProducerImage.EMPTY);
   }
@@ -130,6 +133,7 @@ public record MetadataImage(
         access.equals(earlier.access) ? earlier.access : access,
         hiddenTopic,
         recoveries,
+        recoveredUnixMs,
         producers);
   }
 

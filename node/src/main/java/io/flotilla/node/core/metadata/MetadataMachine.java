@@ -65,7 +65,7 @@ public final class MetadataMachine implements StateMachine {
 
   private void apply(
       Applied at, MetadataCommand command, WriteBatch batch, MetadataOutcome.Builder outcome) {
-    recoveries.skip(command.getRecoveries(), batch);
+    recoveries.skip(command.getRecoveries(), command.getTimeUnixMs(), batch);
     if (command.hasCreateTopics()
         || command.hasAllocateProducerIds()
         || command.hasOpenNamedProducer()) {

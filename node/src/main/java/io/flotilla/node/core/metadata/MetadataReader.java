@@ -104,6 +104,7 @@ public final class MetadataReader {
         AccessImage.of(access),
         hiddenTopic,
         counters.getRecoveries(),
+        counters.getRecoveredUnixMs(),
         ProducerImage.of(
             counters,
             copy.getNamedProducersList().stream().sorted(ProducerImage.BY_SERIAL).toList()));

@@ -73,6 +73,7 @@ final class MetadataState {
               access,
               hiddenTopic,
               counters.getRecoveries(),
+              counters.getRecoveredUnixMs(),
               producers());
       nodesOwned = false;
       topicsOwned = false;

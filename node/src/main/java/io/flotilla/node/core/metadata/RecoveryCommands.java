@@ -90,7 +90,7 @@ record RecoveryCommands(MetadataState state) {
    *
    * @param recoveries how often the metadata has been recovered so far
    */
-  void skip(int recoveries, WriteBatch batch) {
+  void skip(int recoveries, long timeMs, WriteBatch batch) {
     MetadataCounters now = state.counters();
     if (recoveries <= now.getRecoveries()) {
       return;
@@ -103,6 +103,7 @@ record RecoveryCommands(MetadataState state) {
             .setRevision(now.getRevision() + IDS_MAX)
             .setLastNodeId(now.getLastNodeId() + NODE_IDS_MAX)
             .setRecoveries(recoveries)
+            .setRecoveredUnixMs(timeMs)
             .build(),
         batch);
     state.retireProducerSerials(batch);

@@ -1,5 +1,6 @@
 package io.flotilla.node;
 
+import com.google.common.base.Stopwatch;
 import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.core.metadata.MetadataImage;
@@ -35,6 +36,9 @@ final class Bootstrap {
 
   /** The first call of a process is slow on a busy machine, and a copy must find its original. */
   private static final Duration ORIGINAL_TIMEOUT = Duration.ofSeconds(10);
+
+  /** A process that has ended loses its id long before this time. */
+  private static final Duration TAKEN_MAX = IdentityCheck.EXPIRY.multipliedBy(3);
 
   private final NodeConfig config;
   private final List<ClusterNode> nodes;
@@ -131,8 +135,14 @@ final class Bootstrap {
   /** Two processes with one id could vote as one member. Skips unreachable nodes. */
   private Map<ClusterNode, HelloResponse> greetOnceIdIsFree(
       boolean strict, List<ClusterNode> movedFrom) throws InterruptedException {
+    Duration timeout = ORIGINAL_TIMEOUT;
+    Stopwatch taken = Stopwatch.createUnstarted();
     while (true) {
-      String other = otherProcess(probe.look(movedFrom, ORIGINAL_TIMEOUT).values());
+      boolean overdue = taken.elapsed().compareTo(TAKEN_MAX) > 0;
+      // Before the greeting, which gives the other nodes this address.
+      Map<ClusterNode, HelloResponse> atOldAddress = probe.look(movedFrom, timeout);
+      timeout = atOldAddress.isEmpty() ? NodeProbe.TIMEOUT : ORIGINAL_TIMEOUT;
+      String other = otherProcess(atOldAddress.values());
       if (other.isEmpty()) {
         Map<ClusterNode, HelloResponse> responses = probe.greet(nodes, strict);
         if (responses.isEmpty()) { // Not even this node has responded: the first call was too slow.
@@ -141,6 +151,13 @@ final class Bootstrap {
         other = otherProcess(responses.values());
         if (other.isEmpty()) {
           return responses;
+        }
+        if (responses.values().stream().allMatch(each -> each.getIdTakenAt().isEmpty())) {
+          taken.reset();
+        } else if (overdue && identity.self().formed()) {
+          waitAsCopy(runningAt(other));
+        } else if (!taken.isRunning()) {
+          taken.start();
         }
       }
       probe.pause(

@@ -9,17 +9,22 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.flotilla.node.FlotillaNode;
 import io.flotilla.node.config.ClusterNode;
+import io.flotilla.node.config.GrpcConfig;
+import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.proto.internal.v1.HelloRequest;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.v1.Topic;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** A machine is cloned with its disk. The two processes must never vote as the same member. */
@@ -61,6 +66,23 @@ class CopiedNodeTest extends ClusterFixture {
       logger.setLevel(null);
       toCopy.shutdownNow();
       copy.close();
+    }
+  }
+
+  @Test
+  @Tag("campaign")
+  void anOriginalThatReturnsAfterItsCopyTookOverIsMarked(@TempDir Path dir) throws Exception {
+    try (LocalCluster own =
+        LocalCluster.of(2, dir, GrpcConfig.defaults(), PartitionConfig.defaults())) {
+      own.stop(2);
+      try (FlotillaNode copy = own.copy(2, LocalCluster.addresses(2).get(1))) {
+        assertThat(LocalCluster.begin(copy)).succeedsWithin(SOON.multipliedBy(2));
+
+        CompletableFuture<Void> original = own.begin(2);
+
+        await().atMost(SOON.multipliedBy(2)).until(() -> Files.exists(dir.resolve("n2/copy")));
+        assertThat(original).isNotDone();
+      }
     }
   }
 }

@@ -67,7 +67,8 @@ class OldDisksTest {
     nodes.launch(1);
 
     nodes.awaitReadyPage(1, "diverged");
-    Await.until("node 1 logs its offsets", SOON, () -> log(1).contains("start=0 end=1010"));
+    Await.until(
+        "node 1 logs its offsets", SOON, () -> log(1).contains("start=0 end=1010 events=1010"));
     for (int asked : List.of(1, 2)) {
       Await.until(
           "doctor at node " + asked + " says what to do",
@@ -198,7 +199,7 @@ class OldDisksTest {
     assertThat(nodes.read(2, TOPIC)).isEqualTo(concat(concat(common, kept), after));
     assertThat(nodes.node(2).log())
         .content()
-        .containsPattern("set aside.*orders.* start=0 end=1010");
+        .containsPattern("set aside.*orders.* start=0 end=1010 events=1010");
     assertThat(run("", "doctor -s " + nodes.server(1)).out())
         .contains("set-aside", "flotilla node export");
     assertThat(setAside(2)).isEqualTo(concat(common, lost));

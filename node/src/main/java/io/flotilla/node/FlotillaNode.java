@@ -284,10 +284,11 @@ public final class FlotillaNode implements AutoCloseable {
     FeatureLevel.demandKnown(known.featureLevel());
     new Bootstrap(config, known, probe).enter(identityFile, reports::calledBy);
     learnRecoveries(known);
+    probe.endWait();
     stage = Stage.OPENING;
     reports.start(known);
     raft.start();
-    metadata.start(raft, observer, identity.self(), identity.recoveries());
+    metadata.start(raft, observer, probe);
     partitions.start();
     coordinators.start();
     balancer.start();

@@ -1,5 +1,6 @@
 package io.flotilla.node;
 
+import com.google.common.base.Throwables;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.MetadataMachine;
 import io.flotilla.node.model.NodeIdentity;
@@ -10,6 +11,7 @@ import io.flotilla.node.router.MetadataObserver;
 import io.flotilla.node.store.Store;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.event.Level;
 
 /**
  * Opens the metadata on this node: the state machine on a voter, the copy on an observer. The node
@@ -48,14 +50,15 @@ final class LocalMetadata {
    * Opens the metadata's Raft group, unless this node is an observer, and starts publishing images.
    * If the other nodes went through a forced recovery meanwhile, this node rejoins without its
    * data. Its old metadata must never be served.
-   *
-   * @param recoveries the number of forced recoveries that the other nodes report
    */
-  void start(RaftHost raft, MetadataObserver observer, NodeIdentity identity, int recoveries) {
+  void start(RaftHost raft, MetadataObserver observer, NodeProbe probe)
+      throws InterruptedException {
+    NodeIdentity identity = probe.identity().self();
+    int recoveries = probe.identity().recoveries();
     boolean open = raft.replica(RaftGroupIds.METADATA) != null;
     boolean observes = observer.isObserving();
     if ((open || !observes) && recoveries > raft.recoveries(RaftGroupIds.METADATA)) {
-      raft.copies().joinRecovered(RaftGroupIds.METADATA, recoveries);
+      joinRecovered(raft, recoveries, probe);
     } else if (!observes && (!open || hasNoConfiguration(raft, identity))) {
       // With an empty member list the node cannot vote, and waits until the leader adds it.
       raft.addGroup(RaftGroupIds.METADATA, identity.founder() ? identity.founders() : List.of());
@@ -63,6 +66,22 @@ final class LocalMetadata {
     observer.start(recoveries);
     groupsOpen = true;
     publish(image());
+  }
+
+  /** Retries, since nothing may be deleted before the old replicas are set aside. */
+  private static void joinRecovered(RaftHost raft, int recoveries, NodeProbe probe)
+      throws InterruptedException {
+    while (true) {
+      try {
+        raft.copies().joinRecovered(RaftGroupIds.METADATA, recoveries);
+        return;
+      } catch (RuntimeException e) {
+        probe.pause(
+            Level.ERROR,
+            "cannot set the replicas aside after a forced recovery; retrying: "
+                + Throwables.getRootCause(e));
+      }
+    }
   }
 
   private static boolean hasNoConfiguration(RaftHost raft, NodeIdentity identity) {

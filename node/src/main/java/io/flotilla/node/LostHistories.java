@@ -135,16 +135,16 @@ final class LostHistories implements AutoCloseable {
     Files.createDirectories(aside);
     try {
       store.copyTo(aside.resolve(DataFolder.STORE));
-    } catch (RuntimeException e) {
+      Path names = folder.dir().resolve(DataFolder.METADATA_COPY);
+      if (Files.exists(names)) {
+        DurableFiles.replace(aside.resolve(DataFolder.METADATA_COPY), Files.readAllBytes(names));
+      }
+      for (Path each : List.of(aside, aside.resolve(".."), folder.dir())) {
+        DurableFiles.syncFolder(each);
+      }
+    } catch (IOException | RuntimeException e) {
       RaftGroupFolders.delete(aside); // The caller retries.
       throw e;
-    }
-    Path names = folder.dir().resolve(DataFolder.METADATA_COPY);
-    if (Files.exists(names)) {
-      DurableFiles.replace(aside.resolve(DataFolder.METADATA_COPY), Files.readAllBytes(names));
-    }
-    for (Path each : List.of(aside, aside.resolve(".."), folder.dir())) {
-      DurableFiles.syncFolder(each);
     }
   }
 
@@ -162,14 +162,17 @@ final class LostHistories implements AutoCloseable {
 
   private void log(String what, Map<PartitionId, Long> ends, Path where) {
     ends.forEach(
-        (id, end) ->
-            LOG.warn(
-                "{}: {} start={} end={} folder={}; save its events with flotilla node export",
-                what,
-                metadata.get().nameOf(id),
-                new LogReader(store, id).state().getLogStartOffset(),
-                end,
-                where));
+        (id, end) -> {
+          long start = new LogReader(store, id).state().getLogStartOffset();
+          LOG.warn(
+              "{}: {} start={} end={} events={} folder={}; save them with flotilla node export",
+              what,
+              metadata.get().nameOf(id),
+              start,
+              end,
+              end - start,
+              where);
+        });
   }
 
   /** One sentence for each Raft group that has diverged. */

@@ -55,6 +55,10 @@ final class NodeProbe {
     return waitsFor;
   }
 
+  void endWait() {
+    waitsFor = "";
+  }
+
   /** Pauses before the next attempt. Logs the reason every ten seconds. */
   void pause(Level level, String reason) throws InterruptedException {
     if (channels.closed()) {

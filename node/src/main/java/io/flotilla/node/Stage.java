@@ -28,7 +28,8 @@ enum Stage {
     }
     return switch (this) {
       case FORMING -> text + probe.waitsFor();
-      case OPENING -> text + raft.opened();
+      case OPENING ->
+          probe.waitsFor().isEmpty() ? text + raft.opened() : FORMING.text + probe.waitsFor();
       case SERVING ->
           recovery.obstacle().isEmpty() ? router.readiness().obstacle() : recovery.obstacle();
       default -> text;

@@ -44,12 +44,12 @@ public final class ReplicaCopies {
       if (host.replica(group) != null && recoveries <= host.recoveries(group)) {
         return; // Already done.
       }
-      LOG.warn("discarding the local replica in favour of the recovered one raftGroup={}", group);
       listener.rebuilding(group);
       try {
         if (host.replica(group) != null) {
           listener.discarding(group);
         }
+        LOG.warn("discarding the local replica in favour of the recovered one raftGroup={}", group);
         giveUp(group);
         host.addGroup(group, recoveries, List.of());
       } finally {

@@ -97,7 +97,8 @@ class RecoverSurvivorsTest {
       await()
           .atMost(SOON)
           .untilAsserted(
-              () -> assertThatThrownBy(() -> readable(cluster, 1)).hasMessageContaining("diverged"));
+              () ->
+                  assertThatThrownBy(() -> readable(cluster, 1)).hasMessageContaining("diverged"));
       publish(cluster, 2);
       assertThat(readable(cluster, 2)).isEqualTo(3);
       assertThat(copies(cluster, 2)).noneMatch(RaftGroupCopy::getStopped);
@@ -112,6 +113,23 @@ class RecoverSurvivorsTest {
   private static void publish(LocalCluster cluster, int node) {
     var stub = ProducerServiceGrpc.newBlockingStub(cluster.channel(node));
     StubProducer.open(stub.withWaitForReady().withDeadlineAfter(SOON), "").publish("orders", 0, 0);
+  }
+
+  @Test
+  void aNodeThatCannotSetItsReplicasAsideWaitsUntilItCan() throws Exception {
+    try (LocalCluster cluster = start(2, 1, 2)) {
+      cluster.stop(2);
+      recover(cluster, 1, List.of(2));
+      Path obstacle = Files.createFile(folder.resolve("n2/set-aside"));
+
+      var started = cluster.begin(2);
+      await().atMost(SOON).ignoreExceptions().until(() -> copies(cluster, 2).size() > 1);
+      await().atMost(SOON).during(Duration.ofSeconds(2)).until(() -> !started.isDone());
+      Files.delete(obstacle);
+
+      assertThat(started).succeedsWithin(SOON);
+      assertThat(obstacle).isNotEmptyDirectory();
+    }
   }
 
   @Test

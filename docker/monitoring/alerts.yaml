@@ -32,6 +32,14 @@ groups:
           description: "{{ $value }} replicas on node {{ $labels.node }} are corrupt. Its disk may be faulty."
           runbook_url: docker/monitoring/ALERTS.md#flotillareplicadamaged
 
+      - alert: FlotillaReplicaDiverged
+        expr: sum by (job, node) (flotilla_raft_groups_diverged) > 0
+        labels: {severity: page}
+        annotations:
+          summary: Node {{ $labels.node }} of {{ $labels.job }} has another history than the cluster.
+          description: "{{ $value }} Raft groups on node {{ $labels.node }} are stopped. They may have events that the cluster lacks."
+          runbook_url: docker/monitoring/ALERTS.md#flotillareplicadiverged
+
       - alert: FlotillaDiskFullSoon
         expr: >-
           flotilla_disk_free_bytes / flotilla_disk_size_bytes < 0.1

@@ -33,7 +33,7 @@ public enum Check {
       "wait for the rebuild; if it happens again on the same node, replace its disk"),
   REPLICA_DIVERGED(
       "ReplicaDiverged",
-      false,
+      true,
       "on that node, save the events: flotilla node export TOPIC --data DIR -o ndjson. Then run"
           + " flotilla node reset --data DIR, and restart the node: the others rebuild it"),
   DATA_SET_ASIDE(

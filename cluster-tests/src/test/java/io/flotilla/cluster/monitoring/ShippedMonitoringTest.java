@@ -137,7 +137,7 @@ class ShippedMonitoringTest {
             .filter(line -> line.startsWith("## "))
             .map(line -> line.substring(3))
             .toList();
-    assertThat(Shipped.rules()).hasSize(12);
+    assertThat(Shipped.rules()).hasSize(13);
     assertThat(Shipped.rules()).extracting(rule -> rule.get("alert").asText()).isEqualTo(headings);
     for (JsonNode rule : Shipped.rules()) {
       String name = rule.get("alert").asText();
@@ -153,7 +153,7 @@ class ShippedMonitoringTest {
   @Test
   void theRunbookHasAnAnswerUnderEachHeading() throws IOException {
     String[] parts = Files.readString(Shipped.FOLDER.resolve("ALERTS.md")).split("\n## ", -1);
-    assertThat(parts).hasSize(13);
+    assertThat(parts).hasSize(14);
     for (int i = 1; i < parts.length; i++) {
       assertThat(parts[i]).contains("**Means**:", "**Look at**:", "**Do**:");
     }

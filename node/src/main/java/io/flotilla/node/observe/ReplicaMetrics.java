@@ -63,6 +63,11 @@ final class ReplicaMetrics {
           "flotilla_raft_groups_stuck",
           "Raft groups of the cluster whose replicas should move but cannot; flotilla doctor"
               + " shows why. 0 on nodes that do not lead the metadata.");
+  private static final Metric DIVERGED =
+      Metric.gauge(
+          "flotilla_raft_groups_diverged",
+          "Raft groups whose replica on this node is stopped, because it has another history than"
+              + " the cluster.");
   private static final Metric APPLY_LAG =
       Metric.gauge(
           "flotilla_raft_apply_lag_entries",
@@ -92,6 +97,7 @@ final class ReplicaMetrics {
           GROUPS,
           MOVING,
           STUCK,
+          DIVERGED,
           APPLY_LAG,
           FOLLOWER_ENTRIES,
           FOLLOWER_SECONDS);
@@ -114,6 +120,7 @@ final class ReplicaMetrics {
         MOVING,
         () -> of.images().get().groups().values().stream().filter(RaftGroupInfo::moves).count());
     meters.gauge(STUCK, () -> of.stuckGroups().getAsInt());
+    meters.gauge(DIVERGED, () -> of.raft().divergence().diverged().size());
     meters.gauge(APPLY_LAG, () -> now.get().applyLag());
     meters.gauge(FOLLOWER_ENTRIES, () -> now.get().followerEntries());
     meters.gauge(FOLLOWER_SECONDS, () -> now.get().followerSeconds());

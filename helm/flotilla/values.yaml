@@ -57,6 +57,8 @@ storage:
   className: ""
   # Keeps the volumes when the release is deleted.
   retainOnDelete: true
+  # Each new pod waits until you let it start. For volumes that were made from snapshots: see the README.
+  manualStart: false
 
 # Node configuration, as in a node's YAML file: {topics: {retention-time: 3d}}. Keys that the chart sets itself are rejected.
 config: {}

@@ -85,6 +85,16 @@ spec:
             {{- with .Values.extra.mounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+        {{- if .Values.storage.manualStart }}
+        - name: wait
+          {{- include "flotilla.container" . | nindent 10 }}
+          command: [bash, -c, 'trap "exit 1" TERM; echo "to start this node: touch $0"; until [ -e "$0" ]; do sleep 1; done']
+          args: [/tmp/start]
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/flotilla}
+            - {name: tmp, mountPath: /tmp}
+        {{- end }}
       containers:
         - name: flotilla
           {{- include "flotilla.container" . | nindent 10 }}

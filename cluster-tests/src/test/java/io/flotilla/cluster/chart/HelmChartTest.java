@@ -277,6 +277,17 @@ class HelmChartTest {
 
   /** The check has the node's paths and privileges, and only reads its data. */
   @Test
+  void aPodCanWaitForAManualStartWithItsVolumeMounted() {
+    var set = only(StatefulSet.class, render(Map.of("storage.manualStart", "true")));
+    List<Container> all = set.getSpec().getTemplate().getSpec().getInitContainers();
+    Container wait = all.get(all.size() - 1);
+
+    assertThat(wait.getName()).isEqualTo("wait");
+    assertThat(wait.getArgs()).containsExactly("/tmp/start");
+    assertThat(wait.getVolumeMounts()).extracting("name").containsExactly("data", "tmp");
+  }
+
+  @Test
   void theConfigurationIsCheckedBeforeANodeStarts() {
     var pod = only(StatefulSet.class, render(values("passed"))).getSpec().getTemplate().getSpec();
     Container node = pod.getContainers().get(0);

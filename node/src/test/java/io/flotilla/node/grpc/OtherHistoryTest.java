@@ -21,6 +21,7 @@ import io.flotilla.client.TopicPartition;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.StartFrom;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.ConsumerServiceGrpc;
@@ -157,6 +158,10 @@ class OtherHistoryTest {
     takeSnapshot();
     publish("lost");
     Positions lost = readToEnd();
+    var reader = ConsumerServiceGrpc.newBlockingStub(cluster.channel(1)).withWaitForReady();
+    SubscribeRequest.Builder latest = SubscribeRequest.newBuilder().setTopic("orders");
+    latest.getFromBuilder().setFrom(StartFrom.START_FROM_LATEST);
+    var withoutEvents = reader.subscribe(latest.build()).next().getStartedAt(0);
 
     restoreSnapshot();
     assertFails("HISTORY_LOST", () -> resume(client, lost));
@@ -165,10 +170,11 @@ class OtherHistoryTest {
     assertFails("HISTORY_LOST", () -> resume(client, lost));
     assertThat(resume(client, kept)).containsExactly("new 1", "new 2");
     assertStubsAreRejected(2, lost.histories().getOrDefault(0, 0L));
+    assertStubsAreRejected(withoutEvents.getOffset(), withoutEvents.getHistory());
   }
 
   private void assertStubsAreRejected(long offset, long history) {
-    var reader = ConsumerServiceGrpc.newBlockingStub(cluster.channel(1));
+    var reader = ConsumerServiceGrpc.newBlockingStub(cluster.channel(1)).withWaitForReady();
     FetchRequest fetch =
         FetchRequest.newBuilder().setTopic("orders").setOffset(offset).setHistory(history).build();
     SubscribeRequest.Builder subscribe = SubscribeRequest.newBuilder().setTopic("orders");

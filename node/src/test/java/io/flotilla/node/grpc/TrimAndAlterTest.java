@@ -160,6 +160,9 @@ class TrimAndAlterTest extends ClusterFixture {
               answers);
       assertThat(offsets(answers.awaitEnd())).containsExactly(2L);
       assertThat(skipped(answers)).containsExactly(gap(0, 2));
+      assertThat(answers.seen())
+          .flatMap(SubscribeResponse::getSkippedList)
+          .allMatch(gap -> gap.getHistory() != 0);
     }
   }
 

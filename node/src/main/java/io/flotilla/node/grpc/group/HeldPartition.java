@@ -141,7 +141,7 @@ final class HeldPartition {
     for (Skipped gap : chunk.skipped()) {
       if (gap.getNextOffset() > delivered) {
         delivered = gap.getNextOffset();
-        history = 0;
+        history = gap.getHistory();
       }
     }
     return chunk;

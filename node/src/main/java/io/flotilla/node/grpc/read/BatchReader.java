@@ -185,6 +185,7 @@ final class BatchReader {
               .setPartition(partition)
               .setFirstOffset(position)
               .setNextOffset(after)
+              .setHistory(batch.getHistory())
               .setFailure(StatusMapper.toFailure(StatusMapper.refusal(e)))
               .build());
       position = after;

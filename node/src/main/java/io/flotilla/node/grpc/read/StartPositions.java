@@ -1,7 +1,9 @@
 package io.flotilla.node.grpc.read;
 
+import com.google.common.collect.Maps;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
+import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.Router;
@@ -51,47 +53,72 @@ public final class StartPositions {
     return exact(topic, partitions, LATEST, scope);
   }
 
-  /** The offset of each partition's position. */
-  CompletableFuture<Map<Integer, Long>> resolve(
+  /** The offset and history of each partition's position, for a reader on this node. */
+  CompletableFuture<Map<Integer, ListedOffset>> resolve(
       TopicInfo topic, Map<Integer, Position> positions, CallScope scope) {
     CallScope asking = scope.asking(ASKING_MAX);
-    Map<Integer, Long> known = new HashMap<>();
+    Map<Integer, ListedOffset> known = new HashMap<>();
     Map<Position, List<Integer>> unknown = new HashMap<>();
     positions.forEach(
         (partition, position) -> {
           Partition local = router.readable(router.partition(topic, partition));
           if (local != null && position.getFrom() == StartFrom.START_FROM_EARLIEST) {
-            known.put(partition, local.logStartOffset());
+            known.put(partition, listed(local, local.logStartOffset()));
           } else if (local != null && reached(local, position)) {
-            known.put(partition, position.getOffset());
+            known.put(partition, listed(local, position.getOffset()));
           } else {
             unknown.computeIfAbsent(position, p -> new ArrayList<>()).add(partition);
           }
         });
-    CompletableFuture<Map<Integer, Long>> all = CompletableFuture.completedFuture(known);
+    CompletableFuture<Map<Integer, ListedOffset>> all = CompletableFuture.completedFuture(known);
     for (Map.Entry<Position, List<Integer>> entry : unknown.entrySet()) {
-      all = all.thenCombine(ask(topic, entry.getKey(), entry.getValue(), asking), this::union);
+      var asked = ask(topic, entry.getKey(), entry.getValue(), asking);
+      all = all.thenCombine(asked.thenApply(found -> requireSameHere(topic, found)), this::union);
     }
     return all;
+  }
+
+  private static ListedOffset listed(Partition local, long offset) {
+    return ListedOffset.newBuilder()
+        .setPartition(local.id().partition())
+        .setOffset(offset)
+        .setHistory(local.histories().before(offset))
+        .build();
+  }
+
+  /** A local replica must not continue a position that the leader has in another history. */
+  private Map<Integer, ListedOffset> requireSameHere(
+      TopicInfo topic, Map<Integer, ListedOffset> ofLeaders) {
+    for (ListedOffset at : ofLeaders.values()) {
+      Partition local = router.readable(new PartitionId(topic.topicId(), at.getPartition()));
+      long own = local == null ? 0 : local.histories().before(at.getOffset());
+      if (own != 0 && at.getHistory() != 0 && own != at.getHistory()) {
+        throw FlotillaException.notLeader(
+            "the replica on node " + router.nodeId() + " has another history than its leader",
+            null);
+      }
+    }
+    return ofLeaders;
   }
 
   /** The offset of one partition's position. */
   CompletableFuture<Long> resolve(
       TopicInfo topic, PartitionId id, Position position, CallScope scope) {
     return resolve(topic, Map.of(id.partition(), position), scope)
-        .thenApply(found -> found.getOrDefault(id.partition(), 0L));
+        .thenApply(found -> numbers(found).getOrDefault(id.partition(), 0L));
   }
 
   /** Like {@link #resolve}, but each offset is between the leader's log start and log end. */
   public CompletableFuture<Map<Integer, Long>> exact(
       TopicInfo topic, List<Integer> partitions, Position position, CallScope scope) {
-    return ask(topic, position, partitions, scope.asking(ASKING_MAX));
+    return ask(topic, position, partitions, scope.asking(ASKING_MAX))
+        .thenApply(StartPositions::numbers);
   }
 
-  private CompletableFuture<Map<Integer, Long>> ask(
+  private CompletableFuture<Map<Integer, ListedOffset>> ask(
       TopicInfo topic, Position position, List<Integer> partitions, CallScope asking) {
     if (position.getFrom() != StartFrom.START_FROM_TIME) {
-      return offsets.list(topic, partitions, position, asking).thenApply(StartPositions::numbers);
+      return offsets.list(topic, partitions, position, asking);
     }
     // Get the end first, then look up the time. Events appended in between are at or after it.
     return ask(topic, LATEST, partitions, asking)
@@ -99,7 +126,8 @@ public final class StartPositions {
             ends ->
                 offsets
                     .list(topic, partitions, position, asking)
-                    .thenApply(hits -> union(ends, numbers(hits))));
+                    .thenApply(
+                        hits -> union(ends, Maps.filterValues(hits, ListedOffset::hasOffset))));
   }
 
   private static boolean reached(Partition local, Position position) {
@@ -110,19 +138,12 @@ public final class StartPositions {
             || local.histories().contain(position.getOffset(), position.getHistory()));
   }
 
-  private static Map<Integer, Long> numbers(Map<Integer, ListedOffset> listed) {
-    Map<Integer, Long> numbers = new HashMap<>();
-    listed.forEach(
-        (partition, offset) -> {
-          if (offset.hasOffset()) {
-            numbers.put(partition, offset.getOffset());
-          }
-        });
-    return numbers;
+  static Map<Integer, Long> numbers(Map<Integer, ListedOffset> listed) {
+    return new HashMap<>(Maps.transformValues(listed, ListedOffset::getOffset));
   }
 
-  private Map<Integer, Long> union(Map<Integer, Long> some, Map<Integer, Long> winning) {
-    Map<Integer, Long> both = new HashMap<>(some);
+  private <T> Map<Integer, T> union(Map<Integer, T> some, Map<Integer, T> winning) {
+    Map<Integer, T> both = new HashMap<>(some);
     both.putAll(winning);
     return both;
   }

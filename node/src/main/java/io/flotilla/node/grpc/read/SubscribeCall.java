@@ -16,6 +16,7 @@ import io.flotilla.node.trace.Traces;
 import io.flotilla.proto.types.v1.PartitionOffset;
 import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.v1.GoAway;
+import io.flotilla.proto.v1.ListedOffset;
 import io.flotilla.proto.v1.SubscribeRequest;
 import io.flotilla.proto.v1.SubscribeResponse;
 import io.grpc.stub.StreamObserver;
@@ -48,6 +49,7 @@ final class SubscribeCall extends StreamCall<SubscribeResponse> {
   private int partitionCount; // how many of the topic's partitions this call covers
   private long sent;
   private boolean started;
+  private Map<Integer, ListedOffset> unsentStarts = Map.of();
   private boolean over;
   private boolean caughtUpSent;
 
@@ -100,7 +102,7 @@ final class SubscribeCall extends StreamCall<SubscribeResponse> {
         request.getUntilEnd()
             ? positions.ends(topic, partitions, scope)
             : CompletableFuture.completedFuture(Map.of());
-    CompletableFuture<Map<Integer, Long>> begins = positions.resolve(topic, wanted(), scope);
+    var begins = positions.resolve(topic, wanted(), scope);
     for (PartitionOffset at : request.getResumeList()) {
       begins = begins.thenCombine(resumed(positions, at), SubscribeCall::with);
     }
@@ -110,7 +112,7 @@ final class SubscribeCall extends StreamCall<SubscribeResponse> {
             .whenComplete((start, thrown) -> serial.execute(() -> start(start, thrown)));
   }
 
-  private record Start(Map<Integer, Long> positions, Map<Integer, Long> ends) {}
+  private record Start(Map<Integer, ListedOffset> positions, Map<Integer, Long> ends) {}
 
   private Map<Integer, Position> wanted() {
     Map<Integer, Position> wanted = new HashMap<>();
@@ -141,9 +143,15 @@ final class SubscribeCall extends StreamCall<SubscribeResponse> {
             });
   }
 
-  private static Map<Integer, Long> with(Map<Integer, Long> begins, PartitionOffset resumed) {
-    Map<Integer, Long> all = new HashMap<>(begins);
-    all.put(resumed.getPartition(), resumed.getOffset());
+  private static Map<Integer, ListedOffset> with(
+      Map<Integer, ListedOffset> begins, PartitionOffset resumed) {
+    Map<Integer, ListedOffset> all = new HashMap<>(begins);
+    all.put(
+        resumed.getPartition(),
+        ListedOffset.newBuilder()
+            .setOffset(resumed.getOffset())
+            .setHistory(resumed.getHistory())
+            .build());
     return all;
   }
 
@@ -152,8 +160,9 @@ final class SubscribeCall extends StreamCall<SubscribeResponse> {
       fail(thrown);
     } else if (start != null && !writer.ended()) {
       started = true;
-      reader.open(start.positions(), start.ends());
-      request.getResumeList().forEach(at -> reader.expect(at.getPartition(), at.getHistory()));
+      reader.open(StartPositions.numbers(start.positions()), start.ends());
+      start.positions().forEach((partition, at) -> reader.expect(partition, at.getHistory()));
+      unsentStarts = start.positions();
       pump();
     }
   }
@@ -230,7 +239,16 @@ final class SubscribeCall extends StreamCall<SubscribeResponse> {
   }
 
   private SubscribeResponse.Builder response() {
-    return SubscribeResponse.newBuilder().setTopicId(topic.topicId());
+    SubscribeResponse.Builder response = SubscribeResponse.newBuilder().setTopicId(topic.topicId());
+    unsentStarts.forEach(
+        (partition, at) ->
+            response
+                .addStartedAtBuilder()
+                .setPartition(partition)
+                .setOffset(at.getOffset())
+                .setHistory(at.getHistory()));
+    unsentStarts = Map.of();
+    return response;
   }
 
   private long left() {

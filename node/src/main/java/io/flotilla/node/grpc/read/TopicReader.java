@@ -67,6 +67,9 @@ public final class TopicReader implements EventSource {
   /** Where the next read of each partition begins; a partition that reached its end has none. */
   private final Map<Integer, Long> positions = new HashMap<>();
 
+  /** Deleted events. They are reported once the next response gives the history of their end. */
+  private final Map<Integer, Skipped.Builder> deleted = new HashMap<>();
+
   private final Set<Integer> behind = new HashSet<>();
   private final Map<Integer, Integer> failures = new HashMap<>();
   private final List<Skipped> skipped = new ArrayList<>();
@@ -233,6 +236,7 @@ public final class TopicReader implements EventSource {
       return;
     }
     long position = positions.getOrDefault(partition, 0L);
+    reportDeleted(partition, response.getHistory());
     List<StoredBatch> read = response.getBatchesList();
     batches = new BatchReader(partition, read, position, end(partition), limits, this::reserve);
     long next = read.isEmpty() ? position : BatchOffsets.next(read.get(read.size() - 1));
@@ -299,17 +303,16 @@ public final class TopicReader implements EventSource {
     long position = positions.getOrDefault(partition, 0L);
     long kept = why.reason() == ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE ? logStart(why) : 0;
     if (kept > position) { // Retention deleted events before this reader reached them.
-      skipped.add(
-          Skipped.newBuilder()
-              .setPartition(partition)
-              .setFirstOffset(position)
-              .setNextOffset(kept)
-              .setFailure(StatusMapper.toFailure(why))
-              .build());
+      deleted
+          .computeIfAbsent(partition, p -> Skipped.newBuilder().setFirstOffset(position))
+          .setNextOffset(kept)
+          .setFailure(StatusMapper.toFailure(why));
       histories.remove(partition);
       if (advance(partition, kept)) {
         behind.add(partition);
         fetch(partition, 0);
+      } else {
+        reportDeleted(partition, 0);
       }
       return;
     }
@@ -320,6 +323,13 @@ public final class TopicReader implements EventSource {
     }
     behind.add(partition);
     fetch(partition, RETRY.afterMs(inRow));
+  }
+
+  private void reportDeleted(int partition, long history) {
+    Skipped.Builder gap = deleted.remove(partition);
+    if (gap != null) {
+      skipped.add(gap.setPartition(partition).setHistory(history).build());
+    }
   }
 
   private static long logStart(FlotillaException why) {

@@ -3,6 +3,7 @@ package io.flotilla.node.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.collect.Iterators;
 import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.ConsoleConfig;
 import io.flotilla.node.config.FreePorts;
@@ -14,6 +15,10 @@ import io.flotilla.proto.internal.v1.HelloRequest;
 import io.flotilla.proto.internal.v1.HelloResponse;
 import io.flotilla.proto.internal.v1.JoinRequest;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
+import io.flotilla.proto.internal.v1.ProposeMetadataRequest;
+import io.flotilla.proto.state.v1.DrainNodes;
+import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.state.v1.RemoveNode;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
 import io.flotilla.proto.v1.DescribeClusterRequest;
 import io.grpc.Server;
@@ -114,6 +119,48 @@ class NodeReportsTest {
     await()
         .atMost(SOON)
         .untilAsserted(() -> assertThat(peer.join(known).getNodesList()).hasSize(3));
+  }
+
+  @Test
+  @Tag("campaign")
+  void aRemovedNodeThatAsksToJoinIsToldOnlyWhenItsVoteIsNotNeeded() throws Exception {
+    cluster.close();
+    cluster =
+        LocalCluster.of(
+            3, folder.resolve("three"), GrpcConfig.defaults(), PartitionConfig.defaults());
+    var self =
+        PeerServiceGrpc.newBlockingStub(cluster.channel(3))
+            .hello(HelloRequest.getDefaultInstance());
+    JoinRequest join =
+        JoinRequest.newBuilder()
+            .setClusterId(self.getClusterId())
+            .setNodeId(3)
+            .setIncarnation(self.getIncarnation())
+            .build();
+    cluster.stop(2); // Node 1 has no majority without node 3.
+    propose(MetadataCommand.newBuilder().setDrainNodes(DrainNodes.newBuilder().addNodeIds(3)));
+    propose(MetadataCommand.newBuilder().setRemoveNode(RemoveNode.newBuilder().setNodeId(3)));
+    var peer = PeerServiceGrpc.newBlockingStub(cluster.channel(1));
+
+    await().atMost(SOON).during(Duration.ofSeconds(3)).until(() -> !peer.join(join).getRemoved());
+
+    cluster.restart(2);
+    await().atMost(SOON).until(() -> peer.join(join).getRemoved());
+  }
+
+  /** Tries nodes 1 and 3 in turn, until one leads. */
+  private void propose(MetadataCommand.Builder command) {
+    var request =
+        ProposeMetadataRequest.newBuilder().setCommand(command.build().toByteString()).build();
+    var nodes = Iterators.cycle(cluster.channel(1), cluster.channel(3));
+    await()
+        .atMost(SOON)
+        .ignoreExceptions()
+        .until(
+            () ->
+                PeerServiceGrpc.newBlockingStub(nodes.next())
+                    .proposeMetadata(request)
+                    .isInitialized());
   }
 
   /** Watches five reports of each follower. Any earlier report expires in that time. */

@@ -41,31 +41,33 @@ final class MetadataClient {
     this.channels = channels;
   }
 
-  CompletableFuture<MetadataOutcome> propose(MetadataCommand command, Duration timeout) {
+  CompletableFuture<MetadataOutcome> propose(
+      MetadataCommand command, Duration timeout, @Nullable Payer payer) {
     long untilNanos = System.nanoTime() + timeout.toNanos();
     return new RetryLoop<Throwable>(
             PAUSE, FlotillaException::unwrap, (fault, pauseMs) -> !over(fault, untilNanos), RETRIES)
-        .run(() -> once(command));
+        .run(() -> once(command, payer));
   }
 
   private boolean over(Throwable fault, long untilNanos) {
     return !mayRetry(fault) || System.nanoTime() >= untilNanos || channels.closed();
   }
 
-  private CompletableFuture<MetadataOutcome> once(MetadataCommand command) {
+  private CompletableFuture<MetadataOutcome> once(MetadataCommand command, @Nullable Payer payer) {
     return new LeaderCall(router, false)
         .on(
             router.likelyMetadataLeader(),
             "the metadata",
             () -> router.proposeHere(command),
-            node -> remote(command, node));
+            node -> remote(command, node, payer));
   }
 
-  private CompletableFuture<MetadataOutcome> remote(MetadataCommand command, int leader) {
+  private CompletableFuture<MetadataOutcome> remote(
+      MetadataCommand command, int leader, @Nullable Payer payer) {
     CompletableFuture<ByteString> result = new CompletableFuture<>();
     ListenableFuture<ProposeMetadataResponse> call =
         router
-            .peer(leader)
+            .peer(leader, payer)
             .withDeadlineAfter(TRY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
             .proposeMetadata(
                 ProposeMetadataRequest.newBuilder().setCommand(command.toByteString()).build());

@@ -114,7 +114,7 @@ public final class MetadataLease {
   }
 
   /** Completes when no node holds the lease without this committed revision. Never fails. */
-  CompletableFuture<Void> awaitEverywhere(long revision) {
+  CompletableFuture<Void> awaitEverywhere(long revision, @Nullable Payer payer) {
     CompletableFuture<Void> effective = new CompletableFuture<>();
     var unused =
         reach(revision)
@@ -123,16 +123,16 @@ public final class MetadataLease {
                     CompletableFuture.allOf(
                         router.image().nodes().keySet().stream()
                             .filter(node -> node != router.nodeId())
-                            .map(node -> reachOn(node, revision))
+                            .map(node -> reachOn(node, revision, payer))
                             .toArray(CompletableFuture<?>[]::new)))
             .thenAccept(effective::complete);
     return effective.completeOnTimeout(null, EXPIRED_AFTER.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  private CompletableFuture<Void> reachOn(int node, long revision) {
+  private CompletableFuture<Void> reachOn(int node, long revision, @Nullable Payer payer) {
     var call =
         router
-            .peer(node)
+            .peer(node, payer)
             .withDeadlineAfter(DURATION)
             .awaitRevision(AwaitRevisionRequest.newBuilder().setRevision(revision).build());
     return CompletableFuture.runAsync(

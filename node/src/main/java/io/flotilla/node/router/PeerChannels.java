@@ -2,11 +2,14 @@ package io.flotilla.node.router;
 
 import io.flotilla.certs.NodeTls;
 import io.flotilla.node.security.NodeSecurity;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
+import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
-import io.grpc.ConnectivityState;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import java.util.List;
@@ -14,12 +17,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The gRPC channels to the client ports of the other nodes. Each node has one shared channel.
- * Streams are numerous and long-lived, so they use other channels, called lanes: a few for the
- * sessions of consumer group members, and one for events. Thread-safe.
+ * The gRPC channels to the client ports of the other nodes. This node's own calls share one for
+ * each node. Calls that users cause have {@link UserChannels}. Thread-safe.
  */
 public final class PeerChannels implements AutoCloseable {
 
@@ -27,17 +30,19 @@ public final class PeerChannels implements AutoCloseable {
   private static final long KEEP_ALIVE_TIMEOUT_SECONDS = 5;
   private static final long PLAINTEXT_GRACE_SECONDS = 5;
 
-  /** The number of session channels per node. One connection allows too few concurrent calls. */
-  private static final int SESSION_LANES = 8;
-
-  /** The lane for forwarded publish and fetch streams. */
-  public static final int EVENT_LANE = SESSION_LANES;
+  /** The channels to one address, all with TLS or all without. */
+  private record Peer(ManagedChannel own, UserChannels users) {
+    void close() {
+      own.shutdownNow();
+      users.all().forEach(ManagedChannel::shutdownNow);
+    }
+  }
 
   private final int messageBytesMax;
   private final NodeSecurity security;
   private final List<ClientInterceptor> headers;
   private final Map<String, PeerEncryption> encryption = new ConcurrentHashMap<>();
-  private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
+  private final Map<String, Peer> channels = new ConcurrentHashMap<>();
 
   private volatile boolean closed;
 
@@ -50,54 +55,57 @@ public final class PeerChannels implements AutoCloseable {
     this.security = security;
   }
 
-  /** The channel to an address; connects when first used. */
+  /** The channel to an address for this node's own calls; connects when first used. */
   public ManagedChannel to(String host, int port) {
-    return channel(host + ":" + port, host, port);
+    return peer(host, port).own;
   }
 
-  /** One of the lanes for sessions. The same key always gets the same lane. */
-  public static int sessionLane(String key) {
-    return Math.floorMod(key.hashCode(), SESSION_LANES);
+  /** The channel to an address for the calls that a user causes. */
+  public Channel to(String host, int port, Payer payer) {
+    Peer peer = peer(host, port);
+    return new Channel() {
+      @Override
+      public <Q, A> ClientCall<Q, A> newCall(MethodDescriptor<Q, A> method, CallOptions options) {
+        return closed || UserChannels.hasFailed(peer.own)
+            ? peer.own.newCall(method, options) // Fails at once, with the cause.
+            : peer.users.newCall(payer, method, options);
+      }
+
+      @Override
+      public String authority() {
+        return peer.own.authority();
+      }
+    };
   }
 
-  /** The channel of a lane; connects when first used. */
-  public ManagedChannel lane(String host, int port, int lane) {
-    return channel(laneKey(host, port, lane), host, port);
-  }
-
-  private static String laneKey(String host, int port, int lane) {
-    return host + ":" + port + "/" + lane;
-  }
-
-  private ManagedChannel channel(String key, String host, int port) {
+  private Peer peer(String host, int port) {
+    String key = host + ":" + port;
     PeerEncryption peer =
-        encryption.computeIfAbsent(
-            host + ":" + port, address -> new PeerEncryption(address, security));
+        encryption.computeIfAbsent(key, address -> new PeerEncryption(address, security));
     NodeTls tls = peer.encrypted() ? security.tls() : null;
     if (tls != null && security.observes()) {
-      closeLater(channels.remove(host + ":" + port));
-      for (int lane = 0; lane <= EVENT_LANE; lane++) {
-        closeLater(channels.remove(laneKey(host, port, lane)));
-      }
+      closeLater(channels.remove(key));
     }
-    ManagedChannel channel =
+    Supplier<ManagedChannel> open = () -> open(host, port, tls, peer);
+    Peer found =
         channels.computeIfAbsent(
-            tls == null ? key : key + "/tls", missing -> open(host, port, tls, peer));
-    if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+            tls == null ? key : key + "/tls",
+            missing -> new Peer(open.get(), new UserChannels(open)));
+    if (UserChannels.hasFailed(found.own)) {
       // Callers have their own backoff. gRPC's backoff would grow to two minutes, and a node that
       // is back would appear unreachable for that long.
-      channel.resetConnectBackoff();
+      found.own.resetConnectBackoff();
     }
-    return channel;
+    return found;
   }
 
   /**
    * Lets unary calls finish, then ends the plaintext streams. Their owners reopen them with TLS.
    */
-  private static void closeLater(@Nullable ManagedChannel plain) {
+  private static void closeLater(@Nullable Peer plain) {
     if (plain != null) {
       CompletableFuture.delayedExecutor(PLAINTEXT_GRACE_SECONDS, TimeUnit.SECONDS)
-          .execute(plain::shutdownNow);
+          .execute(plain::close);
     }
   }
 
@@ -132,6 +140,6 @@ public final class PeerChannels implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    channels.values().forEach(ManagedChannel::shutdownNow);
+    channels.values().forEach(Peer::close);
   }
 }

@@ -26,25 +26,28 @@ public final class ProducerIds {
   private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
   private final Router router;
+  private final MetadataClient metadata;
   private final MetadataLease lease;
   private long next; // guarded by this
   private long end; // guarded by this
   private long key; // guarded by this
   private CompletableFuture<Void> refill = DONE; // guarded by this
 
-  ProducerIds(Router router, MetadataLease lease) {
+  ProducerIds(Router router, MetadataClient metadata, MetadataLease lease) {
+    this.metadata = metadata;
     this.router = router;
     this.lease = lease;
   }
 
   /** Opens a named producer. Completes when all nodes reject the name's earlier instances. */
-  public CompletableFuture<ProducerIdentity> named(OpenNamedProducer open, Duration within) {
+  public CompletableFuture<ProducerIdentity> named(
+      OpenNamedProducer open, Duration within, @Nullable Payer payer) {
     MetadataCommand.Builder command = MetadataCommand.newBuilder().setOpenNamedProducer(open);
     if (open.getInstance() == 0) { // This node's own retries must not fence each other.
       command.getOpenNamedProducerBuilder().setInstance(ThreadLocalRandom.current().nextLong());
     }
-    return router
-        .propose(command.build(), within.compareTo(TIMEOUT) < 0 ? within : TIMEOUT)
+    return metadata
+        .propose(command.build(), within.compareTo(TIMEOUT) < 0 ? within : TIMEOUT, payer)
         .thenCompose(
             outcome -> {
               long id =
@@ -52,7 +55,7 @@ public final class ProducerIds {
                       outcome.getProducerKey(), outcome.getProducerSerial(), true, open.getOwner());
               int epoch = outcome.getProducerEpoch();
               boolean fences = epoch > 0 && (!open.getReopen() || epoch == open.getHeldEpoch());
-              return (fences ? lease.awaitEverywhere(outcome.getRevision()) : DONE)
+              return (fences ? lease.awaitEverywhere(outcome.getRevision(), payer) : DONE)
                   .thenApply(fenced -> new ProducerIdentity(id, epoch, open.getOwner()));
             });
   }

@@ -291,9 +291,8 @@ public final class ReportExchange implements AutoCloseable {
     reportLeaders(1);
   }
 
-  /** Keeps a node's channels connected. Tries a silent node at all addresses that it may have. */
+  /** Keeps a node's channel connected. Tries a silent node at all addresses that it may have. */
   private void contact(int node, HelloRequest own, boolean reportDue) {
-    var unused = router.channel(node, PeerChannels.EVENT_LANE).getState(true);
     if (router.channel(node).getState(true) == ConnectivityState.READY) {
       reports.connected(node);
     }

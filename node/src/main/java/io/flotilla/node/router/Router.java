@@ -24,6 +24,7 @@ import io.flotilla.proto.internal.v1.PeerServiceGrpc.PeerServiceFutureStub;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -63,7 +64,7 @@ public final class Router {
   private final MetadataProposer proposer;
   private final MetadataClient metadata;
   private final MetadataLease lease = new MetadataLease(this);
-  private final ProducerIds producerIds = new ProducerIds(this, lease);
+  private final ProducerIds producerIds;
   private final AddressBook addresses;
   private final Readiness readiness;
   private final ShutdownDelay departure = new ShutdownDelay(this);
@@ -88,6 +89,7 @@ public final class Router {
     this.proposer = proposer;
     this.addresses = addresses;
     this.metadata = new MetadataClient(this, channels);
+    this.producerIds = new ProducerIds(this, metadata, lease);
     this.readiness = new Readiness(new PlacedReplicas(this, raft), Time.SYSTEM);
   }
 
@@ -345,16 +347,16 @@ public final class Router {
     return partitions.replicas();
   }
 
-  /** The shared connection to a node's client port. */
+  /** The connection to a node's client port that this node's own calls share. */
   public ManagedChannel channel(int node) {
     ClusterNode at = address(node);
     return channels.to(at.host(), at.grpcPort());
   }
 
-  /** A connection to a node for streams. {@link PeerChannels} names the lanes. */
-  public ManagedChannel channel(int node, int lane) {
+  /** The connection for the calls that a user causes; without a payer, the shared one. */
+  public Channel channel(int node, @Nullable Payer payer) {
     ClusterNode at = address(node);
-    return channels.lane(at.host(), at.grpcPort(), lane);
+    return payer == null ? channel(node) : channels.to(at.host(), at.grpcPort(), payer);
   }
 
   /** The number of nodes with a known address. Some may not have registered yet. */
@@ -363,8 +365,8 @@ public final class Router {
   }
 
   /** A stub for unary calls to a node's PeerService. */
-  public PeerServiceFutureStub peer(int node) {
-    return PeerServiceGrpc.newFutureStub(channel(node));
+  public PeerServiceFutureStub peer(int node, @Nullable Payer payer) {
+    return PeerServiceGrpc.newFutureStub(channel(node, payer));
   }
 
   ClusterNode address(int node) {
@@ -383,7 +385,7 @@ public final class Router {
 
   /** Runs a metadata command on the leader. Retries until the timeout or until this node stops. */
   public CompletableFuture<MetadataOutcome> propose(MetadataCommand command, Duration timeout) {
-    return metadata.propose(command, timeout);
+    return metadata.propose(command, timeout, null);
   }
 
   /** Opens producers, and checks their ids. */

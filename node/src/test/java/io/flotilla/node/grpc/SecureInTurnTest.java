@@ -10,6 +10,7 @@ import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.node.config.ConfigLoader;
 import io.flotilla.node.config.FreePorts;
+import io.flotilla.node.router.Payer;
 import io.flotilla.node.router.PeerChannels;
 import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.proto.internal.v1.HelloRequest;
@@ -52,14 +53,17 @@ class SecureInTurnTest {
       ManagedChannel plain = channels.to("127.0.0.1", port);
       var stream = HealthGrpc.newBlockingStub(plain).watch(HealthCheckRequest.getDefaultInstance());
       stream.next();
-      ManagedChannel session = channels.lane("127.0.0.1", port, PeerChannels.sessionLane("m"));
-      HealthGrpc.newBlockingStub(session).watch(HealthCheckRequest.getDefaultInstance()).next();
+      var forUser = HealthGrpc.newBlockingStub(channels.to("127.0.0.1", port, Payer.ANYBODY));
+      var forwarded =
+          forUser.withDeadlineAfter(SOON).watch(HealthCheckRequest.getDefaultInstance());
+      forwarded.next();
 
       PeerServiceGrpc.newBlockingStub(plain).hello(HelloRequest.getDefaultInstance());
 
       assertThat(channels.to("127.0.0.1", port)).isNotSameAs(plain);
       await().atMost(SOON).until(plain::isTerminated);
-      await("the session's channel ends, too").atMost(SOON).until(session::isTerminated);
+      assertThatThrownBy(() -> forwarded.forEachRemaining(status -> {}))
+          .hasMessageContaining("shutdownNow");
     }
   }
 

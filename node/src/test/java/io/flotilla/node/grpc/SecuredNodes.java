@@ -25,6 +25,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -190,6 +191,20 @@ final class SecuredNodes implements AutoCloseable {
 
   String servers() {
     return addresses.stream().map(a -> server(a.id())).collect(Collectors.joining(","));
+  }
+
+  /** The CPU time that the node with this HTTP port has charged to a kind of callers. */
+  double cpuSeconds(int httpPort, String kind) throws IOException {
+    var metrics = URI.create("http://127.0.0.1:" + httpPort + "/metrics").toURL().openConnection();
+    metrics.setRequestProperty("Authorization", "Bearer " + cluster.metricsToken());
+    try (InputStream text = metrics.getInputStream()) {
+      return new String(text.readAllBytes(), StandardCharsets.UTF_8)
+          .lines()
+          .filter(line -> line.startsWith("flotilla_budget_cpu_seconds") && line.contains(kind))
+          .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+          .findFirst()
+          .orElseThrow();
+    }
   }
 
   String adminToken() {

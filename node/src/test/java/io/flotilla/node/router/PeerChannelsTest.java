@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.node.security.NodeSecurity;
-import io.grpc.ManagedChannel;
+import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
@@ -29,7 +29,7 @@ class PeerChannelsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void everyCallToALostNodeTriggersAReconnect(boolean session) throws Exception {
+  void everyCallToALostNodeTriggersAReconnect(boolean forUser) throws Exception {
     try (ServerSocket lost = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
         PeerChannels channels = new PeerChannels(MESSAGE_BYTES_MAX, NodeSecurity.none())) {
       AtomicInteger attempts = new AtomicInteger();
@@ -43,7 +43,7 @@ class PeerChannelsTest {
           .atMost(LIMIT)
           .until(
               () -> {
-                ask(session ? channels.lane(host, port, 0) : channels.to(host, port));
+                ask(forUser ? channels.to(host, port, Payer.ANYBODY) : channels.to(host, port));
                 return attempts.get() >= ATTEMPTS;
               });
     }
@@ -61,7 +61,7 @@ class PeerChannelsTest {
     }
   }
 
-  private static void ask(ManagedChannel channel) {
+  private static void ask(Channel channel) {
     try {
       var unused =
           HealthGrpc.newBlockingStub(channel)

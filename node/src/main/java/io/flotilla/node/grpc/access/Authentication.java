@@ -9,6 +9,7 @@ import io.flotilla.node.grpc.call.RuleLease;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PrintableName;
 import io.flotilla.node.model.Time;
+import io.flotilla.node.router.Payer;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.security.AuthenticatedUser;
 import io.flotilla.node.security.IdentityProviders;
@@ -97,7 +98,8 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
     }
     String header = headers.get(AUTHORIZATION);
     if (header == null && ClientCertificates.isNode(call)) {
-      return Caller.NODE;
+      Payer payer = Payer.of(headers);
+      return payer == null ? Caller.NODE : Caller.nodeFor(payer);
     }
     try {
       return caller(tls, call, header);

@@ -65,7 +65,7 @@ public record SecurityReport(NodeSecurity security, Router router, OpenStreams s
       return CompletableFuture.completedFuture(here());
     }
     return CompletableFuture.completedFuture(node)
-        .thenApply(id -> scope.toPeer(router.peer(id)))
+        .thenApply(id -> scope.toPeer(router.peer(id, scope.payer())))
         .thenCompose(
             stub ->
                 PeerCalls.future(

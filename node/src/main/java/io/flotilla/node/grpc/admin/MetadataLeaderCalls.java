@@ -47,7 +47,9 @@ final class MetadataLeaderCalls {
       Function<S, ListenableFuture<T>> there) {
     LeaderCall call = new LeaderCall(router, scope.direct());
     IntFunction<CompletableFuture<T>> forward =
-        node -> PeerCalls.future(there.apply(scope.toPeer(stubs.apply(router.channel(node)))));
+        node ->
+            PeerCalls.future(
+                there.apply(scope.toPeer(stubs.apply(router.channel(node, scope.payer())))));
     return new Retrying(scope, true, executor)
         .run(() -> call.on(router.metadataLeader(), "the metadata", here, forward));
   }

@@ -87,7 +87,7 @@ record RecoverCall(
   private CompletableFuture<Optional<DescribeRaftGroupsResponse>> ask(int node, CallScope asking) {
     return PeerCalls.future(
             asking
-                .toPeer(router.peer(node))
+                .toPeer(router.peer(node, null))
                 .describeRaftGroups(DescribeRaftGroupsRequest.getDefaultInstance()))
         .handle(
             (reported, thrown) -> {
@@ -131,7 +131,7 @@ record RecoverCall(
     }
     return PeerCalls.future(
         scope
-            .toPeer(router.peer(best.node()))
+            .toPeer(router.peer(best.node(), null))
             .recoverMetadata(
                 RecoverMetadataRequest.newBuilder().setRecoveries(loss.recoveries()).build()));
   }

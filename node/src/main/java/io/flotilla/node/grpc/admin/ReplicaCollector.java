@@ -92,7 +92,9 @@ final class ReplicaCollector {
     long sentMs = self.clockMs();
     CompletableFuture<DescribeReplicasResponse> answer;
     try {
-      answer = PeerCalls.future(asking.toPeer(router.peer(node)).describeReplicas(request));
+      answer =
+          PeerCalls.future(
+              asking.toPeer(router.peer(node, asking.payer())).describeReplicas(request));
     } catch (RuntimeException e) {
       answer = CompletableFuture.failedFuture(e);
     }

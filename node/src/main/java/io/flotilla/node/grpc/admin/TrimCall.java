@@ -49,7 +49,7 @@ record TrimCall(Router router, TrimPartitionRequest request, CallScope scope, Ex
   }
 
   private CompletableFuture<TrimPartitionResponse> there(int node, TrimPartitionRequest exact) {
-    var stub = AdminServiceGrpc.newFutureStub(router.channel(node));
+    var stub = AdminServiceGrpc.newFutureStub(router.channel(node, scope.payer()));
     return PeerCalls.future(scope.toPeer(stub).trimPartition(exact));
   }
 

@@ -1,6 +1,7 @@
 package io.flotilla.node.grpc.call;
 
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.router.Payer;
 import io.flotilla.node.trace.TraceContext;
 import io.grpc.Context;
 import io.grpc.Deadline;
@@ -64,8 +65,13 @@ public record CallScope(
 
   /** A scope with all permissions, only for work that this node starts itself. */
   public static CallScope ofNode(Duration timeout) {
+    return of(Caller.NODE, timeout);
+  }
+
+  /** A scope for work that a caller's stream needs. */
+  public static CallScope of(Caller caller, Duration timeout) {
     Deadline deadline = Deadline.after(timeout.toMillis(), TimeUnit.MILLISECONDS);
-    return new CallScope(Caller.NODE, false, deadline, () -> false, null);
+    return new CallScope(caller, false, deadline, () -> false, null);
   }
 
   /** The remote address of this thread's call, as this node sees it. */
@@ -108,6 +114,11 @@ public record CallScope(
     Metadata headers = new Metadata();
     headers.put(TRACE_PARENT, trace.header());
     return stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+
+  /** See {@link Caller#payer}. */
+  public @Nullable Payer payer() {
+    return caller.payer();
   }
 
   /** The time left to send a response that still arrives before the deadline. */

@@ -5,6 +5,7 @@ import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.model.TopicName;
+import io.flotilla.node.router.Payer;
 import io.flotilla.node.security.AuthenticatedUser;
 import io.flotilla.node.security.Observations;
 import io.flotilla.proto.state.v1.AccessState;
@@ -53,7 +54,8 @@ public final class Caller {
     USER,
     ANONYMOUS,
     ADMINISTRATOR,
-    NODE
+    NODE,
+    NODE_FOR_UNPERMITTED
   }
 
   /** A requested permission. */
@@ -156,6 +158,20 @@ public final class Caller {
     return caller;
   }
 
+  /** Like {@link #NODE}, with the name of the user who pays for the call. */
+  public static Caller nodeFor(Payer payer) {
+    Kind kind = payer.permitted() ? Kind.NODE : Kind.NODE_FOR_UNPERMITTED;
+    return new Caller(payer.user(), kind, null);
+  }
+
+  /** Who pays for the calls to other nodes that this caller causes; null for a node's own work. */
+  public @Nullable Payer payer() {
+    if (standsForMany()) {
+      return isNode() ? null : Payer.ANYBODY;
+    }
+    return new Payer(name, usesPermission());
+  }
+
   public boolean isAnonymous() {
     return kind == Kind.ANONYMOUS;
   }
@@ -185,7 +201,7 @@ public final class Caller {
    * 0 for nodes, and for callers without a login.
    */
   public long owner() {
-    if (kind == Kind.NODE || kind == Kind.ANONYMOUS || equals(ANYBODY)) {
+    if (isNode() || kind == Kind.ANONYMOUS || equals(ANYBODY)) {
       return 0;
     }
     if (owner == 0) {
@@ -219,16 +235,18 @@ public final class Caller {
 
   /** Whether this stands for many clients: another node, or callers that need no login. */
   boolean standsForMany() {
-    return isNode() || isAnonymous() || equals(ANYBODY);
+    return equals(NODE) || isAnonymous() || equals(ANYBODY);
   }
 
   /** Whether a rule has allowed something in this call, or the caller needs no rules. */
   boolean usesPermission() {
-    return kind != Kind.USER || !enforced || !known.allowed.isEmpty();
+    return kind == Kind.USER
+        ? !enforced || !known.allowed.isEmpty()
+        : kind != Kind.NODE_FOR_UNPERMITTED;
   }
 
   public boolean isNode() {
-    return kind == Kind.NODE;
+    return kind == Kind.NODE || kind == Kind.NODE_FOR_UNPERMITTED;
   }
 
   /** Throws PERMISSION_DENIED unless the caller is permitted the operation. */

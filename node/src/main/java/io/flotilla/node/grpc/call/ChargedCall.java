@@ -55,7 +55,7 @@ public final class ChargedCall implements Executor {
   private volatile Account account;
   private volatile boolean loggedIn;
 
-  /** Null before the login, and for calls between nodes. */
+  /** Null before the login, and for the nodes' own calls. */
   private volatile @Nullable Caller caller;
 
   // Written on the event loop before the first callback.
@@ -154,8 +154,13 @@ public final class ChargedCall implements Executor {
       chargeTo(own);
     }
     boolean internal = Parsing.isBetweenNodes(method);
-    caller = internal ? null : who;
-    userAsNode = internal && !who.standsForMany();
+    userAsNode = internal && !who.standsForMany() && !who.isNode();
+    caller = userAsNode || (internal && who.standsForMany()) ? null : who;
+  }
+
+  /** The caller of a method for clients, after the login. */
+  public Caller caller() {
+    return Objects.requireNonNull(caller);
   }
 
   /** Whether a user calls a method that is for nodes. */

@@ -156,12 +156,12 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
     join = wanted;
     unackedMax = JoinChecks.unackedEventsMax(wanted);
     JoinMember member = JoinChecks.member(wanted, host, scope.caller().owner());
-    boolean fresh = wanted.getSessionToken().isEmpty();
     MemberSession opened =
         new MemberSession(
             wanted.getGroup(),
             member,
-            fresh,
+            wanted.getSessionToken().isEmpty(),
+            scope.payer(),
             context.router(),
             context.calls(),
             serial,

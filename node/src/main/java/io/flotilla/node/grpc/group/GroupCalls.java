@@ -181,7 +181,9 @@ public final class GroupCalls {
         node ->
             PeerCalls.future(
                 call.apply(
-                    scope.toPeer(CoordinatorServiceGrpc.newFutureStub(router.channel(node)))));
+                    scope.toPeer(
+                        CoordinatorServiceGrpc.newFutureStub(
+                            router.channel(node, scope.payer())))));
     LeaderCall leader = new LeaderCall(router, false);
     String what = "coordinator " + coordinator;
     return new Retrying(scope, true, executor)

@@ -124,7 +124,7 @@ public final class GroupOffsets {
       }
       request.addUpdates(wire);
     }
-    var peer = scope.asking(ATTEMPT_MAX).toPeer(router.peer(node));
+    var peer = scope.asking(ATTEMPT_MAX).toPeer(router.peer(node, scope.payer()));
     return PeerCalls.future(peer.updateOffsets(request.build()))
         .thenApply(all -> all.getResultsList().stream().map(GroupOffsets::result).toList());
   }
@@ -174,7 +174,7 @@ public final class GroupOffsets {
       int node, List<PartitionId> ids, ReadOffsetsRequest request, CallScope scope) {
     ReadOffsetsRequest.Builder some = request.toBuilder();
     ids.forEach(id -> some.addPartitionIds(id.toLong()));
-    var peer = scope.asking(ATTEMPT_MAX).toPeer(router.peer(node));
+    var peer = scope.asking(ATTEMPT_MAX).toPeer(router.peer(node, scope.payer()));
     return PeerCalls.future(peer.readOffsets(some.build()))
         .thenApply(ReadOffsetsResponse::getCommittedOffsetsList);
   }

@@ -5,7 +5,7 @@ import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.router.PeerChannels;
+import io.flotilla.node.router.Payer;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc;
 import io.flotilla.proto.internal.v1.OpenSessionRequest;
@@ -55,6 +55,7 @@ final class MemberSession {
 
   private final String group;
   private final JoinMember member;
+  private final @Nullable Payer payer;
   private final Router router;
   private final GroupCalls calls;
   private final Executor serial;
@@ -74,6 +75,7 @@ final class MemberSession {
       String group,
       JoinMember member,
       boolean fresh,
+      @Nullable Payer payer,
       Router router,
       GroupCalls calls,
       Executor serial,
@@ -81,6 +83,7 @@ final class MemberSession {
     this.group = group;
     this.member = member;
     this.fresh = fresh;
+    this.payer = payer;
     this.router = router;
     this.calls = calls;
     this.serial = serial;
@@ -105,9 +108,7 @@ final class MemberSession {
   }
 
   private void open(int node) {
-    var stub =
-        CoordinatorServiceGrpc.newStub(
-            router.channel(node, PeerChannels.sessionLane(member.getSessionToken())));
+    var stub = CoordinatorServiceGrpc.newStub(router.channel(node, payer));
     Link link = new Link(++streams);
     StreamObserver<OpenSessionRequest> opened = CallScope.direct(stub).openSession(link);
     stream = opened;

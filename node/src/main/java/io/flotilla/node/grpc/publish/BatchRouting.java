@@ -13,7 +13,6 @@ import io.flotilla.node.model.Time;
 import io.flotilla.node.partition.Appended;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.LeaderCall;
-import io.flotilla.node.router.PeerChannels;
 import io.flotilla.node.router.ProducerIdentity;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.TraceContext;
@@ -322,8 +321,7 @@ final class BatchRouting implements PublishProxy.Owner {
     PublishProxy proxy = proxies.get(leader);
     if (proxy == null) {
       proxy = new PublishProxy(this, serial, leader);
-      proxy.open(
-          router.channel(leader, PeerChannels.EVENT_LANE), ProducerSessions.session(producer));
+      proxy.open(router.channel(leader, scope.payer()), ProducerSessions.session(producer));
       proxies.put(leader, proxy);
     }
     proxy.send(pending);

@@ -88,7 +88,8 @@ record PartitionAppend(
     }
     return PeerCalls.future(
             CallScope.traced(
-                    scope.toPeer(ProducerServiceGrpc.newFutureStub(router.channel(nodeId))),
+                    scope.toPeer(
+                        ProducerServiceGrpc.newFutureStub(router.channel(nodeId, scope.payer()))),
                     publish.context())
                 .publish(request.build()))
         .thenApply(PartitionAppend::appended);

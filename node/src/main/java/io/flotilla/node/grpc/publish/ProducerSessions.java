@@ -43,7 +43,8 @@ final class ProducerSessions {
             .setReopen(request.getReopen())
             .setHeldEpoch(request.getReopen() ? request.getHeldEpoch() : 0)
             .build(),
-        scope.left());
+        scope.left(),
+        scope.payer());
   }
 
   /**

@@ -73,7 +73,9 @@ record FetchCall(
   private CompletableFuture<FetchResponse> there(int node, PartitionId id, FetchRequest request) {
     FetchRequest forwarded = request.toBuilder().setTopicId(id.topicId()).build();
     return PeerCalls.future(
-        scope.toPeer(ConsumerServiceGrpc.newFutureStub(router.channel(node))).fetch(forwarded));
+        scope
+            .toPeer(ConsumerServiceGrpc.newFutureStub(router.channel(node, scope.payer())))
+            .fetch(forwarded));
   }
 
   private CompletableFuture<Void> awaitData(Partition local, FetchRequest request) {

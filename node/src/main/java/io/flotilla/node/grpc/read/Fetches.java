@@ -7,7 +7,6 @@ import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.router.LeaderCall;
-import io.flotilla.node.router.PeerChannels;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.v1.FetchStreamResponse;
 import java.util.ArrayList;
@@ -220,7 +219,7 @@ final class Fetches {
       return known;
     }
     FetchRelay relay = new FetchRelay(nodeId, charged, serial, pump);
-    relay.open(router.channel(nodeId, PeerChannels.EVENT_LANE), bufferBytes);
+    relay.open(router.channel(nodeId, charged.caller().payer()), bufferBytes);
     relays.put(nodeId, relay);
     sources.add(relay);
     return relay;

@@ -102,7 +102,7 @@ final class Offsets {
             .setTopicId(topic.topicId())
             .setPosition(position);
     ids.forEach(id -> request.addPartitions(id.partition()));
-    var stub = scope.toPeer(ConsumerServiceGrpc.newFutureStub(router.channel(node)));
+    var stub = scope.toPeer(ConsumerServiceGrpc.newFutureStub(router.channel(node, scope.payer())));
     return PeerCalls.future(stub.listOffsets(request.build()))
         .thenApply(ListOffsetsResponse::getOffsetsList);
   }

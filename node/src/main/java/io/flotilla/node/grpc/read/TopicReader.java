@@ -291,7 +291,7 @@ public final class TopicReader implements EventSource {
     if (router.readable(id) == null) {
       return CompletableFuture.completedFuture(offset);
     }
-    CallScope scope = CallScope.ofNode(CHECK_MAX);
+    CallScope scope = CallScope.of(charged.caller(), CHECK_MAX);
     return new StartPositions(router, serial)
         .resolve(topic, id, StartPositions.at(offset, history), scope);
   }

@@ -4,6 +4,7 @@ import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
+import io.flotilla.node.grpc.call.ChargedCall;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.StreamWriter;
 import io.flotilla.node.grpc.verify.ReplicaSource.Response;
@@ -73,7 +74,7 @@ public final class VerifyCall {
           "partition " + request.getPartition() + " of \"" + topic.name() + "\" is gone");
     }
     this.group = carrier;
-    this.digests = new ReplicaDigests(router, threads);
+    this.digests = new ReplicaDigests(router, ChargedCall.current());
     this.serial = threads.serial(this::fail);
     this.observer = observer;
     this.writer = new StreamWriter<>(observer);

@@ -26,13 +26,13 @@ import io.flotilla.node.grpc.call.Charging;
 import io.flotilla.node.grpc.call.ClientSocket;
 import io.flotilla.node.grpc.call.ClusterConnectivity;
 import io.flotilla.node.grpc.call.ConnectionAge;
+import io.flotilla.node.grpc.call.CurrentRules;
 import io.flotilla.node.grpc.call.Deflate;
 import io.flotilla.node.grpc.call.FaultBarrier;
 import io.flotilla.node.grpc.call.IdentityGate;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.PageToken;
 import io.flotilla.node.grpc.call.Parsing;
-import io.flotilla.node.grpc.call.RuleLease;
 import io.flotilla.node.grpc.group.CoordinatorService;
 import io.flotilla.node.grpc.group.GroupAdminService;
 import io.flotilla.node.grpc.group.GroupCalls;
@@ -127,7 +127,7 @@ public final class GrpcServer {
   private final ClusterConnectivity connectivity;
   private final ConsoleLogins consoleLogins;
   private final Audit audit = new Audit();
-  private final RuleLease rules;
+  private final CurrentRules rules;
   private final boolean secured;
   private volatile boolean leaving;
 
@@ -161,7 +161,7 @@ public final class GrpcServer {
             config.streamSilenceMax());
     this.connectivity =
         new ClusterConnectivity(() -> !(router.metadataLeader() instanceof Route.Nowhere));
-    this.rules = new RuleLease(router, security);
+    this.rules = new CurrentRules(router, security);
     Authentication callers = new Authentication(security, router, audit, rules);
     this.secured = callers.secured();
     this.consoleLogins = new ConsoleLogins(callers, audit);

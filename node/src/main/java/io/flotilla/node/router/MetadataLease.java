@@ -12,10 +12,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a change of the metadata effective on all nodes at a known moment. A node holds the lease
- * for {@link #DURATION} after it has asked the metadata leader for all changes. Whoever made a
- * change waits until each node has it, or cannot hold an older lease. Leases are renewed only while
- * they are used. Thread-safe; callbacks must not block.
+ * Bounds the age of this node's metadata. A read barrier confirms it cheaply, but a leader that was
+ * replaced still passes one until it notices. That is enough for {@link #age}, which limits users
+ * and rules to many seconds. Fencing is exact: a node holds the lease for {@link #DURATION} after
+ * it has proposed a command that commits. Whoever made a change waits until each node has it, or
+ * cannot hold an older lease. The lease is renewed only while it is used. Thread-safe; callbacks
+ * must not block.
  */
 public final class MetadataLease {
 
@@ -25,12 +27,22 @@ public final class MetadataLease {
   /** Longer than the lease, since the clocks of nodes run at slightly different rates. */
   private static final Duration EXPIRED_AFTER = DURATION.plusMillis(50);
 
+  private static final Duration CONFIRM_AFTER = Duration.ofSeconds(1);
+
+  /** After such a gap this node may be a leader that was paused, so only a commit confirms. */
+  private static final Duration GAP = Duration.ofSeconds(3);
+
   private static final MetadataCommand NO_CHANGE =
       MetadataCommand.newBuilder().setReportLeaders(ReportLeaders.getDefaultInstance()).build();
 
   private final Router router;
-  private volatile long beganNanos = System.nanoTime() - DURATION.toNanos();
-  private volatile long committedNanos = beganNanos;
+
+  // When the last successful requests began. Written under the monitor.
+  private volatile long confirmedNanos = System.nanoTime();
+  private volatile long committedNanos = confirmedNanos - DURATION.toNanos();
+  private volatile boolean confirmed;
+
+  private boolean queuedForLease; // guarded by this
   private CompletableFuture<Void> running =
       CompletableFuture.completedFuture(null); // guarded by this
   private @Nullable CompletableFuture<Void> queued; // guarded by this
@@ -41,12 +53,39 @@ public final class MetadataLease {
 
   /** Whether this node holds the lease. Call it before reading the image. */
   boolean isHeld() {
-    long age = System.nanoTime() - beganNanos;
+    long age = System.nanoTime() - committedNanos;
     boolean held = age < DURATION.toNanos();
     if (held && age > RENEW_AFTER.toNanos() && isIdle()) {
       var unused = renew(); // If this fails, the lease ends, and its next user gets the error.
     }
     return held;
+  }
+
+  /** The time since the metadata was last confirmed, or else since this node started. */
+  public Duration age() {
+    return Duration.ofNanos(System.nanoTime() - confirmedNanos);
+  }
+
+  /** Keeps {@link #age} at about a second, if it is called more often than that. */
+  public void keepConfirmed() {
+    if (age().compareTo(CONFIRM_AFTER) > 0 && router.image().revision() > 0 && isIdle()) {
+      var unused = request(false); // If this fails, the age grows.
+    }
+  }
+
+  /** Waits briefly for the first confirmation since this node started, or throws. */
+  public void confirmOnce() {
+    if (!confirmed) {
+      long began = System.nanoTime();
+      router.refresh();
+      record(began, false);
+    }
+  }
+
+  private synchronized void record(long beganNanos, boolean committed) { // guards the times
+    confirmedNanos += Math.max(0, beganNanos - confirmedNanos);
+    committedNanos += committed ? Math.max(0, beganNanos - committedNanos) : 0;
+    confirmed = true;
   }
 
   private synchronized boolean isIdle() { // guards running, queued
@@ -58,9 +97,14 @@ public final class MetadataLease {
    * requests to the leader: one runs, and one waits.
    */
   CompletableFuture<Void> renew() {
+    return request(true);
+  }
+
+  private CompletableFuture<Void> request(boolean forLease) {
     CompletableFuture<Void> next = new CompletableFuture<>();
     CompletableFuture<Void> before;
     synchronized (this) { // guards running, queued
+      queuedForLease |= forLease;
       if (queued != null) {
         return queued;
       }
@@ -73,19 +117,27 @@ public final class MetadataLease {
   }
 
   private void ask(CompletableFuture<Void> result) {
+    boolean forLease;
     synchronized (this) { // guards running, queued
       running = result;
       queued = null;
+      forLease = queuedForLease;
+      queuedForLease = false;
     }
     long began = System.nanoTime();
+    boolean commit =
+        forLease
+            ? began - committedNanos > RENEW_AFTER.toNanos()
+            : confirmed && age().compareTo(GAP) > 0;
     var unused =
-        CompletableFuture.completedFuture(began)
+        CompletableFuture.completedFuture(commit)
             .thenCompose(this::catchUp)
+            .thenRun(() -> record(began, commit))
+            .copy() // A late confirmation still counts.
             .orTimeout(DURATION.minus(RENEW_AFTER).toMillis(), TimeUnit.MILLISECONDS)
             .whenComplete(
                 (done, fault) -> {
                   if (fault == null) {
-                    beganNanos = began;
                     result.complete(null);
                   } else {
                     result.completeExceptionally(behind());
@@ -93,11 +145,11 @@ public final class MetadataLease {
                 });
   }
 
-  /** A leader that was paused and replaced can still pass a read barrier, but it cannot commit. */
-  private CompletableFuture<Void> catchUp(long nowNanos) {
-    boolean leads = router.metadataLeader() instanceof Route.Here;
-    return leads && nowNanos - committedNanos > RENEW_AFTER.toNanos()
-        ? router.proposeHere(NO_CHANGE).thenRun(() -> committedNanos = nowNanos)
+  private CompletableFuture<Void> catchUp(boolean commit) {
+    return commit
+        ? router
+            .propose(NO_CHANGE, RENEW_AFTER)
+            .thenCompose(outcome -> reach(outcome.getRevision()))
         : router.catchUp();
   }
 

@@ -38,9 +38,9 @@ class ForwardedCallsTest {
   @BeforeAll
   static void start() throws Exception {
     Map<String, String> web = Map.of("http.port", "" + HTTP, "http.console.enabled", "false");
-    nodes = SecuredNodes.of(2, folder, id -> id == 2 ? web : Map.of());
+    nodes = SecuredNodes.of(3, folder, id -> id == 2 ? web : Map.of());
     var topic =
-        CreateTopicRequest.newBuilder().setTopic("orders").setPartitions(4).setReplicationFactor(1);
+        CreateTopicRequest.newBuilder().setTopic("orders").setPartitions(3).setReplicationFactor(1);
     partition =
         SecuredNodes.with(nodes.adminToken(), AdminServiceGrpc.newBlockingStub(nodes.channel(1)))
             .createTopic(topic.build())

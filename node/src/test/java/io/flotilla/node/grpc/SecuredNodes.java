@@ -109,6 +109,10 @@ final class SecuredNodes implements AutoCloseable {
         });
   }
 
+  void kill(int id) {
+    nodes.get(id - 1).kill();
+  }
+
   /** Ends a node without notice, runs the action, and starts the node again. */
   void whileKilled(int id, Runnable action) throws Exception {
     nodes.get(id - 1).kill();

@@ -5,7 +5,7 @@ import io.flotilla.certs.NodeTls;
 import io.flotilla.node.core.metadata.AccessImage;
 import io.flotilla.node.grpc.call.CallGate;
 import io.flotilla.node.grpc.call.Caller;
-import io.flotilla.node.grpc.call.RuleLease;
+import io.flotilla.node.grpc.call.CurrentRules;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PrintableName;
 import io.flotilla.node.model.Time;
@@ -61,7 +61,7 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
   private final NodeSecurity security;
   private final Router router;
   private final Audit audit;
-  private final RuleLease rules;
+  private final CurrentRules rules;
   private final Time time;
   private final RefreshGate refreshes;
 
@@ -76,7 +76,7 @@ public final class Authentication implements BiFunction<ServerCall<?, ?>, Metada
                 }
               }));
 
-  public Authentication(NodeSecurity security, Router router, Audit audit, RuleLease rules) {
+  public Authentication(NodeSecurity security, Router router, Audit audit, CurrentRules rules) {
     this.security = security;
     this.router = router;
     this.audit = audit;

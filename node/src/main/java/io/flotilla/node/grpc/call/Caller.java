@@ -75,7 +75,7 @@ public final class Caller {
   private final AuthenticatedUser proof;
   private final boolean enforced;
   private final Supplier<AccessImage> access;
-  private final @Nullable RuleLease lease; // only users have one
+  private final @Nullable CurrentRules lease; // only users have one
   private final Consumer<FlotillaException> refused;
   private final Time time;
 
@@ -99,7 +99,7 @@ public final class Caller {
       AuthenticatedUser proof,
       Kind kind,
       boolean enforced,
-      @Nullable RuleLease lease,
+      @Nullable CurrentRules lease,
       Consumer<FlotillaException> refused,
       Time time) {
     this.name = proof.name();
@@ -131,7 +131,7 @@ public final class Caller {
   public static Caller user(
       AuthenticatedUser proof,
       boolean enforced,
-      RuleLease access,
+      CurrentRules access,
       Consumer<FlotillaException> refused,
       Time time) {
     return new Caller(proof, Kind.USER, enforced, access, refused, time);

@@ -101,7 +101,7 @@ public final class OpenStreams {
 
   /**
    * Ends the streams whose callers lost a permission or are locked out. Called when users or rules
-   * change, and when the {@link RuleLease} expires.
+   * change, and when the {@link CurrentRules} expire.
    */
   public void checkCallers() {
     streams.forEach(

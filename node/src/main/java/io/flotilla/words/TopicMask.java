@@ -13,7 +13,9 @@ import java.util.regex.Pattern;
  */
 public final class TopicMask {
   private static final Pattern NAMED =
-      Pattern.compile("(?<=\\bpartition )[\\w.-]+(?=-\\d+\\b)|(?<=\\btopic \"?)[\\w.-]+");
+      Pattern.compile(
+          "(?<=\\bpartition )[\\w.-]+(?=-\\d+\\b)"
+              + "|(?<=\\btopic \"?|\\btopic:|^replicas-|^set the replicas of )[\\w.-]+");
 
   private final Predicate<String> visible;
   private final Map<String, String> names = new HashMap<>();
@@ -33,7 +35,10 @@ public final class TopicMask {
         topic, any -> visible.test(topic) ? topic : "(hidden " + ++hidden + ")");
   }
 
-  /** Masks each "partition NAME-0" and "topic NAME" in a sentence of a node. */
+  /**
+   * Masks each "partition NAME-0" and "topic NAME" in a sentence of a node, and the topic of a rule
+   * or an operation.
+   */
   public String text(String sentence) {
     return NAMED.matcher(sentence).replaceAll(found -> name(found.group()));
   }

@@ -86,7 +86,13 @@ public final class Operations {
   MetadataCommand cancel(String id) {
     Supplier<MetadataCommand> cancel = cancels.get(id);
     if (cancel == null) {
-      List<String> ids = all.stream().map(Operation::id).limit(NAMED_MAX).toList();
+      // The caller may not be permitted to see the names of topics.
+      List<String> ids =
+          all.stream()
+              .map(one -> one.id.replaceFirst("^replicas-.*", "replicas-TOPIC"))
+              .limit(NAMED_MAX)
+              .distinct()
+              .toList();
       throw FlotillaException.invalid(
           "there is no such operation; there are "
               + (ids.isEmpty() ? "none" : String.join(", ", ids))

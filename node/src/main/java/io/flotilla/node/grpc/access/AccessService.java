@@ -6,6 +6,7 @@ import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.Caller;
 import io.flotilla.node.grpc.call.Denials;
+import io.flotilla.node.grpc.call.MaskedResponses;
 import io.flotilla.node.grpc.call.PageToken;
 import io.flotilla.node.grpc.call.Retrying;
 import io.flotilla.node.grpc.call.UnaryAnswer;
@@ -267,6 +268,10 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
   public void describeSecurity(
       DescribeSecurityRequest request, StreamObserver<DescribeSecurityResponse> observer) {
     CallScope scope = CallScope.current();
-    UnaryAnswer.answer(observer, report.all(scope), scope, executor);
+    UnaryAnswer.answer(
+        observer,
+        report.all(scope).thenApply(MaskedResponses.current()::security),
+        scope,
+        executor);
   }
 }

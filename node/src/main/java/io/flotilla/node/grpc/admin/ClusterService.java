@@ -1,8 +1,5 @@
 package io.flotilla.node.grpc.admin;
 
-import static io.flotilla.proto.types.v1.Operation.OPERATION_DESCRIBE;
-import static io.flotilla.proto.types.v1.Resource.RESOURCE_TOPIC;
-
 import com.google.common.util.concurrent.ListenableFuture;
 import io.flotilla.node.controller.Controller;
 import io.flotilla.node.controller.Operations;
@@ -12,6 +9,7 @@ import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.ClusterConnectivity;
+import io.flotilla.node.grpc.call.MaskedResponses;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.UnaryAnswer;
 import io.flotilla.node.model.NodeIdentity;
@@ -50,6 +48,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -113,11 +112,12 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
       DescribeClusterRequest request, StreamObserver<DescribeClusterResponse> observer) {
     MetadataImage image = router.image();
     CallScope scope = CallScope.current();
+    TopicMask mask = MaskedResponses.current().mask();
     CompletableFuture<DescribeClusterResponse> answer =
         request.getIncludeReplicas()
             ? collector
                 .collect(image, scope)
-                .thenApply(reported -> withReplicas(image, reported, mask(scope)))
+                .thenApply(reported -> withReplicas(image, reported, mask))
             : CompletableFuture.completedFuture(
                 description(image).addAllNodes(Descriptions.nodes(image)).build());
     UnaryAnswer.answer(observer, answer, scope, threads);
@@ -134,13 +134,16 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
       RecoverClusterRequest request, StreamObserver<RecoverClusterResponse> observer) {
     CallScope scope = CallScope.current();
     var recovered = new RecoverCall(router, recovery, request, scope, threads).run();
-    UnaryAnswer.answer(observer, recovered, scope, threads);
+    UnaryAnswer.answer(
+        observer, recovered.thenApply(MaskedResponses.current()::recovery), scope, threads);
   }
 
   @Override
   public void drainNodes(DrainNodesRequest request, StreamObserver<DrainNodesResponse> observer) {
     atLeader(
         observer,
+        true,
+        MaskedResponses.current()::drain,
         () ->
             replicas
                 .drain(
@@ -157,6 +160,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
     atLeader(
         observer,
         request.getNodeId() != router.nodeId(), // A removed node gets no more metadata.
+        UnaryOperator.identity(),
         () ->
             replicas
                 .remove(request.getNodeId())
@@ -169,6 +173,8 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
       BalanceReplicasRequest request, StreamObserver<BalanceReplicasResponse> observer) {
     atLeader(
         observer,
+        true,
+        MaskedResponses.current()::moves,
         () -> replicas.balance(request.getValidateOnly()).thenApply(ClusterService::moves),
         stub -> stub.balanceReplicas(request));
   }
@@ -178,6 +184,8 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
       ListOperationsRequest request, StreamObserver<ListOperationsResponse> observer) {
     atLeader(
         observer,
+        true,
+        MaskedResponses.current()::operations,
         () -> CompletableFuture.completedFuture(listed(replicas.operations())),
         stub -> stub.listOperations(request));
   }
@@ -210,7 +218,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
       StreamObserver<T> observer,
       Supplier<CompletableFuture<T>> here,
       Function<ClusterServiceFutureStub, ListenableFuture<T>> there) {
-    atLeader(observer, true, here, there);
+    atLeader(observer, true, UnaryOperator.identity(), here, there);
   }
 
   /**
@@ -219,6 +227,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
   private <T> void atLeader(
       StreamObserver<T> observer,
       boolean catchUp,
+      UnaryOperator<T> mask,
       Supplier<CompletableFuture<T>> here,
       Function<ClusterServiceFutureStub, ListenableFuture<T>> there) {
     CallScope scope = CallScope.current();
@@ -227,7 +236,14 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         scope.direct() || !catchUp
             ? done
             : done.thenCompose(answer -> leader.seen(scope).thenApply(caughtUp -> answer));
-    UnaryAnswer.answer(observer, seen, scope, threads);
+    MaskedResponses errors = MaskedResponses.current();
+    var masked =
+        seen.thenApply(mask)
+            .exceptionally(
+                thrown -> {
+                  throw errors.error(thrown);
+                });
+    UnaryAnswer.answer(observer, masked, scope, threads);
   }
 
   private UpgradeClusterResponse levels() {
@@ -310,10 +326,6 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
         .addAllReplicas(Replicas.all(image, all).stream().map(one -> masked(one, mask)).toList())
         .setClockUnixMs(self.clockMs())
         .build();
-  }
-
-  private static TopicMask mask(CallScope scope) {
-    return new TopicMask(topic -> scope.caller().may(OPERATION_DESCRIBE, RESOURCE_TOPIC, topic));
   }
 
   private static Replica masked(Replica replica, TopicMask mask) {

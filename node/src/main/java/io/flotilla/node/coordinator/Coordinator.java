@@ -48,6 +48,7 @@ final class Coordinator {
 
   private static final GrowingPause PAUSE = new GrowingPause(250, 1_000);
 
+  final Subscriptions subscriptions = new Subscriptions();
   private final int number;
   private final Supplier<Map<String, GroupImage>> groups;
   private final Function<ConsumerGroupCommand, CompletableFuture<ConsumerGroupOutcome>> log;
@@ -167,7 +168,7 @@ final class Coordinator {
         wanted.toBuilder()
             .setMemberId(memberId)
             .clearKnownTopics()
-            .addAllKnownTopics(Subscriptions.topics(metadata.get(), wanted.getTopicsList()))
+            .addAllKnownTopics(subscriptions.topics(metadata.get(), wanted.getTopicsList()))
             .build();
     var unused =
         log.apply(command(session.group()).setJoin(join).build())
@@ -343,7 +344,7 @@ final class Coordinator {
       return;
     }
     for (Map.Entry<String, GroupImage> entry : groups().entrySet()) {
-      UpdateTopics news = Subscriptions.changes(metadata.get(), entry.getValue());
+      UpdateTopics news = subscriptions.changes(metadata.get(), entry.getValue());
       boolean none = news.getTopicsCount() == 0 && news.getGoneCount() == 0;
       // Any command removes the members from before a forced recovery.
       boolean stale = entry.getValue().hasMembersBefore(metadata.get().generationMin(number));

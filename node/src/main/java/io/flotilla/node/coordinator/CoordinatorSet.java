@@ -237,7 +237,9 @@ public final class CoordinatorSet implements AutoCloseable {
   /** Opens a member's session. The link receives the session's messages. */
   public OpenSession open(SessionJoin join, MemberLink link) {
     OpenSession open = new OpenSession();
-    thread.execute(() -> open.begin(Coordinators.of(join.getGroup()), join, link));
+    int number = Coordinators.of(join.getGroup());
+    coordinators.get(number).subscriptions.prepare(metadata.get(), join);
+    thread.execute(() -> open.begin(number, join, link));
     return open;
   }
 

@@ -1,28 +1,57 @@
 package io.flotilla.node.coordinator;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
+import com.google.common.primitives.ImmutableIntArray;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.core.group.TopicPattern;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.internal.v1.SessionJoin;
 import io.flotilla.proto.state.v1.GroupTopic;
 import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.state.v1.MemberState;
 import io.flotilla.proto.state.v1.PartitionRacks;
 import io.flotilla.proto.state.v1.UpdateTopics;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
-/** The topics that members subscribe to, resolved against the metadata. Stateless. */
+/**
+ * The topics that members subscribe to, resolved against the metadata. A member's patterns are
+ * matched against each topic only once, since all users share the coordinator's thread.
+ * Thread-safe.
+ */
 final class Subscriptions {
 
-  private Subscriptions() {}
+  private static final int CACHE_BYTES_MAX = 2 << 20;
+  private static final int ENTRY_BYTES = 160;
+
+  /** The ids of the matching topics among those below an id. Some may have been deleted since. */
+  private record Matches(long belowId, ImmutableIntArray ids) {}
+
+  private final Cache<HashCode, Matches> cache =
+      CacheBuilder.newBuilder()
+          .maximumWeight(CACHE_BYTES_MAX)
+          .weigher(
+              (HashCode key, Matches known) -> ENTRY_BYTES + Integer.BYTES * known.ids.length())
+          .build();
 
   /** Whether a known member rejoins with the same topics and settings. */
   static boolean same(MemberState known, JoinMember wanted) {
@@ -35,12 +64,47 @@ final class Subscriptions {
   }
 
   /** The topics that match the names and patterns. */
-  static List<GroupTopic> topics(MetadataImage image, Collection<String> namesAndPatterns) {
-    List<TopicPattern> patterns = namesAndPatterns.stream().map(TopicPattern::of).toList();
-    return image.topics().values().stream()
-        .filter(topic -> patterns.stream().anyMatch(pattern -> pattern.matches(topic.name())))
-        .map(topic -> topic(image, topic))
-        .toList();
+  List<GroupTopic> topics(MetadataImage image, List<String> namesAndPatterns) {
+    return described(image, matching(image, namesAndPatterns));
+  }
+
+  /** Matches the patterns of a joining member on this thread, so that its user pays. */
+  void prepare(MetadataImage image, SessionJoin join) {
+    try {
+      var unused = matching(image, JoinMember.parseFrom(join.getMember()).getTopicsList());
+    } catch (InvalidProtocolBufferException | FlotillaException invalid) {
+      // The coordinator rejects this join with the same error.
+    }
+  }
+
+  private Stream<TopicInfo> matching(MetadataImage image, List<String> wanted) {
+    // Topic ids only grow, except in a recovery.
+    HashCode key = Hashing.sha256().hashString(image.recoveries() + " " + wanted, UTF_8);
+    Matches known =
+        Objects.requireNonNullElse(cache.getIfPresent(key), new Matches(0, ImmutableIntArray.of()));
+    if (known.belowId < image.nextTopicId()) {
+      known = withNewTopics(known, image, wanted.stream().map(TopicPattern::of).toList());
+      cache.put(key, known);
+    }
+    return known.ids.stream().mapToObj(image.topicsById()::get).filter(Objects::nonNull);
+  }
+
+  private static Matches withNewTopics(
+      Matches old, MetadataImage image, List<TopicPattern> patterns) {
+    IntStream kept = old.ids.stream().filter(image.topicsById()::containsKey);
+    IntStream added =
+        image.topics().values().stream()
+            .filter(topic -> topic.topicId() >= old.belowId)
+            .filter(topic -> patterns.stream().anyMatch(pattern -> pattern.matches(topic.name())))
+            .mapToInt(TopicInfo::topicId);
+    return new Matches(
+        image.nextTopicId(), ImmutableIntArray.copyOf(IntStream.concat(kept, added)));
+  }
+
+  private static List<GroupTopic> described(MetadataImage image, Stream<TopicInfo> topics) {
+    Map<String, TopicInfo> byName = new TreeMap<>();
+    topics.forEach(topic -> byName.put(topic.name(), topic));
+    return byName.values().stream().map(topic -> topic(image, topic)).toList();
   }
 
   private static GroupTopic topic(MetadataImage image, TopicInfo topic) {
@@ -67,13 +131,14 @@ final class Subscriptions {
   }
 
   /** The new, changed and deleted topics of a consumer group; empty if the group is up to date. */
-  static UpdateTopics changes(MetadataImage image, GroupImage group) {
-    TreeSet<String> wanted = new TreeSet<>();
-    group.members().values().forEach(member -> wanted.addAll(member.getTopicsList()));
+  UpdateTopics changes(MetadataImage image, GroupImage group) {
+    Set<List<String>> wanted = new HashSet<>();
+    group.members().values().forEach(member -> wanted.add(member.getTopicsList()));
     Map<Integer, GroupTopic> known = new HashMap<>();
     group.state().getTopicsList().forEach(topic -> known.put(topic.getTopicId(), topic));
     UpdateTopics.Builder news = UpdateTopics.newBuilder();
-    for (GroupTopic topic : topics(image, wanted)) {
+    for (GroupTopic topic :
+        described(image, wanted.stream().flatMap(each -> matching(image, each)))) {
       GroupTopic before = known.get(topic.getTopicId());
       if (before == null || !sameFacts(before, topic)) {
         news.addTopics(topic);

@@ -174,7 +174,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
 
   private void sendMissing(List<String> wanted) {
     var unused =
-        MissingTopics.of(wanted, context.router(), scope.caller())
+        MissingTopics.of(wanted, context.router(), scope.caller(), serial)
             .thenAcceptAsync(
                 missing -> {
                   if (missing.getTopicsCount() > 0) {

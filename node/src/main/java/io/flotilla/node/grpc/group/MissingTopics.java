@@ -12,6 +12,7 @@ import io.flotilla.words.Similar;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 
 /**
@@ -28,12 +29,13 @@ final class MissingTopics {
    *
    * @param caller sees only the names of topics that it is permitted to see
    */
-  static CompletableFuture<Missing> of(List<String> wanted, Router router, Caller caller) {
+  static CompletableFuture<Missing> of(
+      List<String> wanted, Router router, Caller caller, Executor executor) {
     Missing missing = among(known(router, caller), wanted);
     return missing.getTopicsCount() == 0
         ? CompletableFuture.completedFuture(missing)
         // The topic may have been created a moment ago.
-        : router.catchUp().thenApply(done -> among(known(router, caller), wanted));
+        : router.catchUp().thenApplyAsync(done -> among(known(router, caller), wanted), executor);
   }
 
   private static Set<String> known(Router router, Caller caller) {

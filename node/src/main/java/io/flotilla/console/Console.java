@@ -1,5 +1,6 @@
 package io.flotilla.console;
 
+import com.google.common.collect.MapMaker;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import io.flotilla.certs.NodeTls;
@@ -19,6 +20,7 @@ import io.flotilla.console.web.Rights;
 import io.flotilla.console.web.StaticFiles;
 import io.flotilla.console.web.Streams;
 import io.flotilla.sampler.ClusterSample;
+import io.flotilla.work.Slots;
 import io.flotilla.work.TaskThread;
 import java.io.IOException;
 import java.time.Duration;
@@ -26,10 +28,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Semaphore;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,14 +41,14 @@ import org.slf4j.LoggerFactory;
  * The console's backend on the node. Serves static files, pages at {@code /api/pages/NAME}, events
  * at {@code /api/events} and {@code /api/event}, and actions at {@code /api/actions/NAME}. It is an
  * ordinary client of the cluster, and connects to its own node on first use. After the login check,
- * four threads {@code flotilla-console} handle the requests. Requests are rejected when too many
- * are waiting. Thread-safe.
+ * threads {@code flotilla-console} handle four requests of each user at a time. Requests are
+ * rejected when too many are waiting. Thread-safe.
  */
 public final class Console implements HttpHandler, AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(Console.class);
-  private static final int THREADS = 4;
-  private static final int WAITING_MAX = 64;
+  private static final int RUNNING_MAX = 4;
+  private static final int REQUESTS_MAX = 68;
   private static final int ACTION_CHARS_MAX = 100;
   private static final Duration CALL_MAX = Duration.ofSeconds(5);
   private static final String PAGES = "/api/pages/";
@@ -63,7 +65,10 @@ public final class Console implements HttpHandler, AutoCloseable {
   private final Sessions.@Nullable Session everybody;
 
   private final ServingNode place;
-  private final ThreadPoolExecutor threads;
+  private final ExecutorService threads =
+      Executors.newCachedThreadPool(TaskThread.daemons("flotilla-console"));
+  private final Slots requests = new Slots(REQUESTS_MAX);
+  private final Map<String, Semaphore> running = new MapMaker().weakValues().makeMap();
   private @Nullable FlotillaClient client;
 
   public Console(ConsoleOptions options) {
@@ -77,15 +82,6 @@ public final class Console implements HttpHandler, AutoCloseable {
                 .collect(Collectors.toSet()),
             options.actions());
     place = new ServingNode(options.node(), options.version(), options.actions(), List.of(), 0);
-    threads =
-        new ThreadPoolExecutor(
-            THREADS,
-            THREADS,
-            1,
-            TimeUnit.MINUTES,
-            new LinkedBlockingQueue<>(WAITING_MAX),
-            TaskThread.daemons("flotilla-console"));
-    threads.allowCoreThreadTimeOut(true);
   }
 
   /**
@@ -138,11 +134,25 @@ public final class Console implements HttpHandler, AutoCloseable {
   private boolean admit(HttpExchange exchange) {
     originCheck.check(exchange);
     Sessions.Visitor visitor = visitor(exchange);
-    try {
-      threads.execute(() -> answer(exchange, () -> route(exchange, visitor)));
-      return true;
-    } catch (RejectedExecutionException e) {
+    if (!requests.tryAcquire(visitor.user())) {
       throw new Refusal(Refusal.BUSY, "too many requests are waiting: try again later");
+    }
+    threads.execute(() -> answer(exchange, () -> inTurn(exchange, visitor)));
+    return true;
+  }
+
+  /** Slow requests delay only the requests of the same user. */
+  private boolean inTurn(HttpExchange exchange, Sessions.Visitor visitor)
+      throws IOException, InterruptedException {
+    Semaphore own =
+        running.computeIfAbsent(visitor.user(), user -> new Semaphore(RUNNING_MAX, true));
+    own.acquire(); // Interrupted only when the console closes.
+    try {
+      return route(exchange, visitor);
+    } finally {
+      visitor.rights().payForThread();
+      own.release();
+      requests.release(visitor.user());
     }
   }
 
@@ -181,6 +191,8 @@ public final class Console implements HttpHandler, AutoCloseable {
       return step.handsOn();
     } catch (Refusal e) {
       Answers.refuse(exchange, e);
+    } catch (RejectedExecutionException closed) {
+      Answers.refuse(exchange, new Refusal(Refusal.BUSY, "the node is shutting down"));
     } catch (FlotillaClientException e) {
       Answers.send(exchange, status(e), Answers.problem(e));
     } catch (InterruptedException e) {

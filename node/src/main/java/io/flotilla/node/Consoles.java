@@ -5,6 +5,8 @@ import io.flotilla.console.Console;
 import io.flotilla.console.ConsoleOptions;
 import io.flotilla.console.web.Refusal;
 import io.flotilla.console.web.Rights;
+import io.flotilla.node.budget.Account;
+import io.flotilla.node.budget.Budget;
 import io.flotilla.node.config.HttpConfig;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.grpc.GrpcServer;
@@ -22,6 +24,7 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
 /** Creates a node's console from its configuration. Stateless. */
@@ -51,20 +54,39 @@ final class Consoles {
             names,
             config.security().secured() || allowsActions(http), // If secured, permissions decide.
             tls,
-            logins(grpc.consoleLogins())));
+            logins(grpc.consoleLogins(), grpc.budget())));
   }
 
-  private static ConsoleOptions.LoginCheck logins(ConsoleLogins logins) {
+  private static ConsoleOptions.LoginCheck logins(ConsoleLogins logins, Budget budget) {
     return (name, token, address, action) -> {
       try {
-        return new UserRights(logins, logins.check(name, token, address, action), address);
+        return new UserRights(budget, logins, logins.check(name, token, address, action), address);
       } catch (FlotillaException e) {
         throw toHttp(e);
       }
     };
   }
 
-  private record UserRights(ConsoleLogins logins, Caller caller, String address) implements Rights {
+  private record UserRights(Budget budget, ConsoleLogins logins, Caller caller, String address)
+      implements Rights {
+    private static final ThreadLocal<Long> PAID_NANOS = ThreadLocal.withInitial(() -> 0L);
+
+    @Override
+    public void payForThread() {
+      long unpaid = Budget.threadNanos() - PAID_NANOS.get();
+      PAID_NANOS.set(PAID_NANOS.get() + unpaid);
+      try (Account account = budget.user(caller.name(), () -> {})) {
+        account.permitted();
+        if (account.spend(unpaid)) {
+          CountDownLatch turn = new CountDownLatch(1);
+          account.execute(turn::countDown);
+          turn.await();
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+
     @Override
     public boolean may(Operation operation, Resource resource, String name) {
       return caller.may(operation, resource, name);

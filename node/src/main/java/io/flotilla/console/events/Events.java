@@ -42,7 +42,10 @@ public final class Events {
       return stream -> stream.send("problem", Answers.problem(e));
     }
     Runnable permitted =
-        () -> rights.require(OPERATION_READ, RESOURCE_TOPIC, request.query().topic());
+        () -> {
+          rights.payForThread();
+          rights.require(OPERATION_READ, RESOURCE_TOPIC, request.query().topic());
+        };
     permitted.run();
     boolean live = params.flag("live");
     return stream -> {

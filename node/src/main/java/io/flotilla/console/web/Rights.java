@@ -21,4 +21,7 @@ public interface Rights {
 
   /** Throws a {@link Refusal}, which is audited, unless the operation is permitted. */
   void require(Operation operation, Resource resource, String name);
+
+  /** Charges this thread's CPU time since its last payment. Waits if the user has used too much. */
+  default void payForThread() {}
 }

@@ -1,12 +1,10 @@
 package io.flotilla.console.web;
 
 import com.sun.net.httpserver.HttpExchange;
+import io.flotilla.work.Slots;
 import io.flotilla.work.TaskThread;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
@@ -29,8 +27,7 @@ public final class Streams implements AutoCloseable {
     void write(EventStream stream) throws IOException, InterruptedException;
   }
 
-  private final List<String> users = new ArrayList<>(); // one for each stream; guarded by this
-
+  private final Slots slots = new Slots(OPEN_MAX);
   private final Set<EventStream> open = ConcurrentHashMap.newKeySet();
   private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
   private final TaskThread watch =
@@ -48,30 +45,19 @@ public final class Streams implements AutoCloseable {
     }
   }
 
-  /** A user gets a stream only while it has fewer than are free, so it cannot take all. */
-  private synchronized void acquire(String user) { // guards users
-    int own = user.isEmpty() ? 0 : Collections.frequency(users, user);
-    if (own >= OPEN_MAX - users.size()) {
-      throw new Refusal(
-          Refusal.BUSY,
-          users.size()
-              + " searches and live views are open on this node already: close one, or use"
-              + " another node");
-    }
-    users.add(user);
-  }
-
-  private synchronized void release(String user) { // guards users
-    users.remove(user);
-  }
-
   /**
    * Takes over the exchange, or rejects it if too many streams are open.
    *
    * @param user empty if the cluster is not secured
    */
   public void open(HttpExchange exchange, String user, Writer writer) {
-    acquire(user);
+    if (!slots.tryAcquire(user)) {
+      throw new Refusal(
+          Refusal.BUSY,
+          slots.used()
+              + " searches and live views are open on this node already: close one, or use"
+              + " another node");
+    }
     Thread thread =
         TaskThread.daemons("flotilla-console-stream").newThread(() -> run(exchange, user, writer));
     threads.add(thread);
@@ -95,7 +81,7 @@ public final class Streams implements AutoCloseable {
       LOG.warn("a stream of the console failed", e);
     } finally {
       threads.remove(Thread.currentThread());
-      release(user);
+      slots.release(user);
     }
   }
 

@@ -121,6 +121,11 @@ public final class Budget implements AutoCloseable {
         Suppliers.memoizeWithExpiration(bytes::getAsLong, Duration.ofSeconds(1))::get;
   }
 
+  /** The name of the caller whose task runs on this thread. */
+  public static String currentCaller() {
+    return Scheduler.currentCaller();
+  }
+
   /** Runs tasks that belong to no caller. */
   public Executor ownWork() {
     return own;

@@ -128,6 +128,11 @@ final class Scheduler {
         && share.spentNanos < LOGIN_NANOS;
   }
 
+  static String currentCaller() {
+    Share payer = PAYER.get();
+    return payer == null ? "other threads" : payer.caller.name;
+  }
+
   /** Stops delaying the tasks of a leaf that was closed. */
   void flush(Share leaf) {
     lock.lock();

@@ -17,7 +17,6 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpObject;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpRequest;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpResponseStatus;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpServerCodec;
-import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpStatusClass;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpVersion;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.LastHttpContent;
 import java.io.ByteArrayOutputStream;
@@ -104,6 +103,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
             .setTrailersFactory(counted));
   }
 
+  String address() {
+    return ChargedSocket.address(channel);
+  }
+
   /** Whether a request is being handled. */
   boolean isBusy() {
     return !exchanges.isEmpty();
@@ -169,7 +172,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
       LOG.warn("an HTTP request failed", e);
       disconnect();
     }
-    if (HttpStatusClass.CLIENT_ERROR.contains(exchange.getResponseCode())) {
+    if (exchange.getResponseCode() >= HttpResponseStatus.BAD_REQUEST.code()) {
       var unused = account.spend(Budget.threadNanos() - before);
     }
   }

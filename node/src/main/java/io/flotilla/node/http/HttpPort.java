@@ -1,5 +1,7 @@
 package io.flotilla.node.http;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import com.sun.net.httpserver.HttpHandler;
 import io.flotilla.node.budget.Account;
 import io.flotilla.node.budget.Budget;
@@ -104,8 +106,13 @@ final class HttpPort implements AutoCloseable {
 
   private void accept(Channel channel, Service service) {
     if (open.size() >= CONNECTIONS_MAX) {
+      Multiset<String> addresses = HashMultiset.create();
+      open.forEach(each -> addresses.add(each.address()));
       HttpConnection leastUseful =
-          Collections.min(open, Comparator.comparing(HttpConnection::isBusy));
+          Collections.min(
+              open,
+              Comparator.<HttpConnection>comparingInt(each -> -addresses.count(each.address()))
+                  .thenComparing(HttpConnection::isBusy));
       open.remove(leastUseful);
       leastUseful.disconnect();
     }

@@ -1,5 +1,6 @@
 package io.flotilla.node.router;
 
+import io.flotilla.node.budget.Budget;
 import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.controller.MetadataProposer;
 import io.flotilla.node.core.metadata.MetadataImage;
@@ -24,6 +25,7 @@ import io.flotilla.proto.internal.v1.PeerServiceGrpc.PeerServiceFutureStub;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.work.Slots;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import java.time.Duration;
@@ -32,7 +34,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -47,11 +48,8 @@ public final class Router {
   /** How long the lookup of an unknown topic may wait for metadata, in addition to a heartbeat. */
   private static final long REFRESH_SLACK_MS = 200;
 
-  /**
-   * How many calls may wait for metadata concurrently. Lookups of nonexistent topics must not block
-   * other calls.
-   */
-  private static final int REFRESHES_MAX = 2;
+  /** How many calls may block their threads to wait for metadata. One caller gets two. */
+  private static final int REFRESHES_MAX = 3;
 
   private static final Duration RETRY_AFTER = Duration.ofMillis(50);
 
@@ -69,7 +67,7 @@ public final class Router {
   private final Readiness readiness;
   private final ShutdownDelay departure = new ShutdownDelay(this);
   private final AtomicInteger guesses = new AtomicInteger();
-  private final Semaphore refreshes = new Semaphore(REFRESHES_MAX);
+  private final Slots refreshes = new Slots(REFRESHES_MAX);
   private volatile boolean caughtUp;
 
   public Router(
@@ -156,7 +154,8 @@ public final class Router {
 
   /** Waits briefly until this node has applied all that the metadata leader had committed. */
   public void refresh() {
-    if (!refreshes.tryAcquire()) {
+    String caller = Budget.currentCaller();
+    if (!refreshes.tryAcquire(caller)) {
       throw FlotillaException.throttled(
           "too many requests are waiting for metadata on node " + nodeId, RETRY_AFTER);
     }
@@ -168,7 +167,7 @@ public final class Router {
       demandCaughtUp();
       throw FlotillaException.notLeader("cannot catch up with the metadata leader", null);
     } finally {
-      refreshes.release();
+      refreshes.release(caller);
     }
   }
 
@@ -393,7 +392,7 @@ public final class Router {
     return producerIds;
   }
 
-  /** Bounds how old this node's metadata is while it serves named producers. */
+  /** Bounds how old this node's metadata is. */
   public MetadataLease lease() {
     return lease;
   }

@@ -263,4 +263,23 @@ class HttpEndpointTest {
     }
     assertThat(new HttpConfig("", 70_000, ConsoleConfig.defaults()).validate()).hasSize(2);
   }
+
+  @Test
+  void aFloodOfConnectionsClosesOnlyThoseOfItsOwnAddress() throws Exception {
+    List<Socket> flood = new ArrayList<>();
+    try (Socket other = new Socket("127.0.0.1", port, InetAddress.getByName("127.0.0.7"), 0)) {
+      for (int i = 0; i < 150; i++) {
+        flood.add(send(""));
+      }
+      assertThat(flood.get(0).getInputStream().read()).as("closed").isNegative();
+
+      other.getOutputStream().write("GET /live HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.UTF_8));
+
+      assertThat(other.getInputStream()).asString(StandardCharsets.UTF_8).contains("200 OK");
+    } finally {
+      for (Socket socket : flood) {
+        socket.close();
+      }
+    }
+  }
 }

@@ -37,11 +37,11 @@ import io.flotilla.proto.v1.TrimPartitionRequest;
 import io.flotilla.proto.v1.TrimPartitionResponse;
 import io.flotilla.proto.v1.VerifyPartitionRequest;
 import io.flotilla.proto.v1.VerifyPartitionResponse;
+import io.flotilla.work.Slots;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 
 /**
  * gRPC service that manages topics. Reads are served from this node's copy of the metadata. Changes
@@ -56,7 +56,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
   private final StoredTopicSettings defaults;
   private final CallThreads threads;
   private final OpenStreams streams;
-  private final Executor verifications;
+  private final Slots verifications;
   private final MetadataLeaderCalls leader;
   private final ImageWait images;
   private final TopicCalls topics;
@@ -84,7 +84,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
     this.streams = streams;
     this.leader = new MetadataLeaderCalls(router, threads);
     this.images = new ImageWait(router.metadataGroup().images(), threads);
-    this.verifications = VerifyCall.threads();
+    this.verifications = VerifyCall.slots();
     this.topics = new TopicCalls(router, controller, defaults, leader, images, threads);
     this.onDemand = new TopicsOnDemand(router, topics, autoCreate);
     this.collector = new ReplicaCollector(router, self);

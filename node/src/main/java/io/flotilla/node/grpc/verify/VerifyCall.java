@@ -15,6 +15,7 @@ import io.flotilla.proto.internal.v1.DigestReplicaRequest;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.VerifyPartitionRequest;
 import io.flotilla.proto.v1.VerifyPartitionResponse;
+import io.flotilla.work.Slots;
 import io.flotilla.work.TaskThread;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.time.Duration;
@@ -22,10 +23,6 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,10 +35,11 @@ public final class VerifyCall {
 
   private static final Logger LOG = LoggerFactory.getLogger(VerifyCall.class);
 
-  /** The limit on concurrent verifications. Each reads as fast as the disks allow. */
-  private static final int RUNNING_MAX = 2;
+  /**
+   * The limit on concurrent verifications, two for one user. Each reads as fast as the disks allow.
+   */
+  private static final int RUNNING_MAX = 3;
 
-  private static final long IDLE_SECONDS = 10;
   private static final Duration RETRY_AFTER = Duration.ofSeconds(5);
   private static final Duration SETTLING_MAX = Duration.ofSeconds(10);
   private static final long PROGRESS_EVERY_MS = 500;
@@ -80,23 +78,13 @@ public final class VerifyCall {
     this.writer = new StreamWriter<>(observer);
   }
 
-  /** The threads for all verifications of a node. They need no shutdown. */
-  public static Executor threads() {
-    return new ThreadPoolExecutor(
-        0,
-        RUNNING_MAX,
-        IDLE_SECONDS,
-        TimeUnit.SECONDS,
-        new SynchronousQueue<>(),
-        TaskThread.daemons("flotilla-verify"));
+  /** The limit for all verifications of a node. */
+  public static Slots slots() {
+    return new Slots(RUNNING_MAX);
   }
 
-  /**
-   * Starts the verification. Fails with THROTTLED if too many are running.
-   *
-   * @param threads has one thread for each allowed verification, and rejects further tasks
-   */
-  public void begin(Executor threads, OpenStreams streams) {
+  /** Starts the verification. Fails with THROTTLED if too many are running. */
+  public void begin(Slots slots, OpenStreams streams) {
     OpenStreams.Leaving leaving = goAway -> serial.execute(() -> fail(OpenStreams.end(goAway)));
     unregister = () -> streams.remove(leaving);
     streams.add(leaving);
@@ -107,16 +95,15 @@ public final class VerifyCall {
           unregister.run();
           serial.execute(writer::cancelled);
         });
-    try {
-      threads.execute(this::run);
-    } catch (RejectedExecutionException e) {
+    if (!slots.tryAcquire(scope.caller().name())) {
       unregister.run();
       throw FlotillaException.throttled(
           "node " + router.nodeId() + " is busy verifying other partitions", RETRY_AFTER);
     }
+    TaskThread.daemons("flotilla-verify").newThread(() -> run(slots)).start();
   }
 
-  private void run() {
+  private void run(Slots slots) {
     try {
       var found =
           new PartitionVerifier(partition, group.nodeIds(), this::ask, this::progress, SETTLING_MAX)
@@ -132,6 +119,7 @@ public final class VerifyCall {
     } catch (RuntimeException e) {
       serial.execute(() -> fail(e));
     } finally {
+      slots.release(scope.caller().name());
       unregister.run();
     }
   }

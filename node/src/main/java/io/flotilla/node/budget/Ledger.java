@@ -132,10 +132,14 @@ final class Ledger {
     if (higher != null) {
       return higher;
     }
+    long twice = 2 * (share.held[pool.ordinal()] + amount);
+    long[] childMax = share.parent.childMax;
+    if (childMax[pool.ordinal()] <= twice) {
+      return null;
+    }
     Share largest = largestChild(share.parent, ofClients(pool));
-    return ofClients(pool).applyAsLong(largest) > 2 * (share.held[pool.ordinal()] + amount)
-        ? largest
-        : null;
+    childMax[pool.ordinal()] = ofClients(pool).applyAsLong(largest);
+    return childMax[pool.ordinal()] > twice ? largest : null;
   }
 
   /** Of equal children, returns the oldest. */
@@ -185,9 +189,13 @@ final class Ledger {
   }
 
   private static void count(Share leaf, Pool pool, long amount) {
+    int i = pool.ordinal();
+    long child = 0;
     for (Share each = leaf; each != null; each = each.parent) {
-      each.held[pool.ordinal()] += amount;
-      each.heldByNodes[pool.ordinal()] += leaf.fromNode ? amount : 0;
+      each.held[i] += amount;
+      each.heldByNodes[i] += leaf.fromNode ? amount : 0;
+      each.childMax[i] = Math.max(each.childMax[i], child);
+      child = each.held[i] - each.heldByNodes[i];
     }
   }
 }

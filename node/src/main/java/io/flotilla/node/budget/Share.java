@@ -46,6 +46,9 @@ final class Share {
   /** The part of {@link #held} that belongs to connections from other nodes. */
   final long[] heldByNodes = new long[Pool.values().length];
 
+  /** No child holds more for clients. This spares most rejections a search of all connections. */
+  final long[] childMax = new long[Pool.values().length];
+
   /** Heap that calls of this caller still hold although their connections are closed. */
   long orphanedBytes;
 

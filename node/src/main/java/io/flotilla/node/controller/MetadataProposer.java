@@ -54,7 +54,7 @@ public final class MetadataProposer {
     ByteString stamped =
         complete.toBuilder()
             .setTimeUnixMs(time.unixMs())
-            .setHistory(producerKey)
+            .setProducerKey(producerKey)
             .setTopicSkip(random.nextInt())
             .setRecoveries(raft.recoveries(RaftGroupIds.METADATA))
             .build()

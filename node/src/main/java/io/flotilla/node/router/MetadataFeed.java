@@ -66,13 +66,13 @@ public final class MetadataFeed {
     FetchMetadataResponse.Builder answer = FetchMetadataResponse.newBuilder();
     try (Snapshot rows = store.snapshot()) {
       answer.setRevision(MetadataReader.revision(rows));
-      answer.setHistory(
+      answer.setLeaderTerms(
           ByteString.copyFrom(LeaderTermRows.read(rows, RaftGroupIds.METADATA).toBytes()));
       if (answer.getRevision() > request.getRevision()) {
         if (answer.getRevision() != copyRevision) {
           copy =
               MetadataReader.copy(rows).toBuilder()
-                  .setHistory(answer.getHistory())
+                  .setLeaderTerms(answer.getLeaderTerms())
                   .build()
                   .toByteString();
           copyRevision = answer.getRevision();

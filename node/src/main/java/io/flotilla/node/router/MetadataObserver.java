@@ -248,10 +248,10 @@ public final class MetadataObserver implements AutoCloseable {
 
   /** Stops this node if the voters have lost commands whose effects are in the local copy. */
   private boolean hasDiverged(FetchMetadataResponse answer) {
-    LeaderTerms.Term own = LeaderTerms.parse(copy.getHistory().asReadOnlyByteBuffer()).last();
+    LeaderTerms.Term own = LeaderTerms.parse(copy.getLeaderTerms().asReadOnlyByteBuffer()).last();
     if (own != null
         && answer.getRecoveries() == recoveries()
-        && LeaderTerms.parse(answer.getHistory().asReadOnlyByteBuffer()).excludes(own)) {
+        && LeaderTerms.parse(answer.getLeaderTerms().asReadOnlyByteBuffer()).excludes(own)) {
       raft.divergence().stop(RaftGroupIds.METADATA, "the voters lack the entry " + own.lastIndex());
     }
     return raft.divergence().isStopped(RaftGroupIds.METADATA);

@@ -117,12 +117,13 @@ record RecoveryCommands(MetadataState state) {
   void changeProducerKey(MetadataCommand command, WriteBatch batch) {
     MetadataCounters now = state.counters();
     long serial = now.getNextProducerSerial();
-    if (command.getHistory() == state.producers().key(serial)) {
+    if (command.getProducerKey() == state.producers().key(serial)) {
       return;
     }
     List<ProducerKey> keys = new ArrayList<>(now.getProducerKeysList());
     keys.removeIf(unused -> unused.getFirstSerial() == serial);
-    keys.add(ProducerKey.newBuilder().setFirstSerial(serial).setKey(command.getHistory()).build());
+    keys.add(
+        ProducerKey.newBuilder().setFirstSerial(serial).setKey(command.getProducerKey()).build());
     if (keys.size() > MetadataLimits.PRODUCER_KEYS_MAX) {
       keys.remove(0);
     }

@@ -326,7 +326,7 @@ class MetadataMachineTest {
 
   @Test
   void anInstanceDoesNotFenceItselfAndCannotTakeBackItsName() {
-    MetadataCommand.Builder open = openProducer("billing").setHistory(1);
+    MetadataCommand.Builder open = openProducer("billing").setProducerKey(1);
     open.getOpenNamedProducerBuilder().setInstance(7);
     done(open);
     open.getOpenNamedProducerBuilder().setReopen(true);
@@ -335,7 +335,7 @@ class MetadataMachineTest {
         .extracting(NamedProducerState::getFirstEpoch)
         .containsExactly(0);
 
-    done(openProducer("billing").setHistory(1));
+    done(openProducer("billing").setProducerKey(1));
 
     refused(ErrorReason.ERROR_REASON_PRODUCER_FENCED, open);
   }
@@ -343,7 +343,7 @@ class MetadataMachineTest {
   @Test
   void producerIdsKeepTheKeyOfTheirHistoryUpToALimit() {
     for (int history = 1; history <= MetadataLimits.PRODUCER_KEYS_MAX + 1; history++) {
-      done(allocate(10).setHistory(history));
+      done(allocate(10).setProducerKey(history));
     }
     metadata.reopen();
     assertThat(List.of(10, 11, 20, 21))

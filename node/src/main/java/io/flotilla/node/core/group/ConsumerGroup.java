@@ -303,6 +303,7 @@ final class ConsumerGroup {
 
   /** Computes each member's target assignment, and assigns the partitions that have no owner. */
   void share(long timeMs) {
+    WantedTopics.sharePositions(members.values(), topics.size());
     leaveTopics(timeMs);
     state = Discovery.markEnded(state, members.values(), timeMs);
     int assignor = assignorInForce();

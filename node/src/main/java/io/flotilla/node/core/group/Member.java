@@ -8,7 +8,6 @@ import io.flotilla.proto.state.v1.MemberState;
 import io.flotilla.proto.state.v1.OwnedPartition;
 import io.flotilla.proto.state.v1.PartitionRef;
 import io.flotilla.proto.types.v1.ErrorReason;
-import java.util.List;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -19,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class Member {
 
   private MemberState state;
-  private final List<TopicPattern> patterns;
+  final WantedTopics wanted;
 
   /** The owned partitions: partition → the generation in which it was assigned. */
   final SortedMap<PartitionId, Long> owned = new TreeMap<>();
@@ -31,7 +30,7 @@ final class Member {
 
   private Member(MemberState row, boolean rewritten) {
     this.rewritten = rewritten;
-    this.patterns = row.getTopicsList().stream().map(TopicPattern::new).toList();
+    this.wanted = new WantedTopics(row.getTopicsList());
     for (OwnedPartition one : row.getOwnedList()) {
       owned.put(new PartitionId(one.getTopicId(), one.getPartition()), one.getGeneration());
     }
@@ -82,12 +81,7 @@ final class Member {
   }
 
   boolean wants(String topic) {
-    for (TopicPattern pattern : patterns) {
-      if (pattern.matches(topic)) {
-        return true;
-      }
-    }
-    return false;
+    return wanted.contains(topic);
   }
 
   /** The display name: the member's own name, or else its instance id, or else its id. */

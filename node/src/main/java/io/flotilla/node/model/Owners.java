@@ -28,4 +28,9 @@ public final class Owners {
     return free > 0
         && (caller == 0 || rows < free || owners.filter(owner -> owner == caller).count() < free);
   }
+
+  /** The same rule for an amount, such as bytes. */
+  public static boolean hasRoom(long caller, long own, long free) {
+    return free > 0 && (caller == 0 || own < free);
+  }
 }

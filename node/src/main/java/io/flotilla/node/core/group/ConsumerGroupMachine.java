@@ -20,6 +20,7 @@ import io.flotilla.proto.state.v1.CoordinatorCounters;
 import io.flotilla.proto.state.v1.CoordinatorOutcome;
 import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.state.v1.MemberState;
+import io.flotilla.proto.state.v1.UpdateTopics;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -50,6 +51,7 @@ public final class ConsumerGroupMachine implements StateMachine {
   private final SortedMap<String, ConsumerGroup> groups = new TreeMap<>();
   private final Map<String, Set<String>> written = new HashMap<>(); // group → members with a row
   private final SortedSet<String> changed = new TreeSet<>();
+  private final GroupMemory memory = new GroupMemory();
   private long generationFloor;
   private volatile Map<String, GroupImage> images = Map.of();
 
@@ -63,6 +65,7 @@ public final class ConsumerGroupMachine implements StateMachine {
     this.coordinator = coordinator;
     this.listener = listener;
     open(store);
+    groups.forEach(memory::measure);
     Map<String, GroupImage> first = new HashMap<>();
     groups.forEach((name, group) -> first.put(name, group.image()));
     images = Collections.unmodifiableMap(first);
@@ -127,6 +130,7 @@ public final class ConsumerGroupMachine implements StateMachine {
         group.share(entry.getTimeUnixMs());
       }
       write(name, group, batch);
+      memory.measure(name, group);
     }
     changed.addAll(touched);
     CoordinatorOutcome.Builder answer = CoordinatorOutcome.newBuilder();
@@ -176,8 +180,12 @@ public final class ConsumerGroupMachine implements StateMachine {
     switch (command.getCommandCase()) {
       case JOIN -> {
         ConsumerGroup group = existingOrNew(command, timeMs);
-        requireRoom(group, command.getJoin());
-        group.join(command.getJoin(), timeMs);
+        JoinMember join = command.getJoin();
+        long bytes = GroupMemory.growth(group, join);
+        requireRoom(group, join);
+        memory.require(join.getOwner(), bytes);
+        group.join(join, timeMs);
+        memory.charge(name, join.getOwner(), bytes);
         groups.put(name, group);
       }
       case REMOVE -> {
@@ -187,7 +195,7 @@ public final class ConsumerGroupMachine implements StateMachine {
         }
       }
       case RELEASE -> existing(name).release(command.getRelease());
-      case UPDATE_TOPICS -> existing(name).update(command.getUpdateTopics(), timeMs);
+      case UPDATE_TOPICS -> update(name, command.getUpdateTopics(), timeMs);
       case OPEN -> {
         ConsumerGroup group = existingOrNew(command, timeMs);
         group.demandEmpty();
@@ -202,6 +210,7 @@ public final class ConsumerGroupMachine implements StateMachine {
       case FENCE -> {
         ConsumerGroup group = existing(name);
         group.demandEmpty();
+        memory.require(group.row().getOwner(), command.getFence().getSerializedSize());
         group.fence(command.getFence(), timeMs);
       }
       case FORGET_TOPICS -> existing(name).forget(command.getForgetTopics());
@@ -210,6 +219,26 @@ public final class ConsumerGroupMachine implements StateMachine {
           throw new IllegalStateException(
               "a coordinator cannot apply " + at + ": its command is of a newer version");
     }
+  }
+
+  /** Any member may get the new partitions, so the user of each needs room for them. */
+  private void update(String name, UpdateTopics news, long timeMs) {
+    ConsumerGroup group = existing(name);
+    long bytes = GroupMemory.growth(group, news.getTopicsList());
+    List<Long> owners =
+        group.members.values().stream().map(member -> member.row().getOwner()).distinct().toList();
+    try {
+      owners.forEach(owner -> memory.require(owner, bytes));
+    } catch (FlotillaException full) {
+      if (news.getGoneCount() == 0) {
+        throw full;
+      }
+      // Deleted topics make room. The coordinator proposes the others again.
+      group.update(news.toBuilder().clearTopics().build(), timeMs);
+      return;
+    }
+    group.update(news, timeMs);
+    owners.forEach(owner -> memory.charge(name, owner, bytes / owners.size()));
   }
 
   /** Rejects a further member if its group or this coordinator has no room for it. */
@@ -274,6 +303,7 @@ public final class ConsumerGroupMachine implements StateMachine {
               + GroupLimits.GROUPS_MAX
               + share(owner));
     }
+    memory.require(owner, name.length());
     // It is born below the minimum, so the committed offsets of a lost group belong to it.
     ConsumerGroup created = ConsumerGroup.create(name, owner, generationFloor + 1, timeMs);
     created.skipTo(command.getGenerationMin(), timeMs);

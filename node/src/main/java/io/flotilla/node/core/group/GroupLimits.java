@@ -14,6 +14,9 @@ public final class GroupLimits {
   /** Maximum consumer groups per coordinator. */
   public static final int GROUPS_MAX = 20_000;
 
+  /** Maximum estimated heap of all consumer groups of a coordinator, in bytes. */
+  public static final long COORDINATOR_BYTES_MAX = 32 << 20;
+
   /** Maximum topics per consumer group. */
   public static final int TOPICS_MAX = 500;
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.OpenGroup;
+import io.flotilla.proto.state.v1.UpdateTopics;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -49,5 +50,36 @@ class GroupSharesTest {
 
     assertThat(accepted(1, i -> join(MALLORY, "shared", i))).as("a member resumes").isOne();
     assertThat(accepted(1, i -> join(VICTOR, "shared", i))).isOne();
+  }
+
+  @Test
+  void longSubscriptionsTakeHalfOfTheMemoryUntilTheirGroupsAreDeleted() {
+    String[] names =
+        IntStream.range(100, 200).mapToObj(i -> "x".repeat(197) + i).toArray(String[]::new);
+    IntFunction<ConsumerGroupCommand.Builder> large =
+        i -> Groups.join(groups.member("m", names).setOwner(MALLORY)).setGroup("m" + i);
+    assertThat(accepted(400, large)).isBetween(250L, 300L);
+    groups.reopen();
+
+    assertThat(groups.apply(large.apply(400)).get(0).getMessage()).contains("too much memory");
+    assertThat(accepted(1, i -> join(VICTOR, "more", i))).isOne();
+
+    accepted(50, i -> Groups.remove("m", true).setGroup("m" + i));
+    accepted(50, i -> Groups.delete(0).setGroup("m" + i));
+    assertThat(accepted(1, large)).isOne();
+  }
+
+  @Test
+  void aTopicThatAppearsLaterCountsForTheMemoryOfItsReaders() {
+    accepted(20, i -> join(MALLORY, "m" + i, i));
+    accepted(1, i -> join(VICTOR, "v", i));
+    UpdateTopics.Builder wide = UpdateTopics.newBuilder().addTopics(Groups.known("t1", 5_000));
+
+    assertThat(accepted(20, i -> Groups.update(wide).setGroup("m" + i))).isEqualTo(16);
+    assertThat(accepted(1, i -> Groups.update(wide).setGroup("v"))).isOne();
+
+    var replaced = UpdateTopics.newBuilder().addGone(1).addTopics(Groups.known("t2", 5_000));
+    accepted(16, i -> Groups.update(replaced).setGroup("m" + i));
+    assertThat(accepted(1, i -> Groups.update(wide).setGroup("m19"))).as("room again").isOne();
   }
 }

@@ -1,0 +1,103 @@
+package io.flotilla.node.core.group;
+
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Owners;
+import io.flotilla.proto.state.v1.ConsumerGroupState;
+import io.flotilla.proto.state.v1.GroupTopic;
+import io.flotilla.proto.state.v1.JoinMember;
+import io.flotilla.proto.state.v1.MemberState;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The heap that each user's consumer groups take in a coordinator. A member counts for its user,
+ * the rest of a group for its creator. The estimate depends only on the rows, so all replicas
+ * agree. Confined to the apply thread.
+ */
+final class GroupMemory {
+  // Bytes of heap beyond the serialized size.
+  private static final long ROW_BYTES = 800;
+  private static final long ITEM_BYTES = 100;
+
+  private final Map<String, Map<Long, Long>> byGroup = new HashMap<>(); // name → owner → bytes
+  private final Map<Long, Long> byOwner = new HashMap<>();
+  private long total;
+
+  /** Replaces what was charged for a group with the size of its rows; null if it is gone. */
+  void measure(String name, @Nullable ConsumerGroup group) {
+    Map<Long, Long> before = byGroup.remove(name);
+    if (before != null) {
+      before.forEach((owner, bytes) -> add(owner, -bytes));
+    }
+    if (group != null) {
+      charge(name, group.row().getOwner(), bytes(group.row()));
+      for (Member member : group.members.values()) {
+        charge(name, member.row().getOwner(), bytes(member.row()));
+      }
+    }
+  }
+
+  /** Throws GROUP_LIMIT unless the user's share has room for these bytes. */
+  void require(long owner, long bytes) {
+    long own = byOwner.getOrDefault(owner, 0L);
+    long free = GroupLimits.COORDINATOR_BYTES_MAX - total;
+    if (bytes > 0 && !Owners.hasRoom(owner, own + bytes, free - bytes)) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_GROUP_LIMIT,
+          "the groups of its coordinator would take too much memory; the limit is "
+              + (GroupLimits.COORDINATOR_BYTES_MAX >> 20)
+              + " MiB"
+              + (owner == 0 ? "" : ", and " + Owners.SHARE)
+              + ": delete unused groups, or subscribe to fewer topics");
+    }
+  }
+
+  /** Counts bytes until the group is measured again. */
+  void charge(String name, long owner, long bytes) {
+    byGroup.computeIfAbsent(name, any -> new HashMap<>()).merge(owner, bytes, Long::sum);
+    add(owner, bytes);
+  }
+
+  private void add(long owner, long bytes) {
+    total += bytes;
+    byOwner.merge(owner, bytes, Long::sum);
+    byOwner.remove(owner, 0L);
+  }
+
+  /** About what a member adds. Both it and its group keep its subscriptions. */
+  static long growth(ConsumerGroup group, JoinMember join) {
+    return ROW_BYTES
+        + 2 * join.getTopicsList().stream().mapToLong(name -> ITEM_BYTES + name.length()).sum()
+        + growth(group, join.getKnownTopicsList());
+  }
+
+  /** About what new and grown topics add. Each partition is listed as owned and as a target. */
+  static long growth(ConsumerGroup group, List<GroupTopic> topics) {
+    long bytes = 0;
+    for (GroupTopic topic : topics) {
+      GroupTopic known = group.topics.get(topic.getTopicId());
+      int added = topic.getPartitions() - (known == null ? 0 : known.getPartitions());
+      if (added > 0) {
+        bytes += topic.getSerializedSize() + ITEM_BYTES * (1 + topic.getRacksCount() + 2L * added);
+      }
+    }
+    return bytes;
+  }
+
+  private static long bytes(MemberState row) {
+    int items = row.getTopicsCount() + row.getOwnedCount() + row.getTargetCount();
+    return ROW_BYTES + row.getSerializedSize() + ITEM_BYTES * items;
+  }
+
+  private static long bytes(ConsumerGroupState row) {
+    int items =
+        row.getTopicsList().stream().mapToInt(topic -> 1 + topic.getRacksCount()).sum()
+            + row.getLeftCount()
+            + row.getSubscriptionsCount()
+            + row.getEventsCount();
+    return ROW_BYTES + row.getSerializedSize() + ITEM_BYTES * items;
+  }
+}

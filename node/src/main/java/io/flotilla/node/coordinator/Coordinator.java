@@ -15,7 +15,6 @@ import io.flotilla.proto.state.v1.PartitionRef;
 import io.flotilla.proto.state.v1.ReleaseOwned;
 import io.flotilla.proto.state.v1.RemovalReason;
 import io.flotilla.proto.state.v1.RemoveMember;
-import io.flotilla.proto.state.v1.UpdateTopics;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.retry.GrowingPause;
 import java.nio.charset.StandardCharsets;
@@ -55,7 +54,7 @@ final class Coordinator {
   private final Supplier<MetadataImage> metadata;
   private final Map<String, Session> sessions = new HashMap<>(); // by member id
   private final Expiries expiries;
-  private final Map<String, UpdateTopics> updating = new HashMap<>(); // by consumer group
+  private final TopicUpdates updates;
   private int failedRemovals; // in a row
   private volatile boolean leads; // read by any thread
 
@@ -69,6 +68,7 @@ final class Coordinator {
     this.groups = groups;
     this.log = log;
     this.metadata = metadata;
+    this.updates = new TopicUpdates(number, subscriptions, log);
     this.expiries = new Expiries(timer);
   }
 
@@ -119,7 +119,7 @@ final class Coordinator {
     List.copyOf(sessions.values()).forEach(session -> session.end(why));
     sessions.clear();
     expiries.cancelAll();
-    updating.clear();
+    updates.clear();
   }
 
   static FlotillaException notLeader(int number) {
@@ -340,25 +340,8 @@ final class Coordinator {
 
   /** Applies topic changes to the consumer groups. */
   void refreshTopics() {
-    if (!leads) {
-      return;
-    }
-    for (Map.Entry<String, GroupImage> entry : groups().entrySet()) {
-      UpdateTopics news = subscriptions.changes(metadata.get(), entry.getValue());
-      boolean none = news.getTopicsCount() == 0 && news.getGoneCount() == 0;
-      // Any command removes the members from before a forced recovery.
-      boolean stale = entry.getValue().hasMembersBefore(metadata.get().generationMin(number));
-      if ((stale || !none) && updating.putIfAbsent(entry.getKey(), news) == null) {
-        var unused =
-            log.apply(command(entry.getKey()).setUpdateTopics(news).build())
-                .whenComplete(
-                    (outcome, fault) -> {
-                      updating.remove(entry.getKey());
-                      if (fault != null) {
-                        LOG.info("could not update subscriptions; retrying: {}", fault.toString());
-                      }
-                    });
-      }
+    if (leads) {
+      updates.propose(metadata.get(), groups().values());
     }
   }
 

@@ -144,6 +144,32 @@ class CoordinatorTest {
     assertThat(b.partitions).isEqualTo("0 1");
   }
 
+  @Test
+  void theTopicUpdatesOfOneUserLeaveRoomForThoseOfAnother() {
+    CoordinatorCommand.Builder joins = CoordinatorCommand.newBuilder();
+    var member = JoinMember.newBuilder().setMemberId("m").setSessionToken("s").addTopics("t*");
+    for (int i = 0; i < 1_500; i++) {
+      joins.addCommands(Groups.join(member.setOwner(7)).setGroup("many-" + i));
+    }
+    replica.apply(joins.addCommands(Groups.join(member.setOwner(9)).setGroup("other")).build());
+    List<String> waiting = new ArrayList<>();
+    Coordinator slow =
+        new Coordinator(
+            1,
+            replica.machine()::images,
+            command -> {
+              waiting.add(command.getGroup());
+              return new CompletableFuture<>();
+            },
+            this::topics,
+            clock::after);
+
+    slow.lead();
+    slow.refreshTopics();
+
+    assertThat(waiting).hasSizeLessThan(1_100).contains("other").doesNotHaveDuplicates();
+  }
+
   /** A coordinator that knows only what was replicated. */
   private Coordinator elected() {
     replica.reopen();

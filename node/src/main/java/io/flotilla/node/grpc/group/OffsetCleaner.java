@@ -17,7 +17,6 @@ import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.work.TaskThread;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -47,6 +46,9 @@ public final class OffsetCleaner implements AutoCloseable {
   /** A committed offset younger than this may belong to a group that is still being created. */
   private static final Duration YOUNG = Duration.ofMinutes(1);
 
+  /** The most offsets that one check holds in memory. The next check continues after them. */
+  private static final int OFFSETS_MAX = 200_000;
+
   private record Found(Partition partition, OffsetState committed) {}
 
   private final PartitionSet partitions;
@@ -55,6 +57,7 @@ public final class OffsetCleaner implements AutoCloseable {
   private final GroupTime time;
   private final TaskThread thread =
       new TaskThread("flotilla-offsets", "could not clean up committed offsets; retrying");
+  private String firstGroup = ""; // of the next check; confined to the thread
 
   /**
    * @param time the clock by which offsets expire
@@ -76,19 +79,18 @@ public final class OffsetCleaner implements AutoCloseable {
     if (!time.isAgreed()) {
       return; // This node's own clock may be wrong by weeks.
     }
-    Map<String, List<Found>> byGroup = new TreeMap<>();
+    GroupPage<Found> page = new GroupPage<>(firstGroup, OFFSETS_MAX);
     for (Partition partition : partitions.partitions()) {
       if (partition.leads()) {
         partition
             .committedOffsets()
             .all()
-            .forEach(
-                (group, committed) ->
-                    byGroup
-                        .computeIfAbsent(group, any -> new ArrayList<>())
-                        .add(new Found(partition, committed)));
+            .forEach((group, committed) -> page.add(group, new Found(partition, committed)));
       }
     }
+    firstGroup = page.next();
+    Map<String, List<Found>> byGroup = page.byGroup();
+
     Map<Integer, Set<String>> byCoordinator = new TreeMap<>();
     byGroup
         .keySet()

@@ -36,13 +36,13 @@ class GroupExpiryTest {
   @Test
   void onlyUnusedGroupsExpireWithTheirOffsets() {
     cluster.createTopic("expiring", 1);
-    commit("unused");
+    commit("unused", "expiring");
     long until = System.nanoTime() + USED.toNanos();
     Await.until(
         "one of two groups has not been used for long",
         SOON,
         () -> {
-          commit("used");
+          commit("used", "expiring");
           return System.nanoTime() > until && !exists("unused");
         });
     assertThat(exists("used")).isTrue();
@@ -124,15 +124,15 @@ class GroupExpiryTest {
   }
 
   private static void awaitForgotten(String group) {
-    commit(group);
+    commit(group, "busy");
     Await.until("an unused group is forgotten", SOON, () -> !exists(group));
   }
 
-  private static void commit(String group) {
+  private static void commit(String group, String topic) {
     CommitOffsetsRequest request =
         CommitOffsetsRequest.newBuilder()
             .setGroup(group)
-            .addOffsets(OffsetCommit.newBuilder().setTopic("expiring"))
+            .addOffsets(OffsetCommit.newBuilder().setTopic(topic))
             .build();
     assertThat(cluster.wire(1).offsets().commitOffsets(request).getResults(0).hasFailure())
         .isFalse();

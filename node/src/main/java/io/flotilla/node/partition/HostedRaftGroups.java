@@ -44,6 +44,17 @@ final class HostedRaftGroups {
         || image.recoveries() < raft.identity().recoveries();
   }
 
+  /**
+   * Only the metadata tells a restored single replica that its group has moved away. Thread-safe.
+   *
+   * @param caughtUp whether this node has all metadata committed before it started
+   */
+  boolean mayHaveLeft(RaftGroupInfo group, boolean caughtUp) {
+    return group.isPlacedOn(peerId)
+        ? !caughtUp && group.peers().size() == 1 && raft.divergence().hasJustStarted()
+        : group.hasLeft(NodeIdentity.nodeIdOf(peerId));
+  }
+
   /** Opens a replica unless it is open. */
   void open(RaftGroupInfo group) {
     boolean founder = group.founders().contains(peerId);
@@ -89,8 +100,8 @@ final class HostedRaftGroups {
       if (isGone(image, group)) {
         raft.removeGroup(group);
         closed.add(group);
-      } else if (wasRecoveredElsewhere(image.group(group))) {
-        raft.copies().leaveRecovered(group);
+      } else if (wasRecoveredElsewhere(image.group(group)) || predatesMove(image.group(group))) {
+        raft.copies().setAsideAndLeave(group);
         closed.add(group);
       } else if (caughtUp && hasMoved(image, group) && !due.getAsBoolean()) {
         raft.copies().leave(group);
@@ -106,6 +117,24 @@ final class HostedRaftGroups {
         && isRecovered(group)
         && !group.isPlacedOn(peerId)
         && group.leaderNode() != 0;
+  }
+
+  /**
+   * Whether the only replica of a group was restored from a snapshot, after the group had moved
+   * away. It elects itself, and no other leader calls it.
+   */
+  private boolean predatesMove(@Nullable RaftGroupInfo group) {
+    if (group == null || group.isPlacedOn(peerId) || group.leaderNode() == 0) {
+      return false;
+    }
+    Replica replica = raft.replica(group.group());
+    CopyState copy = replica != null && replica.status().ready() ? replica.copy() : null;
+    long index = raft.members().index(group.group());
+    return copy != null
+        && copy.members().equals(List.of(peerId))
+        && raft.recoveries(group.group()) == group.recoveries()
+        && index >= 0
+        && index < group.membersIndex();
   }
 
   /** Whether a group was deleted. The metadata's never is; its id is below all allocated ids. */

@@ -140,6 +140,11 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     return open.get(id);
   }
 
+  /** Whether the local replica must not serve, because its group may have moved away. */
+  public boolean mayHaveLeft(RaftGroupInfo group) {
+    return hosted.mayHaveLeft(group, knowsAll.getAsBoolean() || wanted.get().nodes().size() == 1);
+  }
+
   /** The exports through which other nodes copy this node's Raft groups. */
   public RaftGroupExports exports() {
     return exports;

@@ -72,10 +72,8 @@ public final class ReplicaCopies {
     LOG.info("local replica removed: its Raft group has moved to other nodes raftGroup={}", group);
   }
 
-  /**
-   * Sets aside and deletes the local replica of a group that was recovered, and has moved since.
-   */
-  public void leaveRecovered(long group) {
+  /** Sets aside and deletes the local replica of a group that has another history elsewhere. */
+  public void setAsideAndLeave(long group) {
     listener.discarding(group);
     leave(group);
   }

@@ -196,7 +196,7 @@ public final class Router {
       return new Route.Nowhere(what + " is not known here");
     }
     Replica replica = raft.replica(group.group());
-    if (replica != null) {
+    if (replica != null && !partitions.mayHaveLeft(group)) {
       RaftGroupStatus status = replica.status();
       if (status.role() == RaftGroupStatus.Role.LEADER) {
         return status.ready() && partitions.get(id) != null
@@ -306,6 +306,7 @@ public final class Router {
     Partition open = local(id);
     RaftGroupInfo group = group(id);
     boolean unchecked = group != null && raft.divergence().awaitsLeader(group.group());
+    unchecked |= group != null && partitions.mayHaveLeft(group);
     return open == null || open.quarantined() || unchecked ? null : open;
   }
 

@@ -261,7 +261,7 @@ record NodeCommands(MetadataState state) {
     boolean changed = false;
     for (RaftGroupLeader leader : command.getLeadersList()) {
       RaftGroupInfo group = state.groups().get(leader.getRaftGroup());
-      if (group != null && isNewer(group, leader)) {
+      if (group != null && isNewer(group, leader) && !group.hasLeft(leader.getNodeId())) {
         state.putLeader(group, leader, batch);
         changed = true;
       }

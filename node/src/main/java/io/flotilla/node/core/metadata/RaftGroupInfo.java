@@ -86,6 +86,11 @@ public record RaftGroupInfo(
     return peers.contains(peer) || target.contains(peer);
   }
 
+  /** Whether its replicas have been moved, and none is on this node now. */
+  public boolean hasLeft(int node) {
+    return membersIndex > 0 && !moves() && !nodeIds().contains(node);
+  }
+
   /**
    * The index that a peer's log must reach before it may vote; -1 = no minimum. A joining peer may
    * be a former member that has deleted its log. Once it has the last membership change, it again

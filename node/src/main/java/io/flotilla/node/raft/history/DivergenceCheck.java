@@ -236,11 +236,15 @@ public final class DivergenceCheck {
       return false;
     }
     RaftServer.Division division = division(id);
-    if ((division != null && division.getInfo().getLeaderId() != null)
-        || System.nanoTime() - startedNanos > LEADER_WAIT_MAX.toNanos()) {
+    if ((division != null && division.getInfo().getLeaderId() != null) || !hasJustStarted()) {
       uncompared.remove(id);
     }
     return uncompared.contains(id);
+  }
+
+  /** Whether the elections after this node's start may still be running. */
+  public boolean hasJustStarted() {
+    return System.nanoTime() - startedNanos <= LEADER_WAIT_MAX.toNanos();
   }
 
   /** Whether any replica may be stopped. Cheap enough for each message. */

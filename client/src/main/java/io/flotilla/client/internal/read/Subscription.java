@@ -52,11 +52,27 @@ final class Subscription {
             "topic " + options.topic() + " has no partition " + partition);
       }
     }
+    if (options.partitions().isEmpty()) {
+      requireSavedPartitions(options, topic);
+    }
     Map<Integer, ListedOffset> ends = ends(options, topic, partitions, admin, within);
     return partitions.stream()
         .map(
             p -> reader(options, topic, p, ends.getOrDefault(p, ListedOffset.getDefaultInstance())))
         .toList();
+  }
+
+  /** A topic never shrinks. So if events were read from a missing partition, they were lost. */
+  private static void requireSavedPartitions(SubscribeOptions options, Topic topic) {
+    for (Map.Entry<Integer, Long> saved : options.histories().entrySet()) {
+      if (saved.getKey() >= topic.getPartitionCount() && saved.getValue() != 0) {
+        throw CallError.byClient(
+            ErrorReason.ERROR_REASON_HISTORY_LOST,
+            Status.Code.FAILED_PRECONDITION,
+            "partition %d of topic %s was lost in a recovery or a restore: remove its position"
+                .formatted(saved.getKey(), options.topic()));
+      }
+    }
   }
 
   private static Map<Integer, ListedOffset> ends(

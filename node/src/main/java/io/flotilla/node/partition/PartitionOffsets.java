@@ -82,7 +82,12 @@ public final class PartitionOffsets {
                           group,
                           partition.id(),
                           outcome.getCommittedOffset().getGeneration(),
-                          command.getGeneration()));
+                          command.getGeneration()),
+              outcome.getCommittedOffset().getGeneration() < command.getGeneration()
+                  ? Map.of("claim_lost", "true")
+                  : Map.of("generation", "" + outcome.getCommittedOffset().getGeneration()),
+              null,
+              null);
       case ERROR_REASON_GROUP_LIMIT ->
           throw new FlotillaException(
               outcome.getError(),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.client.ConsumerHealth;
 import io.flotilla.client.Event;
 import io.flotilla.client.EventReader;
 import io.flotilla.client.FlotillaClient;
@@ -226,6 +227,39 @@ class OtherHistoryTest {
   }
 
   @Test
+  @Tag("campaign")
+  void aMemberThatBeganAtTheEndSkipsNothingIfItsGroupWasLost() throws Exception {
+    publish("before the group");
+    takeSnapshot();
+    var options = GroupOptions.builder().group("billing").topics("orders");
+    options.maxPollInterval(Duration.ofSeconds(2)); // It joins again only at its next poll.
+    try (GroupConsumer member = client.join(options.from(StartPosition.latest()).build())) {
+      await().atMost(SOON).until(() -> poll(member, 0).isEmpty() && !member.assignment().isEmpty());
+      await().atMost(SOON).until(() -> member.health().state() == ConsumerHealth.State.STALLED);
+
+      restoreSnapshot();
+      publish("new");
+
+      assertThat(poll(member, 1)).containsExactly("new");
+    }
+  }
+
+  @Test
+  @Tag("campaign")
+  void aPositionInALostPartitionIsRejected() throws Exception {
+    takeSnapshot();
+    cluster.flotilla(0, "topic", "alter", "orders", "--partitions", "2", "--yes");
+    Positions kept = readToEnd();
+    open("").publish("orders", 1, 0);
+    Positions lost = readToEnd();
+
+    restoreSnapshot();
+
+    assertFails("HISTORY_LOST", () -> resume(client, lost));
+    assertThat(resume(client, kept)).isEmpty();
+  }
+
+  @Test
   void aServerOfAnotherClusterIsPassedOver() throws Exception {
     try (LocalCluster other =
             LocalCluster.of(
@@ -246,7 +280,7 @@ class OtherHistoryTest {
     }
   }
 
-  private static List<String> poll(EventReader reader, int count) {
+  static List<String> poll(EventReader reader, int count) {
     List<String> read = new ArrayList<>();
     await()
         .atMost(SOON)

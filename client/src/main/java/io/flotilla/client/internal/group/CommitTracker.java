@@ -47,6 +47,7 @@ final class CommitTracker {
   private final String group;
   private final Object monitor;
   private final Assignment assignment;
+  private final GroupMembership membership;
   private final Progress progress;
   private final OffsetCommitClient client;
   private final Timer timer;
@@ -60,12 +61,14 @@ final class CommitTracker {
       ClusterConnection cluster,
       Object monitor,
       Assignment assignment,
+      GroupMembership membership,
       Progress progress,
       Duration timeout) {
     this.problems = new Problems("commit", "consumerGroup=" + group);
     this.group = group;
     this.monitor = monitor;
     this.assignment = assignment;
+    this.membership = membership;
     this.progress = progress;
     this.client = new OffsetCommitClient(group, cluster);
     this.timer = cluster.timer();
@@ -224,7 +227,10 @@ final class CommitTracker {
     }
 
     private void reportRejection(OwnedPartition one, ServerRoute server, CallError error) {
-      if (automatic) { // The next offset is tried, unless the group takes the partition away.
+      if (error.metadata().containsKey("claim_lost")) { // Only a new assignment claims it again.
+        membership.suspend(one + " was recovered or restored: " + error.message());
+      } else if (automatic) { // The next offset is tried, unless the group takes the partition
+        // away.
         problems.failed(one, server, error, ErrorClass.TEMPORARY);
       } else {
         problems.forget(one);

@@ -80,7 +80,8 @@ public final class FetchGroupConsumer extends FetchReader implements GroupConsum
         new Assignment(fetcher, progress, options.listener().equals(GroupOptions.NO_LISTENER));
     this.membership = new GroupMembership(options, cluster, fetcher, assignment);
     this.commits =
-        new CommitTracker(options.group(), cluster, fetcher, assignment, progress, timeout);
+        new CommitTracker(
+            options.group(), cluster, fetcher, assignment, membership, progress, timeout);
     this.listener = new ListenerCalls(options.listener(), fetcher, assignment, membership, commits);
     fetcher.owner(this::recovers);
     long intervalMs = Deadlines.nanos(options.maxPollInterval()) / 1_000_000;

@@ -2,6 +2,7 @@ package io.flotilla.client.internal.group;
 
 import io.flotilla.client.ConsumerHealth;
 import io.flotilla.client.GroupOptions;
+import io.flotilla.client.StartPosition;
 import io.flotilla.client.internal.common.Deadlines;
 import io.flotilla.client.internal.connection.Backoff;
 import io.flotilla.client.internal.connection.CallError;
@@ -17,6 +18,7 @@ import io.flotilla.proto.v1.Lost;
 import io.flotilla.proto.v1.MissingTopic;
 import io.flotilla.proto.v1.TopicPartition;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -61,6 +63,7 @@ final class GroupMembership {
   private long suspendedNanos;
   private boolean failed; // permanently
   private final ArrayDeque<MissingTopic> missing = new ArrayDeque<>(); // for the listener
+  private StartPosition start; // for the next join
   private String token = "";
   private String memberId = "";
   private int failures;
@@ -72,6 +75,7 @@ final class GroupMembership {
     this.problems = new Problems("join", "consumerGroup=" + options.group());
     this.claims = new Problems("claim", "consumerGroup=" + options.group());
     this.options = options;
+    this.start = options.from();
     this.cluster = cluster;
     this.monitor = monitor;
     this.assignment = assignment;
@@ -91,7 +95,7 @@ final class GroupMembership {
   private GroupStream open() {
     GroupStream next = new GroupStream(cluster.topology().anyServer(), this);
     stream = next;
-    next.open(cluster.channels(), options, token, memberId);
+    next.open(cluster.channels(), GroupStream.join(options, start, token, memberId));
     return next;
   }
 
@@ -205,6 +209,9 @@ final class GroupMembership {
     problems.succeeded(options.group());
     token = joined.getSessionToken();
     memberId = joined.getMemberId();
+    if (start instanceof StartPosition.Latest) { // A restore may lose the group's first offsets.
+      start = StartPosition.time(Instant.now());
+    }
     if (!joined.getResumed()) {
       assignment.loseAll();
     }

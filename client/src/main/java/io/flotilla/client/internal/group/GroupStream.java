@@ -1,6 +1,7 @@
 package io.flotilla.client.internal.group;
 
 import io.flotilla.client.GroupOptions;
+import io.flotilla.client.StartPosition;
 import io.flotilla.client.internal.admin.Wire;
 import io.flotilla.client.internal.common.Deadlines;
 import io.flotilla.client.internal.connection.CallErrors;
@@ -46,18 +47,19 @@ final class GroupStream implements ClientResponseObserver<ConsumeRequest, Consum
   }
 
   /** Joins the group, or resumes a session if a token is given. */
-  void open(Channels channels, GroupOptions options, String token, String formerMemberId) {
+  void open(Channels channels, JoinGroup join) {
     requests =
         (ClientCallStreamObserver<ConsumeRequest>)
             GroupConsumerServiceGrpc.newStub(channels.to(route)).consume(this);
-    request(ConsumeRequest.newBuilder().setJoin(join(options, token, formerMemberId)).build());
+    request(ConsumeRequest.newBuilder().setJoin(join).build());
   }
 
-  private static JoinGroup join(GroupOptions options, String token, String formerMemberId) {
+  static JoinGroup join(
+      GroupOptions options, StartPosition from, String token, String formerMemberId) {
     return JoinGroup.newBuilder()
         .setGroup(options.group())
         .addAllTopics(options.topics())
-        .setFrom(Wire.position(options.from()))
+        .setFrom(Wire.position(from))
         .setInstanceId(options.instanceId())
         .setSessionToken(token)
         .setFormerMemberId(options.instanceId().isEmpty() ? "" : formerMemberId)

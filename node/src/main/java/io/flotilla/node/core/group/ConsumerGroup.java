@@ -287,7 +287,7 @@ final class ConsumerGroup {
     state = state.toBuilder().setGeneration(generationMin).build();
     if (!members.isEmpty()) {
       members.clear();
-      addEvent(timeMs, "all members were removed after a forced recovery");
+      addEvent(timeMs, "all members were removed after a recovery or a restore");
     }
     return true;
   }

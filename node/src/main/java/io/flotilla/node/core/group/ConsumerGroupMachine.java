@@ -7,6 +7,7 @@ import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Owners;
+import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.Table;
@@ -20,6 +21,7 @@ import io.flotilla.proto.state.v1.CoordinatorCounters;
 import io.flotilla.proto.state.v1.CoordinatorOutcome;
 import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.state.v1.MemberState;
+import io.flotilla.proto.state.v1.OwnedPartition;
 import io.flotilla.proto.state.v1.UpdateTopics;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
@@ -206,6 +208,10 @@ public final class ConsumerGroupMachine implements StateMachine {
         long generation = command.getRestore().getGeneration();
         boolean lost = generation > generationFloor && generation < command.getGenerationMin();
         groups.put(name, lost ? existingOrNew(command, timeMs) : existing(name));
+        ConsumerGroup group = existing(name);
+        if (isAssigned(group, command.getRestore().getFencedClaim())) {
+          group.skipTo(Math.max(generation, group.row().getGeneration()) + 1, timeMs);
+        }
       }
       case FENCE -> {
         ConsumerGroup group = existing(name);
@@ -308,6 +314,15 @@ public final class ConsumerGroupMachine implements StateMachine {
     ConsumerGroup created = ConsumerGroup.create(name, owner, generationFloor + 1, timeMs);
     created.skipTo(command.getGenerationMin(), timeMs);
     return created;
+  }
+
+  private static boolean isAssigned(ConsumerGroup group, OwnedPartition claim) {
+    if (claim.getTopicId() <= 0 || claim.getPartition() < 0) {
+      return false;
+    }
+    PartitionId id = new PartitionId(claim.getTopicId(), claim.getPartition());
+    Long generation = claim.getGeneration();
+    return group.members.values().stream().anyMatch(one -> generation.equals(one.owned.get(id)));
   }
 
   private void delete(String name, long ifIdleSinceBefore, WriteBatch batch) {

@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -28,7 +29,17 @@ final class MemberCommits {
    *
    * @param fenced the member no longer owns the partition
    */
-  record Committed(HeldPartition partition, CommitResult result, boolean fenced) {}
+  record Committed(HeldPartition partition, CommitResult result, boolean fenced) {
+    /** The error for the member, if the partition went back to a time before its claim. */
+    Optional<FlotillaException> lostClaim() {
+      return result.getFailure().containsMetadata("claim_lost")
+          ? Optional.of(
+              new FlotillaException(
+                  ErrorReason.ERROR_REASON_HISTORY_LOST,
+                  "the committed offset was lost in a recovery or a restore"))
+          : Optional.empty();
+    }
+  }
 
   private final MemberContext context;
   private final OffsetCommands commands;

@@ -114,8 +114,7 @@ final class MemberPartitions {
         takeOrRelease(now, fresh);
       }
     }
-    List<HeldPartition> gone =
-        held.all().stream().filter(one -> !named.contains(one.id())).toList();
+    var gone = held.all().stream().filter(one -> !named.contains(one.id())).toList();
     dead.keySet().retainAll(named);
     lose(gone, FlotillaException.fenced("the partition is no longer assigned to this member"));
     revoke(revoked);
@@ -225,6 +224,7 @@ final class MemberPartitions {
     ErrorClass errorClass = ErrorClass.of(ErrorCatalogue.spec(why.reason()));
     if (why.reason() == ErrorReason.ERROR_REASON_HISTORY_LOST) {
       lose(List.of(one), why);
+      commands.historyLost(one);
       again(this::reconcile); // Continues at the committed offset, which went back with the log.
     } else if (errorClass != ErrorClass.TRANSIENT) {
       dead.put(one.id(), one.generation());
@@ -346,6 +346,7 @@ final class MemberPartitions {
     List<HeldPartition> fenced = new ArrayList<>();
     for (MemberCommits.Committed commit : commits) {
       HeldPartition one = commit.partition();
+      commit.lostClaim().ifPresent(why -> undeliverable(one, why));
       if (commit.fenced() && held.has(one)) {
         dead.put(one.id(), one.generation());
         fenced.add(one);

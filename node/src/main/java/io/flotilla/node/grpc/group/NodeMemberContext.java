@@ -10,6 +10,7 @@ import io.flotilla.node.grpc.read.EventSource;
 import io.flotilla.node.grpc.read.TopicReader;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
 import java.time.Duration;
@@ -65,7 +66,34 @@ record NodeMemberContext(
                 updates,
                 scope.asking(ASKING_MAX),
                 (id, result) -> serial.execute(() -> results.add(id, result)))
-            .thenAcceptAsync(results::end, serial);
+            .thenAcceptAsync(
+                all -> {
+                  results.end(all);
+                  reportFencedClaim(updates, all);
+                },
+                serial);
+  }
+
+  /** The coordinator may have lost generations. If the report fails, the next claim repeats it. */
+  private void reportFencedClaim(
+      List<GroupOffsets.OffsetUpdate> updates, Map<PartitionId, GroupOffsets.Result> results) {
+    for (GroupOffsets.OffsetUpdate update : updates) {
+      GroupOffsets.Result result = results.get(update.id());
+      FlotillaException why = result == null ? null : result.failure();
+      String generation = why == null ? null : why.metadata().get("generation");
+      if (generation != null && update.command().hasClaim()) {
+        var command = ConsumerGroupCommand.newBuilder().setGroup(update.command().getGroup());
+        command
+            .getRestoreBuilder()
+            .setGeneration(Long.parseLong(generation))
+            .getFencedClaimBuilder()
+            .setTopicId(update.id().topicId())
+            .setPartition(update.id().partition())
+            .setGeneration(update.command().getGeneration());
+        var unused = node.calls().propose(command.build(), scope.asking(ASKING_MAX));
+        return;
+      }
+    }
   }
 
   @Override

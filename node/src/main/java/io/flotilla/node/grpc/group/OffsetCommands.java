@@ -2,6 +2,7 @@ package io.flotilla.node.grpc.group;
 
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.ClaimOffset;
 import io.flotilla.proto.state.v1.CommitOffset;
 import io.flotilla.proto.state.v1.OffsetCommand;
@@ -10,6 +11,8 @@ import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.types.v1.StartFrom;
 import io.flotilla.proto.v1.CommitResult;
 import io.flotilla.proto.v1.TopicPartition;
+import java.util.HashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +26,7 @@ final class OffsetCommands {
 
   private final String group;
   private final Position from;
+  private final Set<PartitionId> lost = new HashSet<>();
   private long creationGeneration;
 
   /**
@@ -38,11 +42,18 @@ final class OffsetCommands {
     creationGeneration = generation;
   }
 
+  /** Its committed offset may be lost, too. A new start at the end would then skip events. */
+  void historyLost(HeldPartition one) {
+    if (from.getFrom() == StartFrom.START_FROM_LATEST) {
+      lost.add(one.id());
+    }
+  }
+
   GroupOffsets.OffsetUpdate claim(HeldPartition one) {
     return new GroupOffsets.OffsetUpdate(
         one.id(),
         command(one).setClaim(ClaimOffset.getDefaultInstance()).build(),
-        one.discovered() ? EARLIEST : from);
+        one.discovered() || lost.contains(one.id()) ? EARLIEST : from);
   }
 
   GroupOffsets.OffsetUpdate commit(HeldPartition one, long offset) {

@@ -31,6 +31,20 @@ class RecoveredGroupTest {
   }
 
   @Test
+  void onlyAFencedClaimOfTheCurrentOwnerSkipsGenerations() {
+    groups.apply(groups.join("a", "t1"));
+    long assignedIn = groups.image().state().getGeneration();
+    var report = Groups.restore(7);
+    report.getRestoreBuilder().getFencedClaimBuilder().setTopicId(1).setGeneration(assignedIn);
+
+    groups.apply(report);
+    groups.apply(groups.join("b", "t1"));
+    groups.apply(report);
+
+    assertThat(groups.picture()).isEqualTo("gen 9 | b: 1-0@9");
+  }
+
+  @Test
   void withoutARecoveryNoGroupIsRestored() {
     assertThat(groups.apply(Groups.restore(7)).get(0).getError())
         .isEqualTo(ERROR_REASON_GROUP_NOT_FOUND);

@@ -17,6 +17,7 @@ import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.ReceivedEvent;
+import io.flotilla.proto.types.v1.StartFrom;
 import io.flotilla.proto.v1.Assigned;
 import io.flotilla.proto.v1.CommitResult;
 import io.flotilla.proto.v1.EventPosition;
@@ -27,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
@@ -43,6 +45,8 @@ class MemberPartitionsTest {
   private final ManualTimers clock = new ManualTimers();
   private final List<String> told = new ArrayList<>();
   private boolean fenced;
+  private Map<String, String> details = Map.of();
+  private final List<StartFrom> starts = new ArrayList<>();
   private boolean permitted = true;
   private boolean leaderIsSlow;
   private Consumer<FlotillaException> endRead = why -> {};
@@ -136,6 +140,23 @@ class MemberPartitionsTest {
     fenced = true;
     ack(7);
     sees("leader: commit 8", "member: lost", "member: refused ERROR_REASON_MEMBER_FENCED");
+  }
+
+  @Test
+  void aLostClaimIsRepeatedAndDoesNotStartAtTheEnd() {
+    JoinGroup.Builder join = JoinGroup.newBuilder();
+    join.getFromBuilder().setFrom(StartFrom.START_FROM_LATEST);
+    member = member(join.build());
+    memberWorksOnThreeEvents();
+    fenced = true;
+    details = Map.of("claim_lost", "true");
+    ack(7);
+    sees("leader: commit 8", "member: lost", "member: refused ERROR_REASON_MEMBER_FENCED");
+
+    fenced = false;
+    clock.pass(LIMIT_MS);
+    sees("leader: claim", "member: assigned from 5");
+    assertThat(starts).containsExactly(StartFrom.START_FROM_LATEST, StartFrom.START_FROM_EARLIEST);
   }
 
   @Test
@@ -296,13 +317,17 @@ class MemberPartitionsTest {
       var command = updates.get(0).command();
       long offset = command.hasCommit() ? command.getCommit().getOffset() : 5;
       told.add(command.hasCommit() ? "leader: commit " + offset : "leader: claim");
+      Optional.ofNullable(updates.get(0).initial()).ifPresent(at -> starts.add(at.getFrom()));
       AppendOutcome outcome =
           AppendOutcome.newBuilder()
               .setCommittedOffset(OffsetState.newBuilder().setOffset(offset))
               .build();
       GroupOffsets.Result result =
           fenced
-              ? new GroupOffsets.Result(null, FlotillaException.fenced("it was claimed"))
+              ? new GroupOffsets.Result(
+                  null,
+                  new FlotillaException(
+                      ErrorReason.ERROR_REASON_MEMBER_FENCED, "fenced", details, null, null))
               : new GroupOffsets.Result(outcome, null);
       answer = () -> listener.accept(Map.of(ORDERS_0, result));
       if (!leaderIsSlow) {

@@ -2,6 +2,7 @@ package io.flotilla.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.flotilla.client.toy.ToyCluster;
 import io.flotilla.client.toy.ToyCluster.Fault;
@@ -55,6 +56,19 @@ class ProducerSessionTest {
       producer.publish("t", 0, Event.of("next")).join();
     }
     assertThat(values()).containsExactly("sent again", "in doubt", "next");
+  }
+
+  @Test
+  void theStreamsOfEarlierSessionsAreClosed() {
+    try (FlotillaClient oneRoute =
+            FlotillaClient.builder(cluster.servers()).routeToLeaders(false).build();
+        Producer producer = oneRoute.producer()) {
+      for (int i = 0; i < 3; i++) {
+        cluster.next(new Fault.Refuse(ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER));
+        producer.publish("t", 0, Event.of("v")).join();
+      }
+      await().untilAsserted(() -> assertThat(cluster.node(1).openStreams()).isOne());
+    }
   }
 
   private List<String> values() {

@@ -46,6 +46,11 @@ public final class ToyNode {
     return port;
   }
 
+  /** The number of open streams of producers and consumers. */
+  public int openStreams() {
+    return leavers.size();
+  }
+
   public synchronized void start() {
     try {
       Server fresh =

@@ -363,6 +363,7 @@ final class ProducerContext implements AutoCloseable {
     long now = System.nanoTime();
     queues().forEach(queue -> queue.expire(now));
     connections().forEach(this::checkStalled);
+    connections().forEach(PublishConnection::closeIfObsolete);
   }
 
   /**

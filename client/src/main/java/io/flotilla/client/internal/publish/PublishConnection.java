@@ -142,6 +142,20 @@ final class PublishConnection
         .build();
   }
 
+  /** Ends an idle stream of an earlier session. It counts against the user's limit of streams. */
+  void closeIfObsolete() {
+    if (session.equals(context.session())) {
+      return;
+    }
+    synchronized (this) {
+      if (!opened || leaving || !inFlight.isEmpty() || !waiting.isEmpty()) {
+        return;
+      }
+      leaving = true;
+    }
+    cancel("the producer has a new session");
+  }
+
   synchronized boolean gone() {
     return closed || leaving;
   }

@@ -29,9 +29,10 @@ public interface Producer extends AutoCloseable {
   /**
    * Publishes to the partition of the event's key, as Kafka's default partitioner does. An event
    * without a key goes to the partition that is currently being filled; one that reports errors is
-   * skipped. Blocks up to {@code maxBlock} while the buffer is full or the topic is not known yet.
-   * An interrupt ends that wait, and fails the future. A missing topic is created if the nodes were
-   * started with {@code topics.auto-create}, as {@code flotilla up --dev} does.
+   * skipped, also for five minutes after its events have timed out. Blocks up to {@code maxBlock}
+   * while the buffer is full or the topic is not known yet. An interrupt ends that wait, and fails
+   * the future. A missing topic is created if the nodes were started with {@code
+   * topics.auto-create}, as {@code flotilla up --dev} does.
    *
    * <p>Returns before the event is sent. Wait for the future, {@link #flush} or {@link #close} to
    * get the result. A process that exits without doing so still waits for responses, as {@code

@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.client.toy.ToyCluster;
+import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -73,6 +76,29 @@ class ProducerIsolationTest {
       assertThat(producer.publish("t", EVENT)).succeedsWithin(SOON);
     }
     assertThat(waiting).isNotDone();
+  }
+
+  @Test
+  void eventsWithoutAKeyDoNotReturnToAPartitionWhoseEventsFailed() {
+    Producer producer = client.producer();
+    failAfterARetry(producer, 0);
+    assertThat(partitionsOfKeylessEvents(producer)).containsOnly(1);
+
+    failAfterARetry(producer, 1);
+    assertThat(partitionsOfKeylessEvents(producer)).as("when all have failed").contains(0, 1);
+  }
+
+  private void failAfterARetry(Producer producer, int partition) {
+    cluster.next(
+        new ToyCluster.Fault.Refuse(ErrorReason.ERROR_REASON_LEADER_UNKNOWN),
+        new ToyCluster.Fault.Refuse(ErrorReason.ERROR_REASON_DISK_FULL));
+    assertThat(producer.publish("t", partition, EVENT)).failsWithin(SOON);
+  }
+
+  private static List<Integer> partitionsOfKeylessEvents(Producer producer) {
+    return Stream.generate(() -> producer.publish("t", EVENT).join().partition())
+        .limit(20)
+        .toList();
   }
 
   @Test

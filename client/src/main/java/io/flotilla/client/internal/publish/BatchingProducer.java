@@ -121,7 +121,7 @@ public final class BatchingProducer implements Producer {
             ? given
             : key != null ? Murmur2.partition(key, partitions) : stickyPartition(topic, partitions);
     PartitionQueue queue = context.queue(topic, partition);
-    if (sticks && queue.buffer.failing()) {
+    if (sticks && queue.buffer.avoided()) {
       queue = insteadOf(queue, partitions);
     }
     if (!reserve(queue.buffer, cost(bodySize))) {
@@ -148,10 +148,14 @@ public final class BatchingProducer implements Producer {
     int first = ThreadLocalRandom.current().nextInt(partitions);
     for (int i = 0; i < Math.min(partitions, PARTITIONS_TRIED_MAX); i++) {
       PartitionQueue other = context.queue(failing.topic, (first + i) % partitions);
-      if (!other.buffer.failing()) {
+      if (!other.buffer.avoided()) {
         sticky.put(other.topic, other.partition);
         return other;
       }
+    }
+    // After an outage of all partitions, the first that recovers must not get all events.
+    for (int i = 0; i < Math.min(partitions, PARTITIONS_TRIED_MAX); i++) {
+      context.queue(failing.topic, (first + i) % partitions).buffer.forgetFailedEvents();
     }
     return failing;
   }

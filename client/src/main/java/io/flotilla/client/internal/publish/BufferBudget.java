@@ -1,6 +1,7 @@
 package io.flotilla.client.internal.publish;
 
 import io.flotilla.client.internal.common.Deadlines;
+import java.time.Duration;
 
 /**
  * Limits the bytes that a producer buffers. Callers wait for a limited time while it is full. A
@@ -8,6 +9,9 @@ import io.flotilla.client.internal.common.Deadlines;
  * Thread-safe.
  */
 final class BufferBudget {
+  /** Well above the default delivery timeout, which each attempt on an offline partition costs. */
+  private static final Duration AVOID = Duration.ofMinutes(5);
+
   private final long total;
   private long free;
   private long acknowledgements;
@@ -28,14 +32,25 @@ final class BufferBudget {
   /** The bytes of one partition. Guarded by the budget's lock. */
   final class Share {
     private long held;
+
+    /** Events wait for a retry, and none was acknowledged since. */
     private volatile boolean failing;
+
+    /** The last events failed after retries. */
+    private volatile boolean gaveUp;
+
+    private volatile long gaveUpNanos;
 
     /** The producer's acknowledgements when a wait timed out; the maximum if none did. */
     private long timedOutAt = Long.MAX_VALUE;
 
-    /** Whether events wait for a retry, and none was acknowledged since. */
-    boolean failing() {
-      return failing;
+    /** Whether events without a key should go to another partition. */
+    boolean avoided() {
+      return failing || (gaveUp && System.nanoTime() - gaveUpNanos < AVOID.toNanos());
+    }
+
+    void forgetFailedEvents() {
+      gaveUp = false;
     }
 
     /** Records an error after which the partition's batches are retried. */
@@ -97,6 +112,8 @@ final class BufferBudget {
         take(-bytes);
         acknowledgements += acknowledged ? 1 : 0;
         if (acknowledged || held == 0) {
+          gaveUpNanos = System.nanoTime();
+          gaveUp = failing && !acknowledged;
           failing = false;
           timedOutAt = Long.MAX_VALUE;
         }

@@ -65,7 +65,8 @@ public interface GroupConsumer extends EventReader {
   /**
    * Commits these offsets. Each is the offset of the next event to process. It may be below the
    * committed one. Automatic commits do not go below it until the next {@link #seek}. Fails with
-   * MEMBER_FENCED for partitions that this member does not own. The rest is still committed.
+   * MEMBER_FENCED for partitions that this member does not own, and for offsets that it has reached
+   * only in a deleted topic of the same name. The rest is still committed.
    */
   void commit(Map<TopicPartition, Long> offsets);
 

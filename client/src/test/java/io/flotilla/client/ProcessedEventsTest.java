@@ -55,6 +55,14 @@ class ProcessedEventsTest extends ConsumerFixture {
   }
 
   @Test
+  void aSubscriberResumesAlthoughOnePartitionHasNoLeader() {
+    publish(0, 3);
+    cluster.leaderless = 1;
+    var saved = subscription().from(StartPosition.latest()).resume(Map.of(0, 1L, 1, 0L));
+    assertThat(client.subscribe(saved.build()).poll(LONG)).hasSize(2);
+  }
+
+  @Test
   void aSeekBackWorksAlthoughThePartitionWasRevokedSinceThePoll() {
     publish(1, 10);
     GroupConsumer first = client.join(member().commitOnNextPoll(true).build());
@@ -121,6 +129,27 @@ class ProcessedEventsTest extends ConsumerFixture {
     consumer.seek(T0, 2);
     consumer.close();
     assertThat(committed(0)).isEqualTo(2);
+  }
+
+  @Test
+  void offsetsOfADeletedTopicAreNotCommittedInItsSuccessor() {
+    publish(0, 3);
+    GroupConsumer consumer = client.join(member().build());
+    assertThat(consumer.poll(LONG)).hasSize(3);
+    Map<TopicPartition, Long> old = consumer.positions();
+    cluster.delete("t");
+    cluster.create("t", 2);
+    publish(0, 4);
+    cluster.expel("g", consumer.memberId());
+    assertThat(consumer.poll(LONG, 1)).extracting(ReceivedEvent::offset).containsExactly(0L);
+
+    assertThatThrownBy(() -> consumer.commit(old)).hasMessageContaining("deleted topic");
+    assertThat(committed(0)).isZero();
+
+    assertThat(consumer.poll(LONG)).hasSize(3);
+    consumer.seek(T0, 0);
+    consumer.commit(Map.of(T0, 3L));
+    assertThat(committed(0)).isEqualTo(3);
   }
 
   @Test

@@ -41,6 +41,10 @@ final class ToyConsumerService extends ConsumerServiceGrpc.ConsumerServiceImplBa
       observer.onError(ToyNode.status(ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND, "no topic"));
       return;
     }
+    if (request.getPartitionsList().contains(cluster.leaderless)) {
+      observer.onError(ToyNode.status(ErrorReason.ERROR_REASON_LEADER_UNKNOWN, "no leader"));
+      return;
+    }
     ListOffsetsResponse.Builder answer = ListOffsetsResponse.newBuilder();
     for (int p = 0; p < topic.getPartitionCount(); p++) {
       ToyLog log = cluster.logs(topic).get(p);

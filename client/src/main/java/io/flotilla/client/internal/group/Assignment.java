@@ -10,6 +10,7 @@ import io.flotilla.proto.v1.OffsetReset;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -25,11 +26,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class Assignment {
 
+  /** How many former partitions are remembered. The oldest are forgotten first. */
+  private static final int FORMER_MAX = 10_000;
+
+  /** How far the application has read a partition that it no longer has. */
+  private record Former(long topicId, long offset) {}
+
   private final Fetcher fetcher;
   private final Progress progress;
   private final boolean noListener;
   private final Map<TopicPartition, OwnedPartition> owned = new TreeMap<>();
   private final Map<TopicPartition, OwnedPartition> visible = new TreeMap<>();
+  private final Map<TopicPartition, Former> former = new LinkedHashMap<>();
   private Consumer<OwnedPartition> onRemoved = one -> {};
 
   /** Whether the listener may have to be called. */
@@ -178,6 +186,22 @@ final class Assignment {
   void hide(OwnedPartition one) {
     visible.remove(one.partition, one);
     progress.rewind(one.reader);
+    long highest = one.reader.highestOffset();
+    if (!isOfDeletedTopic(one, highest + 1)) {
+      former.put(one.partition, new Former(one.topicId, highest));
+    }
+    if (former.size() > FORMER_MAX) {
+      former.remove(former.keySet().iterator().next());
+    }
+  }
+
+  /** Whether the application has reached the offset only in a deleted topic of the same name. */
+  boolean isOfDeletedTopic(OwnedPartition one, long offset) {
+    Former before = former.get(one.partition);
+    return before != null
+        && before.topicId != one.topicId
+        && offset <= before.offset
+        && offset > one.reader.highestOffset();
   }
 
   private static TopicPartition name(io.flotilla.proto.v1.TopicPartition wire) {

@@ -150,7 +150,7 @@ final class CommitTracker {
     offsets.forEach(
         (partition, offset) -> {
           OwnedPartition one = assignment.visible(partition);
-          if (one != null && assignment.owns(one)) {
+          if (one != null && assignment.owns(one) && !assignment.isOfDeletedTopic(one, offset)) {
             progress.confirm(one.reader, offset);
             one.ahead = offset > one.reader.nextOffset() ? offset : OwnedPartition.UNKNOWN;
             owned.put(one, offset);
@@ -168,7 +168,9 @@ final class CommitTracker {
     return CallError.byClient(
         ErrorReason.ERROR_REASON_MEMBER_FENCED,
         Status.Code.FAILED_PRECONDITION,
-        "not committed " + partitions + ": no longer assigned to this member");
+        "not committed "
+            + partitions
+            + ": no longer assigned to this member, or the offset is from a deleted topic");
   }
 
   private CompletableFuture<Void> send(Map<OwnedPartition, Long> offsets) {

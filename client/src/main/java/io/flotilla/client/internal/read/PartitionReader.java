@@ -45,6 +45,9 @@ public final class PartitionReader {
   /** Consecutive failed attempts to fetch. */
   int failures;
 
+  /** The highest value of {@code handedOut} before a move. */
+  private long movedFrom = -1;
+
   /** Whether reading is paused. */
   private boolean paused;
 
@@ -104,6 +107,11 @@ public final class PartitionReader {
     return handedOut;
   }
 
+  /** The highest {@link #nextOffset} so far. */
+  public long highestOffset() {
+    return Math.max(movedFrom, handedOut);
+  }
+
   void pause(boolean pause) {
     paused = pause;
   }
@@ -140,6 +148,7 @@ public final class PartitionReader {
 
   /** Continues from another offset. No batches may be queued. */
   void moveTo(long offset) {
+    movedFrom = highestOffset();
     handedOut = offset;
     received = offset;
   }

@@ -82,10 +82,16 @@ final class Subscription {
       AdminCalls admin,
       Duration within) {
     Map<Integer, ListedOffset> ends = new HashMap<>();
-    if (options.untilEnd() || options.from() instanceof StartPosition.Latest) {
+    // One offline partition fails the call, so only those whose end is needed are named.
+    boolean fromLatest = options.from() instanceof StartPosition.Latest;
+    List<Integer> needed =
+        partitions.stream()
+            .filter(p -> options.untilEnd() || (fromLatest && !options.resume().containsKey(p)))
+            .toList();
+    if (!needed.isEmpty()) {
       List<ListedOffset> latest =
           admin.listOffsets(
-              options.topic(), topic.getTopicId(), partitions, StartPosition.latest(), within);
+              options.topic(), topic.getTopicId(), needed, StartPosition.latest(), within);
       latest.forEach(end -> ends.put(end.getPartition(), end));
     }
     return ends;

@@ -16,6 +16,7 @@ import io.flotilla.proto.state.v1.ReleaseOwned;
 import io.flotilla.proto.state.v1.RemovalReason;
 import io.flotilla.proto.state.v1.RemoveMember;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.retry.ErrorClass;
 import io.flotilla.retry.GrowingPause;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -217,7 +218,7 @@ final class Coordinator {
     session.assign(Assignments.of(image, member));
   }
 
-  /** Releases partitions. */
+  /** Releases partitions. After a passing error the member's node reconnects, and asks again. */
   void release(Session session, List<Long> partitionIds) {
     ReleaseOwned.Builder release = ReleaseOwned.newBuilder().setMemberId(session.memberId());
     for (long id : partitionIds) {
@@ -227,7 +228,18 @@ final class Coordinator {
               .setTopicId(partition.topicId())
               .setPartition(partition.partition()));
     }
-    propose(session.group(), command(session.group()).setRelease(release).build());
+    var unused =
+        log.apply(command(session.group()).setRelease(release).build())
+            .whenComplete((outcome, fault) -> released(session, fault));
+  }
+
+  private void released(Session session, @Nullable Throwable fault) {
+    FlotillaException why = fault == null ? null : CoordinatorSet.refusal(fault);
+    // Other errors mean that the member is no longer in its group.
+    if (why != null && ErrorClass.isTransient(why.reason())) {
+      session.end(why);
+      detach(session);
+    }
   }
 
   /** Removes a member permanently. Its session is fenced after the removal. */
@@ -258,6 +270,10 @@ final class Coordinator {
       return;
     }
     session.broken();
+    detach(session);
+  }
+
+  private void detach(Session session) {
     if (sessions.remove(session.memberId(), session)) {
       MemberState member = member(session.group(), session.memberId());
       if (leads && member != null) {
@@ -355,21 +371,16 @@ final class Coordinator {
       ConsumerGroupCommand forget = GroupExpiryRules.command(image.state(), unusedSinceMs);
       if (forget != null) {
         LOG.info("removing expired state consumerGroup={} what={}", name, forget.getCommandCase());
-        propose(name, forget);
+        var unused =
+            log.apply(forget)
+                .whenComplete(
+                    (outcome, fault) -> {
+                      if (fault != null) {
+                        LOG.info("could not expire consumerGroup={}: {}", name, fault.toString());
+                      }
+                    });
       }
     }
-  }
-
-  private void propose(String name, ConsumerGroupCommand command) {
-    var unused =
-        log.apply(command)
-            .whenComplete(
-                (outcome, fault) -> {
-                  if (fault != null) {
-                    var type = command.getCommandCase();
-                    LOG.info("{} failed consumerGroup={}: {}", type, name, fault.toString());
-                  }
-                });
   }
 
   private @Nullable MemberState member(String name, String memberId) {

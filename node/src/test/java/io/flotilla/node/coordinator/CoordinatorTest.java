@@ -131,6 +131,29 @@ class CoordinatorTest {
   }
 
   @Test
+  void aReleaseThatFailsEndsTheSessionSoThatTheNodeSendsItAgain() {
+    partitions = 3;
+    coordinator.refreshTopics();
+    Stream c = joins("c");
+    majority = false;
+    b.letsGo(2);
+    assertThat(b.end).isEqualTo(ERROR_REASON_LEADER_UNKNOWN);
+
+    majority = true;
+    resumes("b").letsGo(2);
+    assertThat(c.partitions).isEqualTo("2");
+  }
+
+  @Test
+  void aMemberExpiresIfItDoesNotComeBackAfterAFailedRelease() {
+    majority = false;
+    b.letsGo(1);
+    majority = true;
+    clock.pass(SESSION_TIMEOUT_MS);
+    assertThat(a.partitions).isEqualTo("0 1");
+  }
+
+  @Test
   void aNewLeaderKnowsTheMembersAndGivesThemMoreTimeToFindIt() {
     coordinator.follow();
     assertThat(List.of(a.end, b.end)).containsOnly(ERROR_REASON_LEADER_UNKNOWN);

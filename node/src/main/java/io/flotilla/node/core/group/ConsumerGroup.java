@@ -14,7 +14,6 @@ import io.flotilla.proto.state.v1.ReleaseOwned;
 import io.flotilla.proto.state.v1.RemoveMember;
 import io.flotilla.proto.state.v1.UpdateTopics;
 import io.flotilla.proto.types.v1.ErrorReason;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -122,13 +121,15 @@ final class ConsumerGroup {
   private void addTopics(JoinMember join) {
     int partitions = topics.values().stream().mapToInt(GroupTopic::getPartitions).sum();
     int count = topics.size();
+    boolean widens = false; // A subscription that has outgrown the limits still takes members.
     for (GroupTopic topic : join.getKnownTopicsList()) {
       if (!topics.containsKey(topic.getTopicId())) {
         count++;
         partitions += topic.getPartitions();
+        widens |= !left.containsKey(topic.getTopicId()) && firstDiscovered(topic) > 0;
       }
     }
-    if (count > GroupLimits.TOPICS_MAX || partitions > GroupLimits.PARTITIONS_MAX) {
+    if (widens && (count > GroupLimits.TOPICS_MAX || partitions > GroupLimits.PARTITIONS_MAX)) {
       throw limit(
           "%d topics (limit %d), %d partitions (limit %d)"
               .formatted(count, GroupLimits.TOPICS_MAX, partitions, GroupLimits.PARTITIONS_MAX));
@@ -342,11 +343,6 @@ final class ConsumerGroup {
         topics.remove(topic.getTopicId());
         left.put(topic.getTopicId(), topic.toBuilder().clearRacks().setLeftUnixMs(timeMs).build());
       }
-    }
-    while (left.size() > GroupLimits.TOPICS_MAX) {
-      left.values().stream()
-          .min(Comparator.comparingLong(GroupTopic::getLeftUnixMs))
-          .ifPresent(oldest -> left.remove(oldest.getTopicId()));
     }
     for (Member member : members.values()) {
       member.owned.keySet().removeIf(id -> !exists(id));

@@ -17,10 +17,13 @@ public final class GroupLimits {
   /** Maximum estimated heap of all consumer groups of a coordinator, in bytes. */
   public static final long COORDINATOR_BYTES_MAX = 32 << 20;
 
-  /** Maximum topics per consumer group. */
+  /**
+   * Maximum topics that a consumer group can subscribe to. Topics and partitions that appear later
+   * are limited only by {@link #COORDINATOR_BYTES_MAX}.
+   */
   public static final int TOPICS_MAX = 500;
 
-  /** Maximum partitions per consumer group, over all its topics. */
+  /** Likewise for the partitions of those topics. */
   public static final int PARTITIONS_MAX = 20_000;
 
   /** Maximum topic names and patterns that one member subscribes to. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.proto.state.v1.GroupTopic;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests which topics a group reads from their first event, whatever its start position. */
@@ -54,6 +55,22 @@ class DiscoveryTest {
     groups.apply(Groups.forget(groups.timeMs + 1));
     groups.topic("t2", 1).topic("t3", 1);
     assertThat(discoveredAfterJoin("t*")).containsExactly("t3");
+  }
+
+  @Test
+  void aPatternThatOutgrowsTheTopicLimitStillTakesMembersAndKeepsItsTopics() {
+    int count = GroupLimits.TOPICS_MAX + 10;
+    IntStream.range(2, GroupLimits.TOPICS_MAX).forEach(i -> groups.topic("t" + i, 1));
+    joinAndLeave("t*");
+    IntStream.rangeClosed(GroupLimits.TOPICS_MAX, count).forEach(i -> groups.topic("t" + i, 1));
+
+    assertThat(discoveredAfterJoin("t*")).hasSize(11);
+    groups.apply(Groups.remove("next", true));
+    assertThat(groups.image().state().getLeftList()).as("topics with offsets").hasSize(count);
+
+    assertThat(discoveredAfterJoin("t*")).hasSize(11);
+    groups.apply(groups.join("second", "t*"));
+    assertThat(groups.image().members()).containsOnlyKeys("next", "second");
   }
 
   @Test

@@ -66,7 +66,10 @@ public interface GroupConsumer extends EventReader {
    * Commits these offsets. Each is the offset of the next event to process. It may be below the
    * committed one. Automatic commits do not go below it until the next {@link #seek}. Fails with
    * MEMBER_FENCED for partitions that this member does not own, and for offsets that it has reached
-   * only in a deleted topic of the same name. The rest is still committed.
+   * only in an earlier assignment of the partition. The rest is still committed.
+   *
+   * <p>A number does not say which assignment it is from. So discard the offsets of a partition in
+   * {@link GroupListener#lost}, and after the last commit in {@link GroupListener#revoked}.
    */
   void commit(Map<TopicPartition, Long> offsets);
 

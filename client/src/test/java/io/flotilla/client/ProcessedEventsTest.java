@@ -143,13 +143,26 @@ class ProcessedEventsTest extends ConsumerFixture {
     cluster.expel("g", consumer.memberId());
     assertThat(consumer.poll(LONG, 1)).extracting(ReceivedEvent::offset).containsExactly(0L);
 
-    assertThatThrownBy(() -> consumer.commit(old)).hasMessageContaining("deleted topic");
+    assertThatThrownBy(() -> consumer.commit(old)).hasMessageContaining("earlier assignment");
     assertThat(committed(0)).isZero();
 
     assertThat(consumer.poll(LONG)).hasSize(3);
     consumer.seek(T0, 0);
     consumer.commit(Map.of(T0, 3L));
     assertThat(committed(0)).isEqualTo(3);
+  }
+
+  @Test
+  void offsetsOfAnEarlierAssignmentDoNotUndoAReset() {
+    publish(0, 3);
+    GroupConsumer consumer = client.join(member().build());
+    assertThat(consumer.poll(LONG)).hasSize(3);
+    Map<TopicPartition, Long> old = consumer.positions();
+    cluster.expel("g", consumer.memberId()); // The next assignment begins at offset 0.
+    assertThat(consumer.poll(LONG, 1)).extracting(ReceivedEvent::offset).containsExactly(0L);
+
+    assertThatThrownBy(() -> consumer.commit(old)).hasMessageContaining("earlier assignment");
+    assertThat(committed(0)).isZero();
   }
 
   @Test

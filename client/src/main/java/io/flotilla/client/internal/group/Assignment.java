@@ -29,15 +29,15 @@ final class Assignment {
   /** How many former partitions are remembered. The oldest are forgotten first. */
   private static final int FORMER_MAX = 10_000;
 
-  /** How far the application has read a partition that it no longer has. */
-  private record Former(long topicId, long offset) {}
-
   private final Fetcher fetcher;
   private final Progress progress;
   private final boolean noListener;
   private final Map<TopicPartition, OwnedPartition> owned = new TreeMap<>();
   private final Map<TopicPartition, OwnedPartition> visible = new TreeMap<>();
-  private final Map<TopicPartition, Former> former = new LinkedHashMap<>();
+
+  /** How far the application has read each partition in its earlier assignments. */
+  private final Map<TopicPartition, Long> former = new LinkedHashMap<>();
+
   private Consumer<OwnedPartition> onRemoved = one -> {};
 
   /** Whether the listener may have to be called. */
@@ -186,22 +186,18 @@ final class Assignment {
   void hide(OwnedPartition one) {
     visible.remove(one.partition, one);
     progress.rewind(one.reader);
-    long highest = one.reader.highestOffset();
-    if (!isOfDeletedTopic(one, highest + 1)) {
-      former.put(one.partition, new Former(one.topicId, highest));
-    }
+    former.merge(one.partition, one.reader.highestOffset(), Math::max);
     if (former.size() > FORMER_MAX) {
       former.remove(former.keySet().iterator().next());
     }
   }
 
-  /** Whether the application has reached the offset only in a deleted topic of the same name. */
-  boolean isOfDeletedTopic(OwnedPartition one, long offset) {
-    Former before = former.get(one.partition);
-    return before != null
-        && before.topicId != one.topicId
-        && offset <= before.offset
-        && offset > one.reader.highestOffset();
+  /**
+   * Whether the application has reached the offset only in an earlier assignment. Since then the
+   * group may have been reset, or other events may have got these offsets.
+   */
+  boolean isStale(OwnedPartition one, long offset) {
+    return offset > one.reader.highestOffset() && offset <= former.getOrDefault(one.partition, -1L);
   }
 
   private static TopicPartition name(io.flotilla.proto.v1.TopicPartition wire) {

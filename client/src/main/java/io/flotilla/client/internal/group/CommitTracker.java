@@ -150,7 +150,7 @@ final class CommitTracker {
     offsets.forEach(
         (partition, offset) -> {
           OwnedPartition one = assignment.visible(partition);
-          if (one != null && assignment.owns(one) && !assignment.isOfDeletedTopic(one, offset)) {
+          if (one != null && assignment.owns(one) && !assignment.isStale(one, offset)) {
             progress.confirm(one.reader, offset);
             one.ahead = offset > one.reader.nextOffset() ? offset : OwnedPartition.UNKNOWN;
             owned.put(one, offset);
@@ -170,7 +170,8 @@ final class CommitTracker {
         Status.Code.FAILED_PRECONDITION,
         "not committed "
             + partitions
-            + ": no longer assigned to this member, or the offset is from a deleted topic");
+            + ": no longer assigned to this member, or the offset is from an earlier assignment"
+            + " (to skip events, seek first)");
   }
 
   private CompletableFuture<Void> send(Map<OwnedPartition, Long> offsets) {

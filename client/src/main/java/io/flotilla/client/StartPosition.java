@@ -9,7 +9,11 @@ public sealed interface StartPosition {
   /** The oldest event that is kept. */
   record Earliest() implements StartPosition {}
 
-  /** The end: only events published from now on. */
+  /**
+   * The end: only events published from now on. If a subscriber finds one of its partitions
+   * offline, it logs a warning, and reads that one from the current {@link AtTime time} when it is
+   * back.
+   */
   record Latest() implements StartPosition {}
 
   /**

@@ -6,7 +6,10 @@ import static org.awaitility.Awaitility.await;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.GroupConsumer;
 import io.flotilla.client.GroupOptions;
+import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.StartPosition;
+import io.flotilla.client.SubscribeOptions;
+import io.flotilla.client.Subscriber;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
 import io.flotilla.proto.v1.Topic;
@@ -19,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A new member of a group gets a partition whose only replica is down. */
+/** A new member of a group and a new subscriber get a partition whose only replica is down. */
 @Tag("long")
 class OfflinePartitionMemberTest extends ClusterFixture {
 
@@ -56,7 +59,18 @@ class OfflinePartitionMemberTest extends ClusterFixture {
 
       assertThatACommitHasAResultForEachPartition(topic);
 
+      Subscriber tail =
+          client.subscribe(
+              SubscribeOptions.builder()
+                  .topic(topic.getName())
+                  .from(StartPosition.latest())
+                  .build());
+      publish(leader(topic, 1), topic, 1, "meanwhile");
+      assertThat(tail.poll(SOON)).extracting(ReceivedEvent::valueText).containsExactly("meanwhile");
+
       cluster.begin(away).join();
+      publish(away, topic, 0, "after");
+      assertThat(tail.poll(SOON)).extracting(ReceivedEvent::valueText).containsExactly("after");
       await()
           .pollInSameThread()
           .atMost(SOON)

@@ -296,22 +296,12 @@ public final class AdminCalls implements Admin {
   public List<PartitionOffsetInfo> listOffsets(String topic, StartPosition position) {
     Arguments.notNull("topic", topic);
     Arguments.notNull("position", position);
-    return listOffsets(topic, 0, List.of(), position, timeout).stream().map(Wire::offset).toList();
+    var request =
+        ListOffsetsRequest.newBuilder().setTopic(topic).setPosition(Wire.position(position));
+    return listOffsets(request.build(), timeout).stream().map(Wire::offset).toList();
   }
 
-  public List<ListedOffset> listOffsets(
-      String topic,
-      long topicId,
-      List<Integer> partitions,
-      StartPosition position,
-      Duration within) {
-    ListOffsetsRequest request =
-        ListOffsetsRequest.newBuilder()
-            .setTopic(topic)
-            .setTopicId(topicId)
-            .addAllPartitions(partitions)
-            .setPosition(Wire.position(position))
-            .build();
+  public List<ListedOffset> listOffsets(ListOffsetsRequest request, Duration within) {
     ListOffsetsResponse answer =
         unary.call(
             ConsumerServiceGrpc::newBlockingStub,

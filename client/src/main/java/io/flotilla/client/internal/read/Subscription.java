@@ -3,23 +3,35 @@ package io.flotilla.client.internal.read;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.internal.admin.AdminCalls;
+import io.flotilla.client.internal.admin.Wire;
 import io.flotilla.client.internal.connection.CallError;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.v1.ListOffsetsRequest;
 import io.flotilla.proto.v1.ListedOffset;
 import io.flotilla.proto.v1.Topic;
 import io.grpc.Status;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The partitions that a subscriber reads, and their start offsets. They are resolved once at the
  * start, in the caller's thread. For the latest position, each leader is queried for the end of its
- * log. So every event that is published after the subscriber was created is delivered.
+ * log. So every event that is published after the subscriber was created is delivered. A partition
+ * without a leader starts at the current time instead, so that the others need not wait.
  */
 final class Subscription {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Subscription.class);
+
+  /** How long the latest position waits for a partition. Elections are shorter. */
+  private static final long OFFLINE_AFTER_MS = 3_000;
 
   private Subscription() {}
 
@@ -55,11 +67,10 @@ final class Subscription {
     if (options.partitions().isEmpty()) {
       requireSavedPartitions(options, topic);
     }
-    Map<Integer, ListedOffset> ends = ends(options, topic, partitions, admin, within);
-    return partitions.stream()
-        .map(
-            p -> reader(options, topic, p, ends.getOrDefault(p, ListedOffset.getDefaultInstance())))
-        .toList();
+    Instant now = Instant.now();
+    Map<Integer, ListedOffset> ends = new HashMap<>();
+    ends(options, topic, partitions, admin, within).forEach(e -> ends.put(e.getPartition(), e));
+    return partitions.stream().map(p -> reader(options, topic, p, ends.get(p), now)).toList();
   }
 
   /** A topic never shrinks. So if events were read from a missing partition, they were lost. */
@@ -75,43 +86,63 @@ final class Subscription {
     }
   }
 
-  private static Map<Integer, ListedOffset> ends(
+  private static List<ListedOffset> ends(
       SubscribeOptions options,
       Topic topic,
       List<Integer> partitions,
       AdminCalls admin,
       Duration within) {
-    Map<Integer, ListedOffset> ends = new HashMap<>();
-    // One offline partition fails the call, so only those whose end is needed are named.
+    // An offline partition delays the call, so only those whose end is needed are named.
     boolean fromLatest = options.from() instanceof StartPosition.Latest;
     List<Integer> needed =
         partitions.stream()
             .filter(p -> options.untilEnd() || (fromLatest && !options.resume().containsKey(p)))
             .toList();
-    if (!needed.isEmpty()) {
-      List<ListedOffset> latest =
-          admin.listOffsets(
-              options.topic(), topic.getTopicId(), needed, StartPosition.latest(), within);
-      latest.forEach(end -> ends.put(end.getPartition(), end));
+    if (needed.isEmpty()) {
+      return List.of();
     }
-    return ends;
+    long patienceMs = Math.max(1, Math.min(OFFLINE_AFTER_MS, within.toMillis() / 2));
+    return admin.listOffsets(
+        ListOffsetsRequest.newBuilder()
+            .setTopic(topic.getName())
+            .setTopicId(topic.getTopicId())
+            .addAllPartitions(needed)
+            .setPosition(Wire.position(StartPosition.latest()))
+            .setPartialAfterMs(options.untilEnd() ? 0 : (int) patienceMs)
+            .build(),
+        within);
   }
 
   private static PartitionReader reader(
-      SubscribeOptions options, Topic topic, int partition, ListedOffset latest) {
-    long end = latest.getOffset();
+      SubscribeOptions options,
+      Topic topic,
+      int partition,
+      @Nullable ListedOffset latest,
+      Instant now) {
+    long end = latest == null ? PartitionReader.NO_END : latest.getOffset();
+    StartPosition start = start(options, topic, partition);
+    if (start instanceof StartPosition.Latest && latest == null) {
+      LOG.warn(
+          "{}-{} has no leader; it will be read from the timestamp {}",
+          topic.getName(),
+          partition,
+          now);
+      start = StartPosition.time(now);
+    } else if (start instanceof StartPosition.Latest) {
+      start = StartPosition.offset(end);
+    }
     PartitionReader reader =
         new PartitionReader(
             topic.getName(),
             topic.getTopicId(),
             partition,
-            start(options, topic, partition, end),
+            start,
             options.untilEnd() ? end : PartitionReader.NO_END);
     Long resumed = options.resume().get(partition);
     if (resumed != null) {
       reader.histories.saw(resumed, options.histories().getOrDefault(partition, 0L));
       reader.unchecked = reader.history(resumed) != 0;
-    } else if (reader.received == end) {
+    } else if (latest != null && reader.received == end) {
       reader.histories.saw(end, latest.getHistory());
     }
     return reader;
@@ -130,8 +161,7 @@ final class Subscription {
     return all ? saved : topic.getPartitionCount();
   }
 
-  private static StartPosition start(
-      SubscribeOptions options, Topic topic, int partition, long end) {
+  private static StartPosition start(SubscribeOptions options, Topic topic, int partition) {
     Long resumed = options.resume().get(partition);
     if (resumed != null) {
       return StartPosition.offset(resumed);
@@ -146,6 +176,6 @@ final class Subscription {
           Status.Code.INVALID_ARGUMENT,
           "partition " + partition + " has no entry in resume, and from is not set");
     }
-    return from instanceof StartPosition.Latest ? StartPosition.offset(end) : from;
+    return from;
   }
 }

@@ -9,6 +9,7 @@ import io.flotilla.node.grpc.call.ChargedCall;
 import io.flotilla.node.grpc.call.FieldChecks;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.UnaryAnswer;
+import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.Traces;
 import io.flotilla.proto.v1.ConsumerServiceGrpc;
@@ -22,6 +23,7 @@ import io.flotilla.proto.v1.ListedOffset;
 import io.flotilla.proto.v1.SubscribeRequest;
 import io.flotilla.proto.v1.SubscribeResponse;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -86,19 +88,24 @@ public final class ConsumerService extends ConsumerServiceGrpc.ConsumerServiceIm
     List<Integer> partitions = ReadChecks.partitions(request.getPartitionsList(), topic);
     partitions.forEach(partition -> router.partition(topic, partition));
     CallScope scope = CallScope.current();
-    var answer =
-        offsets
-            .list(topic, partitions, request.getPosition(), scope)
-            .thenApply(found -> listed(topic, partitions, found));
-    UnaryAnswer.answer(observer, answer, scope, threads);
+    Duration patience = Duration.ofMillis(request.getPartialAfterMs());
+    if (patience.isNegative()) {
+      throw FlotillaException.invalid("partial_after_ms must not be negative");
+    }
+    var found =
+        patience.isZero()
+            ? offsets.list(topic, partitions, request.getPosition(), scope)
+            : offsets.listReachable(
+                topic, partitions, request.getPosition(), scope.asking(patience));
+    UnaryAnswer.answer(
+        observer, found.thenApply(all -> listed(topic, partitions, all)), scope, threads);
   }
 
   private static ListOffsetsResponse listed(
       TopicInfo topic, List<Integer> partitions, Map<Integer, ListedOffset> found) {
     ListOffsetsResponse.Builder response =
         ListOffsetsResponse.newBuilder().setTopicId(topic.topicId());
-    partitions.forEach(
-        partition -> response.addOffsets(Objects.requireNonNull(found.get(partition))));
+    partitions.stream().map(found::get).filter(Objects::nonNull).forEach(response::addOffsets);
     return response.build();
   }
 }

@@ -6,6 +6,7 @@ import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.PeerCalls;
 import io.flotilla.node.grpc.call.Retrying;
+import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
@@ -16,6 +17,7 @@ import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.ListOffsetsRequest;
 import io.flotilla.proto.v1.ListOffsetsResponse;
 import io.flotilla.proto.v1.ListedOffset;
+import io.flotilla.retry.ErrorClass;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +46,27 @@ final class Offsets {
    */
   CompletableFuture<Map<Integer, ListedOffset>> list(
       TopicInfo topic, Collection<Integer> partitions, Position position, CallScope scope) {
+    return list(topic, partitions, position, scope, new ConcurrentHashMap<>());
+  }
+
+  /** Like {@link #list}, but at the deadline it returns the offsets found so far, if any. */
+  CompletableFuture<Map<Integer, ListedOffset>> listReachable(
+      TopicInfo topic, Collection<Integer> partitions, Position position, CallScope scope) {
     Map<Integer, ListedOffset> found = new ConcurrentHashMap<>();
+    return list(topic, partitions, position, scope, found)
+        .exceptionallyCompose(
+            fault ->
+                !found.isEmpty() && ErrorClass.isTransient(StatusMapper.refusal(fault).reason())
+                    ? CompletableFuture.completedFuture(found)
+                    : CompletableFuture.failedFuture(fault));
+  }
+
+  private CompletableFuture<Map<Integer, ListedOffset>> list(
+      TopicInfo topic,
+      Collection<Integer> partitions,
+      Position position,
+      CallScope scope,
+      Map<Integer, ListedOffset> found) {
     LeaderCall call = new LeaderCall(router, scope.direct());
     return new Retrying(scope, true, executor)
         .run(

@@ -26,6 +26,11 @@ public enum Table {
   HISTORIES,
   /** Place (8), producer id (8) → ProducerState. */
   PRODUCERS,
+  /**
+   * Place (8), owner (8) → UserProducers. And place (8) → the producer id (8) at which the sweep
+   * continues (core.log.Producers).
+   */
+  PRODUCER_USERS,
   /** Place (8), event key → KeyState: the latest event of each key, as far as it was compacted. */
   KEYS,
   /** Place (8), first offset of a batch (8) → SupersededEvents, not yet removed from it. */

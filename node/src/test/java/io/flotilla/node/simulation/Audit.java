@@ -1,5 +1,6 @@
 package io.flotilla.node.simulation;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.core.log.LogPlace;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.OffsetRows;
@@ -9,6 +10,8 @@ import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.state.v1.ProducerState;
+import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -95,14 +98,18 @@ final class Audit {
         bytes);
   }
 
-  /** Producers expire during appends, so a few expired ones may remain. None may be missing. */
+  /** The rows of expired producers may remain. No other may be missing. */
   private void checkProducers() {
     LogPlace place = LogPlace.of(node.store(), ledger.id());
+    long nowMs = new LogReader(node.store(), ledger.id()).state().getLogTimeMs();
     long rows = 0;
     try (View.Cursor producers = node.store().scan(Table.PRODUCERS, place.from(), place.to())) {
       while (producers.next()) {
-        rows++;
+        long idleMs = nowMs - ProducerState.parseFrom(producers.value()).getLastAppendLogTimeMs();
+        rows += idleMs < Duration.ofDays(1).toMillis() ? 1 : 0;
       }
+    } catch (InvalidProtocolBufferException e) {
+      throw new AssertionError(e);
     }
     Invariant.P4.holds(
         rows == ledger.producersKnown(),

@@ -92,7 +92,9 @@ final class EventLog {
     long timeMs = Math.max(commandTimeMs, state.getLastAppendTimeUnixMs());
     long logTimeMs = Producers.logTimeMs(state, timeMs);
     ProducerState known =
-        append.getProducerId() == 0 ? null : producers.find(append.getProducerId(), logTimeMs);
+        append.getProducerId() == 0
+            ? null
+            : producers.find(append.getProducerId(), logTimeMs, batch);
     AppendOutcome answer = Sequences.refusalOrRepeat(known, append);
     if (answer != null) {
       return answer;
@@ -107,7 +109,6 @@ final class EventLog {
       ProducerState now = Sequences.after(known, append, firstOffset, timeMs, logTimeMs);
       producers.put(append.getProducerId(), now, batch);
     }
-    producers.forgetIdle(logTimeMs, batch);
     return AppendOutcome.newBuilder()
         .setFirstOffset(firstOffset)
         .setAppendTimeUnixMs(timeMs)

@@ -28,6 +28,7 @@ public record LogPlace(long number) {
           Table.MARKS,
           Table.HISTORIES,
           Table.PRODUCERS,
+          Table.PRODUCER_USERS,
           Table.KEYS,
           Table.SUPERSEDED,
           Table.TOMBSTONES,

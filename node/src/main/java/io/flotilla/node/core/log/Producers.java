@@ -1,29 +1,29 @@
 package io.flotilla.node.core.log;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
 import io.flotilla.node.store.Keys;
+import io.flotilla.node.store.RowCache;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.PartitionState;
-import io.flotilla.proto.state.v1.ProducerBatch;
 import io.flotilla.proto.state.v1.ProducerState;
-import java.util.Collections;
-import java.util.Comparator;
+import io.flotilla.proto.state.v1.UserProducers;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The producer state of a partition: a cache of table PRODUCERS, with its eviction order. Confined
- * to the apply thread. Expiry uses the log's own time, which does not jump with a leader's clock.
- * Otherwise a producer could expire early, and a batch that it retries would be stored twice.
+ * The producer state of a partition, in table PRODUCERS. The heap holds only a few numbers for each
+ * user, and one bounded cache for all partitions. Confined to the apply thread. Expiry uses the
+ * log's own time, which does not jump with a leader's clock. Otherwise a producer could expire
+ * early, and a batch that it retries would be stored twice.
  *
- * <p>Producers are ordered by the offset of their last append, which is unique. So a reopened
- * partition evicts the same producers as one that stayed open.
+ * <p>Each user has its own limit, so no user can make the partition forget another user's producer.
+ * A user's appends are divided into periods of {@link #COUNT_MAX} different producers. Only the
+ * producers of the current and the previous period are known. This needs no index by age, which
+ * each append would have to write.
  */
 final class Producers {
 
@@ -33,22 +33,26 @@ final class Producers {
   /** The most that the log's time advances between two appends. */
   static final long STEP_MS_MAX = 6L * 60 * 60 * 1000;
 
-  /**
-   * Maximum producers per partition. Beyond it, the user with the most producers loses the one that
-   * was idle longest.
-   */
+  /** A producer is known until at least this many others of its user have appended after it. */
   static final int COUNT_MAX = 10_000;
 
-  /** Eviction is spread over appends, so that no single append is slow. */
-  static final int EXPIRED_PER_APPEND_MAX = 16;
+  /** A sweep for rows of forgotten producers runs once for this many producers of a period. */
+  private static final int SWEEP_EVERY = 16;
+
+  /** So few that no append is slow. So many that rows are checked faster than they are added. */
+  private static final int SWEEP_ROWS = 4 * SWEEP_EVERY;
+
+  private static final int CACHED_ROW_BYTES = 512;
+
+  /** Names the instance, so that a reopened partition finds nothing from before. */
+  private record Key(Producers of, long producerId) {}
+
+  /** One for the process, because its limit is a part of the heap. */
+  private static final RowCache<Key, ProducerState> CACHE = new RowCache<>(CACHED_ROW_BYTES);
 
   private final LogPlace place;
-  // Only looked up by key, never iterated: its order would differ between two processes.
-  private final Map<Long, ProducerState> states = new HashMap<>();
-  // Offset of the last append → producer id; the longest idle first.
-  private final TreeMap<Long, Long> byLastAppend = new TreeMap<>();
-  // Owner → the offsets of the last appends of its producers.
-  private final TreeMap<Long, TreeSet<Long>> byOwner = new TreeMap<>();
+  // By owner. Only looked up by key, never iterated: its order would differ between two processes.
+  private final Map<Long, UserProducers> users = new HashMap<>();
 
   private Producers(LogPlace place) {
     this.place = place;
@@ -56,14 +60,11 @@ final class Producers {
 
   static Producers open(View view, LogPlace place) {
     Producers producers = new Producers(place);
-    long id = place.number();
-    try (View.Cursor rows = view.scan(Table.PRODUCERS, Keys.of(id), Keys.of(id + 1))) {
+    try (View.Cursor rows = view.scan(Table.PRODUCER_USERS, producers.key(0), place.to())) {
       while (rows.next()) {
-        producers.remember(Keys.number(rows.key(), 1), ProducerState.parseFrom(rows.value()));
+        producers.users.put(
+            Keys.number(rows.key(), 1), producers.parse(UserProducers.parser(), rows.value()));
       }
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException(
-          "a producer's row of " + place.partition() + " cannot be read", e);
     }
     return producers;
   }
@@ -74,67 +75,116 @@ final class Producers {
     return before.getLogTimeMs() + Math.min(Math.max(step, 0), STEP_MS_MAX);
   }
 
-  /** A producer's state at the given log time; null if it is unknown or has expired. */
-  @Nullable ProducerState find(long producerId, long logTimeMs) {
-    ProducerState state = states.get(producerId);
-    return state == null || isExpired(state, logTimeMs) ? null : state;
+  /** A producer's state at the given log time; null if it is unknown or forgotten. */
+  @Nullable ProducerState find(long producerId, long logTimeMs, View view) {
+    ProducerState state = row(producerId, view);
+    return state == null || isForgotten(state, logTimeMs) ? null : state;
   }
 
-  private static boolean isExpired(ProducerState state, long logTimeMs) {
-    return logTimeMs - state.getLastAppendLogTimeMs() >= IDLE_MS_MAX;
+  private boolean isForgotten(ProducerState state, long logTimeMs) {
+    return logTimeMs - state.getLastAppendLogTimeMs() >= IDLE_MS_MAX
+        || lastOffset(state) < user(state).getPreviousPeriodOffset();
+  }
+
+  private @Nullable ProducerState row(long producerId, View view) {
+    ProducerState cached = CACHE.get(new Key(this, producerId));
+    if (cached != null) {
+      return cached;
+    }
+    byte[] row = view.get(Table.PRODUCERS, key(producerId));
+    if (row == null) {
+      return null;
+    }
+    ProducerState stored = parse(ProducerState.parser(), row);
+    CACHE.put(new Key(this, producerId), stored);
+    return stored;
   }
 
   /** Stores a producer's state after an append, replacing the previous state. */
   void put(long producerId, ProducerState state, WriteBatch batch) {
-    ProducerState before = states.get(producerId);
-    if (before != null) {
-      unlist(before);
-    }
-    remember(producerId, state);
-    batch.put(Table.PRODUCERS, Keys.of(place.number(), producerId), state.toByteArray());
-  }
-
-  /** Evicts some expired producers, and any beyond the maximum count. */
-  void forgetIdle(long logTimeMs, WriteBatch batch) {
-    for (int i = 0; i < EXPIRED_PER_APPEND_MAX && !byLastAppend.isEmpty(); i++) {
-      long longestIdle = byLastAppend.firstEntry().getValue();
-      ProducerState state = states.get(longestIdle);
-      boolean expired = state != null && isExpired(state, logTimeMs);
-      if (!expired && states.size() <= COUNT_MAX) {
-        return;
+    ProducerState before = row(producerId, batch);
+    CACHE.put(new Key(this, producerId), state);
+    batch.put(Table.PRODUCERS, key(producerId), state.toByteArray());
+    if (before == null
+        || before.getOwner() != state.getOwner()
+        || lastOffset(before) < user(state).getPeriodOffset()) {
+      count(state, batch);
+      if (before != null) {
+        uncount(before, batch);
       }
-      long evicted = expired ? longestIdle : longestIdleOfLargestOwner();
-      unlist(Objects.requireNonNull(states.remove(evicted)));
-      batch.delete(Table.PRODUCERS, Keys.of(place.number(), evicted));
+      if (user(state).getPeriodProducers() % SWEEP_EVERY == 1) {
+        sweep(state.getLastAppendLogTimeMs(), batch);
+      }
     }
   }
 
-  private long longestIdleOfLargestOwner() {
-    TreeSet<Long> largest =
-        Collections.max(
-            byOwner.values(),
-            Comparator.<TreeSet<Long>>comparingInt(TreeSet::size)
-                .thenComparingLong(offsets -> -offsets.first()));
-    return Objects.requireNonNull(byLastAppend.get(largest.first()));
+  /** Counts a row, and its producer's first append in the period. */
+  private void count(ProducerState state, WriteBatch batch) {
+    UserProducers.Builder user = user(state).toBuilder();
+    if (user.getPeriodProducers() == COUNT_MAX) {
+      user.setPreviousPeriodOffset(user.getPeriodOffset())
+          .setPeriodOffset(lastOffset(state))
+          .setPeriodProducers(0);
+    }
+    user.setPeriodProducers(user.getPeriodProducers() + 1).setRows(user.getRows() + 1);
+    write(state.getOwner(), user.build(), batch);
   }
 
-  private void unlist(ProducerState state) {
-    byLastAppend.remove(lastOffset(state));
-    TreeSet<Long> own = Objects.requireNonNull(byOwner.get(state.getOwner()));
-    own.remove(lastOffset(state));
-    if (own.isEmpty()) {
-      byOwner.remove(state.getOwner());
+  private void uncount(ProducerState gone, WriteBatch batch) {
+    UserProducers user = user(gone);
+    write(gone.getOwner(), user.toBuilder().setRows(user.getRows() - 1).build(), batch);
+  }
+
+  private void write(long owner, UserProducers user, WriteBatch batch) {
+    if (user.getRows() > 0) {
+      users.put(owner, user);
+      batch.put(Table.PRODUCER_USERS, key(owner), user.toByteArray());
+    } else {
+      users.remove(owner);
+      batch.delete(Table.PRODUCER_USERS, key(owner));
     }
   }
 
-  private void remember(long producerId, ProducerState state) {
-    states.put(producerId, state);
-    byLastAppend.put(lastOffset(state), producerId);
-    byOwner.computeIfAbsent(state.getOwner(), owner -> new TreeSet<>()).add(lastOffset(state));
+  /** Checks the next rows, and deletes those of forgotten producers. Then it starts over. */
+  private void sweep(long logTimeMs, WriteBatch batch) {
+    byte[] from = batch.get(Table.PRODUCER_USERS, place.from());
+    long next = from == null ? 0 : Keys.number(from, 0);
+    try (View.Cursor rows = batch.scan(Table.PRODUCERS, key(next), place.to())) {
+      for (int i = 0; i < SWEEP_ROWS; i++) {
+        if (!rows.next()) {
+          next = 0;
+          break;
+        }
+        next = Keys.number(rows.key(), 1);
+        ProducerState state = parse(ProducerState.parser(), rows.value());
+        if (isForgotten(state, logTimeMs)) {
+          CACHE.remove(new Key(this, next));
+          batch.delete(Table.PRODUCERS, key(next));
+          uncount(state, batch);
+        }
+      }
+    }
+    batch.put(Table.PRODUCER_USERS, place.from(), Keys.of(next));
+  }
+
+  private UserProducers user(ProducerState state) {
+    return users.getOrDefault(state.getOwner(), UserProducers.getDefaultInstance());
+  }
+
+  private byte[] key(long producerOrOwner) {
+    return Keys.of(place.number(), producerOrOwner);
+  }
+
+  private <T> T parse(Parser<T> parser, byte[] row) {
+    try {
+      return parser.parseFrom(row);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException(
+          "a producer's row of " + place.partition() + " cannot be read", e);
+    }
   }
 
   private static long lastOffset(ProducerState state) {
-    ProducerBatch last = state.getBatches(state.getBatchesCount() - 1);
-    return last.getFirstOffset();
+    return state.getBatches(state.getBatchesCount() - 1).getFirstOffset();
   }
 }

@@ -6,12 +6,23 @@ import static io.flotilla.node.core.log.Machine.sent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.core.StoreRows;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.store.Store;
 import io.flotilla.node.store.Table;
+import io.flotilla.node.store.rocks.RocksSettings;
+import io.flotilla.node.store.rocks.RocksStore;
 import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.types.v1.ErrorReason;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -217,40 +228,94 @@ class ProducerSequenceTest {
   }
 
   @Test
-  void expiredProducersLoseTheirRowsAFewAtATime() {
-    for (int i = 1; i <= 40; i++) {
-      assertAppended(i - 1, sent(i, 0, 0, 1));
-    }
+  void newProducersDeleteTheRowsOfExpiredOnesAFewAtATime() {
+    open(-1, 1, 200);
     passADay();
     machine.timeMs += Producers.STEP_MS_MAX;
-    assertAppended(43, sent(100, 0, 0, 1));
-    assertThat(StoreRows.of(machine.store, Table.PRODUCERS)).hasSize(41 - 16);
-    assertAppended(44, sent(100, 0, 1, 1));
-    assertAppended(45, sent(100, 0, 2, 1));
-    assertThat(StoreRows.of(machine.store, Table.PRODUCERS)).hasSize(1);
+
+    open(2, 1_000, 1);
+    assertThat(StoreRows.of(machine.store, Table.PRODUCERS)).hasSizeBetween(130, 200);
+    open(2, 1_001, 99);
+    assertThat(StoreRows.of(machine.store, Table.PRODUCERS)).hasSize(100);
+    assertThat(StoreRows.of(machine.store, Table.PRODUCER_USERS))
+        .as("the second user, and the position of the sweep")
+        .hasSize(2);
   }
 
   @Test
-  void beyondTheMaximumTheLongestIdleProducerIsEvicted() {
-    for (int i = 1; i <= Producers.COUNT_MAX; i++) {
-      machine.append(P0, sent(i, 0, 0, 1));
-    }
-    machine.append(P0, sent(1, 0, 1, 1));
-    machine.append(P0, sent(20_000, 0, 0, 1));
-    assertThat(StoreRows.of(machine.store, Table.PRODUCERS)).hasSize(Producers.COUNT_MAX);
-    assertAppended(Producers.COUNT_MAX + 2, sent(2, 0, 77, 1));
-    assertRefused(ErrorReason.ERROR_REASON_SEQUENCE_GAP, 2, sent(1, 0, 77, 1));
+  void aProducerIsForgottenOnlyAfterTheMaximumOfOthersHaveAppended() {
+    int max = Producers.COUNT_MAX;
+    open(-1, 1, max);
+    machine.reopen();
+    open(-1, max + 1, max);
+    assertThat(append(firstBatch(-1, 1)).getDuplicate()).isTrue();
+
+    AppendBatch active = firstBatch(-1, 2).toBuilder().setFirstSequence(1).build();
+    assertAppended(2L * max, active);
+    assertThat(append(firstBatch(-1, 2L * max)).getDuplicate()).isTrue();
+    assertAppended(2L * max + 1, firstBatch(-1, 3));
+    assertThat(append(active).getDuplicate()).isTrue();
   }
 
   @Test
-  void aUserWithManyProducersEvictsOnlyItsOwn() {
-    AppendBatch quiet = sent(20_000, 0, 0, 1).toBuilder().setOwner(1).build();
-    machine.append(P0, quiet);
-    for (int i = 1; i <= Producers.COUNT_MAX + 5; i++) {
-      machine.append(P0, sent(i, 0, 0, 1).toBuilder().setOwner(2).build());
+  void aUserWithManyProducersLosesOnlyItsOwnAndItsRowsAreBounded() {
+    open(1, 1, 1);
+    open(2, 2, 4 * Producers.COUNT_MAX);
+
+    assertThat(StoreRows.of(machine.store, Table.PRODUCERS))
+        .hasSizeLessThan(3 * Producers.COUNT_MAX);
+    assertThat(append(firstBatch(1, 1)).getDuplicate()).isTrue();
+  }
+
+  @Test
+  void theUserWithTheMostProducersLosesNoneToAnotherUser() {
+    open(1, 1, 6_000);
+    open(2, 6_001, 5_000);
+
+    assertThat(append(firstBatch(1, 1)).getDuplicate()).isTrue();
+  }
+
+  @Test
+  @Tag("campaign")
+  void theHeapDoesNotGrowWithTheNumberOfProducers(@TempDir Path folder) {
+    try (Store store = RocksStore.open(folder, RocksSettings.defaults(), (what, cause) -> {})) {
+      long before = liveHeap();
+      Machine real = new Machine(store);
+      List<PartitionId> all = IntStream.range(0, 25).mapToObj(i -> new PartitionId(7, i)).toList();
+      all.forEach(partition -> open(real, partition, 1, 1, Producers.COUNT_MAX));
+      assertThat(liveHeap() - before).isLessThan(40 << 20);
+
+      real.reopen();
+      assertThat(all).allMatch(one -> real.append(one, firstBatch(1, 1)).getDuplicate());
+      assertThat(liveHeap() - before).as("after a restart").isLessThan(40 << 20);
+      assertThat(real.append(P0, firstBatch(1, 2)).getDuplicate()).isTrue();
     }
-    assertThat(StoreRows.of(machine.store, Table.PRODUCERS)).hasSize(Producers.COUNT_MAX);
-    assertThat(machine.append(P0, quiet).getDuplicate()).isTrue();
+  }
+
+  private static long liveHeap() {
+    ManagementFactory.getMemoryMXBean().gc();
+    return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
+  }
+
+  private static AppendBatch firstBatch(long user, long producer) {
+    return sent(producer, 0, 0, 1).toBuilder().setOwner(user).build();
+  }
+
+  private void open(long user, long firstId, int count) {
+    open(machine, P0, user, firstId, count);
+  }
+
+  /** Each of a user's new producers appends one batch. */
+  private static void open(Machine on, PartitionId partition, long user, long firstId, int count) {
+    for (long from = firstId; from < firstId + count; from += 1_000) {
+      on.apply(
+          Machine.command(
+              on.timeMs,
+              LongStream.range(from, Math.min(from + 1_000, firstId + count))
+                  .mapToObj(id -> Machine.of(partition, firstBatch(user, id)))
+                  .toArray(PartitionCommand[]::new)));
+      on.announced.clear();
+    }
   }
 
   @Test

@@ -1,5 +1,7 @@
 package io.flotilla.cluster.sabotage;
 
+import io.flotilla.node.core.log.LogPlace;
+import io.flotilla.node.core.log.OffsetRows;
 import io.flotilla.node.partition.Appended;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.store.WriteBatch;
@@ -56,9 +58,8 @@ public final class Broken {
   }
 
   /** The same command with the newest generation, so that it is not fenced. */
-  public static OffsetCommand ofNewest(
-      OffsetCommand command, Map<String, OffsetState> committedOffsets) {
-    OffsetState known = committedOffsets.get(command.getGroup());
+  public static OffsetCommand ofNewest(OffsetCommand command, WriteBatch batch, LogPlace place) {
+    OffsetState known = OffsetRows.read(batch, place.partition(), command.getGroup());
     return known != null && command.hasCommit() && known.getGeneration() > command.getGeneration()
         ? command.toBuilder().setGeneration(known.getGeneration()).build()
         : command;

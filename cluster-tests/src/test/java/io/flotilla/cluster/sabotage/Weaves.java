@@ -1,16 +1,15 @@
 package io.flotilla.cluster.sabotage;
 
+import io.flotilla.node.core.log.LogPlace;
 import io.flotilla.node.partition.Appended;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.OffsetCommand;
-import io.flotilla.proto.state.v1.OffsetState;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import net.bytebuddy.asm.Advice;
 
@@ -109,8 +108,9 @@ final class Weaves {
     @Advice.OnMethodEnter
     static void enter(
         @Advice.Argument(value = 0, readOnly = false) OffsetCommand command,
-        @Advice.FieldValue("committedOffsets") Map<String, OffsetState> committedOffsets) {
-      command = Broken.ofNewest(command, committedOffsets);
+        @Advice.Argument(3) WriteBatch batch,
+        @Advice.FieldValue("place") LogPlace place) {
+      command = Broken.ofNewest(command, batch, place);
     }
   }
 

@@ -18,10 +18,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The committed offsets of consumer groups in a partition: a cache of table COMMITTED_OFFSETS.
- * Confined to the apply thread. A command with a lower generation than the committed offset's is
- * rejected. This fences a member whose partition was reassigned. Within a generation, a late commit
- * does not undo a newer one of the same committer. A rejected command writes nothing.
+ * The committed offsets of consumer groups in a partition, in table COMMITTED_OFFSETS. The heap
+ * holds only their number for each user. Confined to the apply thread. A command with a lower
+ * generation than the committed offset's is rejected. This fences a member whose partition was
+ * reassigned. Within a generation, a late commit does not undo a newer one of the same committer. A
+ * rejected command writes nothing.
  */
 final class CommittedOffsets {
 
@@ -34,8 +35,9 @@ final class CommittedOffsets {
   private static final int NAME_BYTES_MAX = 200;
 
   private final LogPlace place;
-  // Only looked up by name, or counted: its order would differ between two processes.
-  private final Map<String, OffsetState> committedOffsets = new HashMap<>();
+  // Rows by owner. Never iterated: its order would differ between two processes.
+  private final Map<Long, Integer> rowsOf = new HashMap<>();
+  private int rows;
 
   private CommittedOffsets(LogPlace place) {
     this.place = place;
@@ -43,7 +45,7 @@ final class CommittedOffsets {
 
   static CommittedOffsets open(View view, LogPlace place) {
     CommittedOffsets committedOffsets = new CommittedOffsets(place);
-    committedOffsets.committedOffsets.putAll(OffsetRows.all(view, place.partition()));
+    OffsetRows.all(view, place.partition()).values().forEach(row -> committedOffsets.count(row, 1));
     return committedOffsets;
   }
 
@@ -56,7 +58,7 @@ final class CommittedOffsets {
     if (name.length < 1 || name.length > NAME_BYTES_MAX || command.getGeneration() < 0) {
       return refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, null);
     }
-    OffsetState stored = committedOffsets.get(command.getGroup());
+    OffsetState stored = OffsetRows.read(batch, place, command.getGroup());
     OffsetState now =
         stored == null || stored.getGeneration() < command.getBornGeneration() ? null : stored;
     if (now != null && isFenced(command, now)) {
@@ -84,11 +86,13 @@ final class CommittedOffsets {
   }
 
   private boolean hasRoom(long owner) {
-    return Owners.hasRoom(
-        owner,
-        committedOffsets.size(),
-        COUNT_MAX,
-        committedOffsets.values().stream().mapToLong(OffsetState::getOwner));
+    return Owners.hasRoom(owner, rowsOf.getOrDefault(owner, 0), COUNT_MAX - rows);
+  }
+
+  private void count(OffsetState row, int change) {
+    rows += change;
+    rowsOf.merge(row.getOwner(), change, Integer::sum);
+    rowsOf.remove(row.getOwner(), 0);
   }
 
   private static AppendOutcome refused(ErrorReason why, @Nullable OffsetState now) {
@@ -214,7 +218,7 @@ final class CommittedOffsets {
     if (stored == null || used) {
       return refused(ErrorReason.ERROR_REASON_UNSPECIFIED, stored);
     }
-    committedOffsets.remove(command.getGroup());
+    count(stored, -1);
     batch.delete(Table.COMMITTED_OFFSETS, OffsetRows.key(place, command.getGroup()));
     return AppendOutcome.getDefaultInstance();
   }
@@ -222,8 +226,12 @@ final class CommittedOffsets {
   private OffsetState put(OffsetCommand command, OffsetState state, WriteBatch batch) {
     String group = command.getGroup();
     OffsetState next = state.toBuilder().setOwner(command.getOwner()).build();
-    OffsetState before = committedOffsets.put(group, next);
+    OffsetState before = OffsetRows.read(batch, place, group);
     if (!next.equals(before)) {
+      count(next, 1);
+      if (before != null) {
+        count(before, -1);
+      }
       batch.put(Table.COMMITTED_OFFSETS, OffsetRows.key(place, group), next.toByteArray());
     }
     return next;

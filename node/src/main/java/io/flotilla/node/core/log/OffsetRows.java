@@ -25,8 +25,12 @@ public final class OffsetRows {
 
   /** A consumer group's committed offset in a partition; null when it has none. */
   public static @Nullable OffsetState read(View view, PartitionId partition, String group) {
-    byte[] row = view.get(Table.COMMITTED_OFFSETS, key(LogPlace.of(view, partition), group));
-    return row == null ? null : parse(partition, row);
+    return read(view, LogPlace.of(view, partition), group);
+  }
+
+  static @Nullable OffsetState read(View view, LogPlace place, String group) {
+    byte[] row = view.get(Table.COMMITTED_OFFSETS, key(place, group));
+    return row == null ? null : parse(place.partition(), row);
   }
 
   /** All committed offsets in a partition, by consumer group. */

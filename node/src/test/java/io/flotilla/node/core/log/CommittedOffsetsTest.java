@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.core.StoreRows;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.store.Store;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.WriteBatch;
+import io.flotilla.node.store.rocks.RocksSettings;
+import io.flotilla.node.store.rocks.RocksStore;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.ClaimOffset;
 import io.flotilla.proto.state.v1.CommitOffset;
@@ -14,11 +17,15 @@ import io.flotilla.proto.state.v1.DeleteOffset;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.proto.state.v1.RaftGroupCommand;
 import io.flotilla.proto.state.v1.ResetOffset;
 import io.flotilla.proto.types.v1.ErrorReason;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the committed offsets of consumer groups, and who may commit them. */
 class CommittedOffsetsTest {
@@ -257,5 +264,27 @@ class CommittedOffsetsTest {
 
     refused(commit(1, 0).setOwner(7), ErrorReason.ERROR_REASON_GROUP_LIMIT);
     assertThat(apply(commit(1, 0).setOwner(9)).getError()).isEqualTo(DONE);
+  }
+
+  @Test
+  @Tag("campaign")
+  void theHeapDoesNotGrowWithTheNumberOfCommittedOffsets(@TempDir Path folder) {
+    try (Store store = RocksStore.open(folder, RocksSettings.defaults(), (what, cause) -> {})) {
+      Machine real = new Machine(store);
+      long before = Machine.liveHeap();
+      for (int partition = 0; partition < 20; partition++) {
+        RaftGroupCommand.Builder entry = RaftGroupCommand.newBuilder();
+        for (int i = 0; i < CommittedOffsets.COUNT_MAX / 2; i++) {
+          entry
+              .addCommandsBuilder()
+              .setPartitionId(P0.toLong() + partition)
+              .setCommittedOffset(commit(1, 0).setGroup("g" + i).setOwner(7));
+        }
+        assertThat(real.apply(entry.build()).getOutcomesList())
+            .allMatch(outcome -> outcome.getError() == DONE);
+      }
+      assertThat(Machine.liveHeap() - before).isLessThan(10 << 20);
+      assertThat(real.append(P0, Machine.sent(1, 0, 0, 1)).getError()).isEqualTo(DONE);
+    }
   }
 }

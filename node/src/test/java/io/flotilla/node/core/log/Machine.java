@@ -19,6 +19,7 @@ import io.flotilla.proto.state.v1.Trim;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.EventBatch;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -77,6 +78,12 @@ public final class Machine {
   /** Discards all in-memory state. */
   void reopen() {
     machine = open();
+  }
+
+  /** The bytes of heap that this process uses after a garbage collection. */
+  static long liveHeap() {
+    ManagementFactory.getMemoryMXBean().gc();
+    return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
   }
 
   LogReader reader(PartitionId partition) {

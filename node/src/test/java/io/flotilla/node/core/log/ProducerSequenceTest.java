@@ -15,7 +15,6 @@ import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.PartitionCommand;
 import io.flotilla.proto.types.v1.ErrorReason;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -279,22 +278,17 @@ class ProducerSequenceTest {
   @Tag("campaign")
   void theHeapDoesNotGrowWithTheNumberOfProducers(@TempDir Path folder) {
     try (Store store = RocksStore.open(folder, RocksSettings.defaults(), (what, cause) -> {})) {
-      long before = liveHeap();
+      long before = Machine.liveHeap();
       Machine real = new Machine(store);
       List<PartitionId> all = IntStream.range(0, 25).mapToObj(i -> new PartitionId(7, i)).toList();
       all.forEach(partition -> open(real, partition, 1, 1, Producers.COUNT_MAX));
-      assertThat(liveHeap() - before).isLessThan(40 << 20);
+      assertThat(Machine.liveHeap() - before).isLessThan(40 << 20);
 
       real.reopen();
       assertThat(all).allMatch(one -> real.append(one, firstBatch(1, 1)).getDuplicate());
-      assertThat(liveHeap() - before).as("after a restart").isLessThan(40 << 20);
+      assertThat(Machine.liveHeap() - before).as("after a restart").isLessThan(40 << 20);
       assertThat(real.append(P0, firstBatch(1, 2)).getDuplicate()).isTrue();
     }
-  }
-
-  private static long liveHeap() {
-    ManagementFactory.getMemoryMXBean().gc();
-    return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
   }
 
   private static AppendBatch firstBatch(long user, long producer) {

@@ -12,6 +12,11 @@ public final class Owners {
 
   private Owners() {}
 
+  /** A name for an owner's share of {@code Slots}; empty without a login. */
+  public static String name(long owner) {
+    return owner == 0 ? "" : Long.toHexString(owner);
+  }
+
   /** Whether a caller may use a row. Logins may begin or end while a cluster is being secured. */
   public static boolean mayUse(long caller, long owner) {
     return caller == owner || caller == 0 || owner == 0;

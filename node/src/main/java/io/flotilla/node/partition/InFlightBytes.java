@@ -1,56 +1,34 @@
 package io.flotilla.node.partition;
 
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.List;
+import io.flotilla.work.Slots;
 
 /**
- * Limits the bytes that are proposed and not yet applied. There is one instance for the node and
- * one for each partition. Thread-safe.
+ * Limits a partition's bytes that are proposed and not yet applied. Each user has a share of both
+ * limits. Thread-safe.
+ *
+ * @param node the limit for all partitions of this node
  */
-final class InFlightBytes {
-
-  private final long max;
-  private long used; // guarded by this
-  private final ArrayDeque<Runnable> waiting = new ArrayDeque<>(); // guarded by this
-
-  InFlightBytes(long max) {
-    this.max = max;
-  }
+record InFlightBytes(Slots partition, Slots node) {
 
   /** Reserves the bytes if they fit. A batch always fits if nothing else is reserved. */
-  synchronized boolean tryTake(long bytes) { // guards used
-    if (used > 0 && used + bytes > max) {
+  boolean tryTake(String user, long bytes) {
+    if (!partition.tryAcquire(user, bytes)) {
       return false;
     }
-    used += bytes;
+    if (!node.tryAcquire(user, bytes)) {
+      partition.release(user, bytes);
+      return false;
+    }
     return true;
   }
 
-  synchronized long used() { // guards used
-    return used;
+  void giveBack(String user, long bytes) {
+    partition.release(user, bytes);
+    node.release(user, bytes);
   }
 
-  void giveBack(long bytes) {
-    List<Runnable> due = List.of();
-    synchronized (this) { // guards used and waiting
-      used -= bytes;
-      if (used <= max / 2 && !waiting.isEmpty()) {
-        due = new ArrayList<>(waiting);
-        waiting.clear();
-      }
-    }
-    due.forEach(Runnable::run);
-  }
-
-  /** Runs the signal once, when half of the bytes are free; immediately if they already are. */
-  void awaitRoom(Runnable signal) {
-    synchronized (this) { // guards used and waiting
-      if (used > max / 2) {
-        waiting.add(signal);
-        return;
-      }
-    }
-    signal.run();
+  /** Runs the signal once, when the user has room; immediately if it already has. */
+  void awaitRoom(String user, long bytes, Runnable signal) {
+    partition.awaitRoom(user, bytes, () -> node.awaitRoom(user, bytes, signal));
   }
 }

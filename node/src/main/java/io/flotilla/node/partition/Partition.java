@@ -47,7 +47,6 @@ public final class Partition {
   private final PartitionOffsets committedOffsets;
   private final BatchLimits limits;
   private final InFlightBytes inFlight;
-  private final InFlightBytes nodeInFlight;
   private final HighWatermark highWatermark;
   private final AtomicBoolean suspect = new AtomicBoolean();
   private final LongAdder corruptReads;
@@ -62,7 +61,6 @@ public final class Partition {
       View view,
       BatchLimits limits,
       InFlightBytes inFlight,
-      InFlightBytes nodeInFlight,
       LongAdder corruptReads,
       TailCache.Tail tail,
       TopicTraffic traffic) {
@@ -73,7 +71,6 @@ public final class Partition {
     this.committer = committer;
     this.limits = limits;
     this.inFlight = inFlight;
-    this.nodeInFlight = nodeInFlight;
     this.corruptReads = corruptReads;
     this.committedOffsets = new PartitionOffsets(this, committer, view);
     this.reader = new LogReader(view, id);
@@ -105,7 +102,7 @@ public final class Partition {
 
   /** Bytes that were accepted here and are not yet applied. */
   public long inFlightBytes() {
-    return inFlight.used();
+    return inFlight.partition().used();
   }
 
   /** Whether the partition is closed: the topic was deleted, or this node is stopping. */
@@ -118,13 +115,15 @@ public final class Partition {
    * complete in order on Raft's threads, so callbacks must only hand work off. Fails immediately
    * with a {@link FlotillaException} for NOT_LEADER, LEADER_UNKNOWN, THROTTLED or DISK_FULL; then
    * nothing was written. Fails later with OUTCOME_UNKNOWN, or with the log's rejection.
+   *
+   * @param user whose share of the bytes in flight the batch takes; empty without a login
    */
-  public CompletableFuture<Appended> append(AppendBatch batch) {
+  public CompletableFuture<Appended> append(AppendBatch batch, String user) {
     if (!leads()) {
       return notLeader();
     }
     long bytes = batch.getBatch().getPayload().size();
-    if (!take(bytes)) {
+    if (!inFlight.tryTake(user, bytes)) {
       return CompletableFuture.failedFuture(
           FlotillaException.throttled(
               "too many bytes are in flight to partition " + id + " or through this node",
@@ -137,7 +136,7 @@ public final class Partition {
             .append(id, batch)
             .whenComplete(
                 (outcome, fault) -> {
-                  giveBack(bytes);
+                  inFlight.giveBack(user, bytes);
                   complete(result, batch, outcome, fault, System.nanoTime() - begin);
                 });
     return result;
@@ -146,22 +145,6 @@ public final class Partition {
   <T> CompletableFuture<T> notLeader() {
     return CompletableFuture.failedFuture(
         FlotillaException.notLeader("this node does not lead partition " + id, null));
-  }
-
-  private boolean take(long bytes) {
-    if (!inFlight.tryTake(bytes)) {
-      return false;
-    }
-    if (!nodeInFlight.tryTake(bytes)) {
-      inFlight.giveBack(bytes);
-      return false;
-    }
-    return true;
-  }
-
-  private void giveBack(long bytes) {
-    inFlight.giveBack(bytes);
-    nodeInFlight.giveBack(bytes);
   }
 
   private void complete(
@@ -246,8 +229,8 @@ public final class Partition {
   }
 
   /** After THROTTLED: runs the signal once when there is capacity. It must only hand work off. */
-  public void awaitRoom(Runnable signal) {
-    inFlight.awaitRoom(() -> nodeInFlight.awaitRoom(signal));
+  public void awaitRoom(AppendBatch batch, String user, Runnable signal) {
+    inFlight.awaitRoom(user, batch.getBatch().getPayload().size(), signal);
   }
 
   /**

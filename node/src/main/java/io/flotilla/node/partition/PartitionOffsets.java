@@ -10,6 +10,7 @@ import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.types.v1.StoredBatch;
+import io.flotilla.work.Slots;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
@@ -34,7 +35,7 @@ public final class PartitionOffsets {
   private final GroupCommitter committer;
   private final View view;
   private final Set<String> unread = ConcurrentHashMap.newKeySet();
-  private final InFlightBytes inFlight = new InFlightBytes(IN_FLIGHT_BYTES_MAX);
+  private final Slots inFlight = new Slots(IN_FLIGHT_BYTES_MAX);
 
   PartitionOffsets(Partition partition, GroupCommitter committer, View view) {
     this.partition = partition;
@@ -48,14 +49,15 @@ public final class PartitionOffsets {
       return partition.notLeader();
     }
     long bytes = command.getSerializedSize();
-    if (!inFlight.tryTake(bytes)) {
+    String user = Owners.name(command.getOwner());
+    if (!inFlight.tryAcquire(user, bytes)) {
       return CompletableFuture.failedFuture(
           FlotillaException.throttled(
               "too many commits are in flight to partition " + partition.id(), RETRY_AFTER));
     }
     return committer
         .offsetCommand(partition.id(), command)
-        .whenComplete((outcome, fault) -> inFlight.giveBack(bytes))
+        .whenComplete((outcome, fault) -> inFlight.release(user, bytes))
         .thenApply(outcome -> accepted(command, outcome));
   }
 

@@ -18,6 +18,7 @@ import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.store.Store;
 import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.work.Slots;
 import io.flotilla.work.TaskThread;
 import java.time.Duration;
 import java.util.Comparator;
@@ -58,7 +59,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
   private final PartitionConfig config;
   private final BatchLimits limits;
   private final Supplier<MetadataImage> wanted;
-  private final InFlightBytes nodeInFlight;
+  private final Slots nodeInFlight;
   private final TailCache tails;
   private final Map<PartitionId, Partition> open = new ConcurrentHashMap<>();
   private final Set<Long> suspended = new HashSet<>(); // guarded by this
@@ -96,7 +97,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     this.wanted = wanted;
     this.exports = new RaftGroupExports(raft, store, wanted);
     this.tails = new TailCache(config.tailCacheBytes(), time);
-    this.nodeInFlight = new InFlightBytes(config.nodeInFlightBytesMax());
+    this.nodeInFlight = new Slots(config.nodeInFlightBytesMax());
     this.pumps = Executors.newFixedThreadPool(2, TaskThread.daemons("flotilla-propose"));
     this.committers = new GroupCommitters(raftConfig, time, pumps, this::refusal, () -> traffic);
     this.dropped = new DroppedPartitions(raft, store, committers);
@@ -357,8 +358,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
               committer,
               store,
               limits,
-              new InFlightBytes(config.inFlightBytesMax()),
-              nodeInFlight,
+              new InFlightBytes(new Slots(config.inFlightBytesMax()), nodeInFlight),
               corruptReads,
               tails.of(id),
               traffic.topic(id.topicId()));

@@ -32,6 +32,8 @@ import io.flotilla.node.store.Table;
 import io.flotilla.node.store.rocks.RocksSettings;
 import io.flotilla.node.store.rocks.RocksStore;
 import io.flotilla.proto.state.v1.AppendBatch;
+import io.flotilla.proto.state.v1.CommitOffset;
+import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -194,7 +196,7 @@ class PartitionSetTest {
     CountDownLatch signalled = new CountDownLatch(1);
     orders.awaitBeyond(0, signalled::countDown);
 
-    assertThat(orders.append(batch("a"))).succeedsWithin(SOON);
+    assertThat(orders.append(batch("a"), "")).succeedsWithin(SOON);
 
     assertThat(signalled.await(10, TimeUnit.SECONDS)).isTrue();
     assertThat(orders.read(0, 1).batches()).hasSize(1);
@@ -219,7 +221,7 @@ class PartitionSetTest {
   void retentionFollowsTheMajorityOfClocksNotOneThatJumps() throws Exception {
     publishMetadata(topic(true));
     Partition orders = led();
-    assertThat(orders.append(batch("a"))).succeedsWithin(SOON);
+    assertThat(orders.append(batch("a"), "")).succeedsWithin(SOON);
     long now = System.currentTimeMillis();
 
     for (Map<Integer, Long> others :
@@ -228,7 +230,7 @@ class PartitionSetTest {
         cleaner.check();
       }
     }
-    assertThat(orders.append(batch("b"))).succeedsWithin(SOON);
+    assertThat(orders.append(batch("b"), "")).succeedsWithin(SOON);
     assertThat(orders.logStartOffset()).isZero();
 
     try (LogCleaner cleaner = hourly(Map.of(2, now + 2 * HOUR_MS, 3, now), now + 3 * HOUR_MS)) {
@@ -242,7 +244,7 @@ class PartitionSetTest {
   void appendTimesAreRightAgainAfterAClockThatWasAhead() throws Exception {
     publishMetadata(topic(true));
     Partition orders = led();
-    long wrong = orders.append(batch("a")).get(10, TimeUnit.SECONDS).appendTimeMs();
+    long wrong = orders.append(batch("a"), "").get(10, TimeUnit.SECONDS).appendTimeMs();
     long now = wrong - 9_600 * HOUR_MS;
     Map<Integer, Long> others = Map.of(2, now, 3, now);
 
@@ -264,7 +266,7 @@ class PartitionSetTest {
 
     List<CompletableFuture<Appended>> all = new ArrayList<>();
     for (int i = 0; i < 2_000; i++) {
-      all.add(orders.append(batch("event " + i)));
+      all.add(orders.append(batch("event " + i), ""));
     }
     for (int i = 0; i < all.size(); i++) {
       assertThat(all.get(i))
@@ -283,13 +285,13 @@ class PartitionSetTest {
     AppendBatch large = batch("x".repeat(900_000));
     List<CompletableFuture<Appended>> all = new ArrayList<>();
 
-    CompletableFuture<Appended> refused = orders.append(large);
+    CompletableFuture<Appended> refused = orders.append(large, "");
     while (!refused.isCompletedExceptionally()) {
       all.add(refused);
-      refused = orders.append(large);
+      refused = orders.append(large, "");
     }
     CountDownLatch room = new CountDownLatch(1);
-    orders.awaitRoom(room::countDown);
+    orders.awaitRoom(large, "", room::countDown);
 
     assertThatThrownBy(refused::join)
         .cause()
@@ -300,15 +302,46 @@ class PartitionSetTest {
               assertThat(e.retryAfter()).isPositive();
             });
     assertThat(room.await(20, TimeUnit.SECONDS)).isTrue();
-    assertThat(orders.append(large)).succeedsWithin(SOON);
+    assertThat(orders.append(large, "")).succeedsWithin(SOON);
     all.forEach(one -> assertThat(one).succeedsWithin(SOON));
+  }
+
+  @Test
+  void aUserThatIsRefusedLeavesRoomForTheBatchesOfAnother() {
+    publishMetadata(topic(true));
+    Partition orders = led();
+    AppendBatch large = batch("x".repeat(900_000));
+
+    CompletableFuture<Appended> flood = orders.append(large, "mallory");
+    while (!flood.isCompletedExceptionally()) {
+      flood = orders.append(large, "mallory");
+    }
+
+    assertThat(orders.append(large, "victor")).succeedsWithin(SOON);
+  }
+
+  @Test
+  void aUserWhoseCommitsAreRefusedLeavesRoomForThoseOfAnother() {
+    publishMetadata(topic(true));
+    PartitionOffsets offsets = led().committedOffsets();
+    OffsetCommand.Builder commit =
+        OffsetCommand.newBuilder().setGroup("g".repeat(200)).setCommit(CommitOffset.newBuilder());
+    OffsetCommand ofMallory = commit.setOwner(7).build();
+    OffsetCommand ofVictor = commit.setOwner(9).build();
+
+    CompletableFuture<?> flood = offsets.propose(ofMallory);
+    while (!flood.isCompletedExceptionally()) {
+      flood = offsets.propose(ofMallory);
+    }
+
+    assertThat(offsets.propose(ofVictor)).succeedsWithin(SOON);
   }
 
   @Test
   void aDeletedTopicLeavesNothingBehind() throws Exception {
     publishMetadata(topic(true));
     Partition orders = led();
-    assertThat(orders.append(batch("a"))).succeedsWithin(SOON);
+    assertThat(orders.append(batch("a"), "")).succeedsWithin(SOON);
 
     publishMetadata(topic(false));
 
@@ -321,7 +354,7 @@ class PartitionSetTest {
   @Test
   void aTopicDeletedWhileTheNodeWasDownIsSweptAfterwards() throws Exception {
     publishMetadata(topic(true));
-    assertThat(led().append(batch("a"))).succeedsWithin(SOON);
+    assertThat(led().append(batch("a"), "")).succeedsWithin(SOON);
 
     image = topic(false);
     restart();
@@ -339,8 +372,8 @@ class PartitionSetTest {
     PartitionId other = new PartitionId(2, 0);
     publishMetadata(sharing(2, 1, 2));
     Partition orders = led();
-    assertThat(orders.append(batch("a"))).succeedsWithin(SOON);
-    assertThat(led(other).append(batch("b"))).succeedsWithin(SOON);
+    assertThat(orders.append(batch("a"), "")).succeedsWithin(SOON);
+    assertThat(led(other).append(batch("b"), "")).succeedsWithin(SOON);
 
     publishMetadata(sharing(3, 2));
     await()
@@ -354,7 +387,7 @@ class PartitionSetTest {
     publishMetadata(sharing(3, 2));
     await().atMost(SOON).until(() -> partitions.get(ORDERS) == null);
     assertThat(CarriedPartitions.all(store).get(1000L)).containsExactly(other);
-    assertThat(led(other).append(batch("c"))).succeedsWithin(SOON);
+    assertThat(led(other).append(batch("c"), "")).succeedsWithin(SOON);
   }
 
   @Test
@@ -383,7 +416,7 @@ class PartitionSetTest {
   @Test
   void metadataOlderThanAGroupNeverRemovesIt() throws Exception {
     publishMetadata(topic(true));
-    assertThat(led().append(batch("a"))).succeedsWithin(SOON);
+    assertThat(led().append(batch("a"), "")).succeedsWithin(SOON);
 
     // The view of a node whose metadata has not caught up: the ids are not assigned yet.
     image =

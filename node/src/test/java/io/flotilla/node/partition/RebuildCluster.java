@@ -275,7 +275,7 @@ final class RebuildCluster implements AutoCloseable {
         await().atMost(SOON).until(() -> leader.partitions.get(ORDERS), found -> found != null);
     List<CompletableFuture<Appended>> all = new ArrayList<>();
     for (int i = 0; i < batches; i++) {
-      all.add(partition.append(batch(i)));
+      all.add(partition.append(batch(i), ""));
     }
     for (CompletableFuture<Appended> one : all) {
       one.get(SOON.toSeconds(), TimeUnit.SECONDS);

@@ -121,6 +121,11 @@ public record CallScope(
     return caller.payer();
   }
 
+  /** The user whose shares the call takes, also if a node forwarded it; empty if there is none. */
+  public String user() {
+    return caller.standsForMany() ? "" : caller.name();
+  }
+
   /** The time left to send a response that still arrives before the deadline. */
   public Duration left() {
     long ms = deadline.timeRemaining(TimeUnit.MILLISECONDS);

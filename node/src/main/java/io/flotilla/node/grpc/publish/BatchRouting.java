@@ -262,11 +262,13 @@ final class BatchRouting implements PublishProxy.Owner {
     PublishBatch batch = pending.batch;
     TraceSpan span =
         traces.append(pending.span, batch.getTopic(), batch.getPartition(), events(batch));
-    CompletableFuture<Appended> appended = partition.append(command);
+    CompletableFuture<Appended> appended = partition.append(command, scope.user());
     if (throttled(appended)) {
       span.fail(ErrorCatalogue.nameOf(ErrorReason.ERROR_REASON_THROTTLED));
       holding = true;
       partition.awaitRoom(
+          command,
+          scope.user(),
           () ->
               serial.execute(
                   () -> {

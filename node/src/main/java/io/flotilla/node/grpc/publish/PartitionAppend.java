@@ -67,7 +67,7 @@ record PartitionAppend(
 
   private CompletableFuture<Appended> append(Partition partition, TraceSpan publish) {
     TraceSpan span = traces.append(publish, topic.name(), id.partition(), events.size());
-    CompletableFuture<Appended> appended = partition.append(batch);
+    CompletableFuture<Appended> appended = partition.append(batch, scope.user());
     return span.recorded()
         ? appended.whenComplete((done, thrown) -> AppendTrace.end(span, done, thrown))
         : appended;

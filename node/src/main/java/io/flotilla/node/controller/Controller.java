@@ -95,12 +95,13 @@ public final class Controller {
    * @param topics 0 partitions = 1, 0 replicas = the smaller of 3 and the number of nodes; without
    *     groups, which are chosen here
    */
-  public List<CompletableFuture<Integer>> createTopics(List<CreateTopic> topics) {
-    return queued(topics.stream().map(TopicCommandQueue.Change::of).toList());
+  public List<CompletableFuture<Integer>> createTopics(List<CreateTopic> topics, String user) {
+    return queued(topics.stream().map(TopicCommandQueue.Change::of).toList(), user);
   }
 
-  private List<CompletableFuture<Integer>> queued(List<TopicCommandQueue.Change> changes) {
-    queue.add(changes);
+  private List<CompletableFuture<Integer>> queued(
+      List<TopicCommandQueue.Change> changes, String user) {
+    queue.add(changes, user);
     return changes.stream().map(change -> change.topicId).toList();
   }
 
@@ -265,8 +266,8 @@ public final class Controller {
   }
 
   /** Deletes topics independently. Each future has the topic's id or its error. */
-  public List<CompletableFuture<Integer>> deleteTopics(List<DeleteTopic> topics) {
-    return queued(topics.stream().map(TopicCommandQueue.Change::of).toList());
+  public List<CompletableFuture<Integer>> deleteTopics(List<DeleteTopic> topics, String user) {
+    return queued(topics.stream().map(TopicCommandQueue.Change::of).toList(), user);
   }
 
   /** Rejects a topic as {@link #deleteTopics} would; deletes nothing. */
@@ -276,7 +277,8 @@ public final class Controller {
   }
 
   /** Changes settings of a topic, or adds partitions, whose groups are chosen here. */
-  public CompletableFuture<MetadataOutcome> alterTopic(AlterTopic change, boolean validateOnly) {
+  public CompletableFuture<MetadataOutcome> alterTopic(
+      AlterTopic change, boolean validateOnly, String user) {
     try {
       TopicName.check(change.getName());
       MetadataImage now = image.get();
@@ -291,7 +293,9 @@ public final class Controller {
       FeatureLevel.demand(complete, now.featureLevel());
       return validateOnly
           ? CompletableFuture.completedFuture(validated(now, topic))
-          : proposer.propose(MetadataCommand.newBuilder().setAlterTopic(complete).build());
+          : queue.alter(
+              user,
+              () -> proposer.propose(MetadataCommand.newBuilder().setAlterTopic(complete).build()));
     } catch (FlotillaException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -313,7 +317,7 @@ public final class Controller {
 
   /** Makes an existing replica of a partition the preferred leader of its Raft group. */
   public CompletableFuture<MetadataOutcome> preferLeader(
-      PreferLeader change, boolean validateOnly) {
+      PreferLeader change, boolean validateOnly, String user) {
     try {
       if (validateOnly) {
         mustLead();
@@ -321,7 +325,9 @@ public final class Controller {
         TopicInfo topic = now.existingTopic(change.getTopic(), change.getTopicId());
         return CompletableFuture.completedFuture(validated(now, topic));
       }
-      return proposer.propose(MetadataCommand.newBuilder().setPreferLeader(change).build());
+      return queue.alter(
+          user,
+          () -> proposer.propose(MetadataCommand.newBuilder().setPreferLeader(change).build()));
     } catch (FlotillaException e) {
       return CompletableFuture.failedFuture(e);
     }

@@ -6,23 +6,33 @@ import io.flotilla.proto.state.v1.DeleteTopic;
 import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.state.v1.TopicOutcome;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.work.Slots;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Queues creations and deletions of topics. Proposes one command at a time, so that each sees the
- * result of all earlier ones. Requests that arrive meanwhile are batched in the next command.
+ * result of all earlier ones. A user's requests that arrive meanwhile are batched in one command.
+ * Users take turns, and each has a share of the queue and of the alterations in flight.
  * Thread-safe; futures complete on the JDK's common pool.
  */
 final class TopicCommandQueue {
 
   private static final int WAITING_MAX = 20_000;
+
+  /** Each is an entry of the metadata log, for which all later entries wait. */
+  static final int ALTERATIONS_MAX = 200;
+
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
   private static final Duration ANSWER_MAX = Duration.ofSeconds(30);
 
@@ -66,7 +76,10 @@ final class TopicCommandQueue {
 
   private final Function<List<Change>, CompletableFuture<MetadataOutcome>> proposer;
   private final long bytesMax;
-  private final ArrayDeque<Change> waiting = new ArrayDeque<>(); // guarded by this
+  private final Slots alterations = new Slots(ALTERATIONS_MAX);
+  private final Slots slots = new Slots(WAITING_MAX);
+  // By user, in the order of their turns. Guarded by this; no empty queue.
+  private final Map<String, ArrayDeque<Change>> waiting = new LinkedHashMap<>();
   private boolean proposing; // guarded by this
 
   /**
@@ -80,15 +93,30 @@ final class TopicCommandQueue {
     this.bytesMax = bytesMax;
   }
 
-  void add(List<Change> changes) {
+  void add(List<Change> changes, String user) {
+    if (changes.isEmpty()) {
+      return;
+    }
+    if (!slots.tryAcquire(user, changes.size())) {
+      throw FlotillaException.throttled(
+          slots.used() + " topics are waiting to be created or deleted", RETRY_AFTER);
+    }
     synchronized (this) { // guards waiting
-      if (waiting.size() + changes.size() > WAITING_MAX) {
-        throw FlotillaException.throttled(
-            waiting.size() + " topics are waiting to be created or deleted", RETRY_AFTER);
-      }
-      waiting.addAll(changes);
+      waiting.computeIfAbsent(user, any -> new ArrayDeque<>()).addAll(changes);
     }
     pump();
+  }
+
+  /** Proposes a change of an existing topic immediately, if the user's share has room. */
+  CompletableFuture<MetadataOutcome> alter(
+      String user, Supplier<CompletableFuture<MetadataOutcome>> propose) {
+    if (!alterations.tryAcquire(user)) {
+      throw FlotillaException.throttled(
+          alterations.used() + " changes of topics are in progress", RETRY_AFTER);
+    }
+    return CompletableFuture.completedFuture(propose)
+        .thenCompose(Supplier::get)
+        .whenComplete((outcome, fault) -> alterations.release(user));
   }
 
   private void pump() {
@@ -110,17 +138,26 @@ final class TopicCommandQueue {
 
   private synchronized List<Change> next() { // guards waiting and proposing
     List<Change> next = new ArrayList<>();
+    if (proposing || waiting.isEmpty()) {
+      return next;
+    }
+    String user = waiting.keySet().iterator().next();
+    ArrayDeque<Change> own = Objects.requireNonNull(waiting.remove(user));
     long bytes = 0;
-    Change first = proposing ? null : waiting.peek();
+    Change first = own.peek();
     while (first != null
         && (next.isEmpty()
             || (bytes + first.bytes() <= bytesMax
                 && (first.created == null) == (next.get(0).created == null)))) {
       bytes += first.bytes();
-      next.add(waiting.remove());
-      first = waiting.peek();
+      next.add(own.remove());
+      first = own.peek();
     }
-    proposing |= !next.isEmpty();
+    if (first != null) {
+      waiting.put(user, own);
+    }
+    slots.release(user, next.size());
+    proposing = true;
     return next;
   }
 

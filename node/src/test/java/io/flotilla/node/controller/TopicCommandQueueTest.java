@@ -83,9 +83,9 @@ class TopicCommandQueueTest {
   void waitingCreationsAndDeletionsAreBatchedSeparately() {
     TopicCommandQueue.Change first = create("first");
     TopicCommandQueue.Change last = create("last");
-    queue.add(List.of(first));
-    queue.add(List.of(create("a"), create("b")));
-    queue.add(List.of(create("c"), delete("a"), delete("b"), last));
+    queue.add(List.of(first), "");
+    queue.add(List.of(create("a"), create("b")), "");
+    queue.add(List.of(create("c"), delete("a"), delete("b"), last), "");
 
     assertThat(commands).hasSize(1);
     command(0).applied();
@@ -104,9 +104,9 @@ class TopicCommandQueueTest {
     TopicCommandQueue.Change lost = create("lost");
     TopicCommandQueue.Change broken = create("broken");
     TopicCommandQueue.Change next = create("next");
-    queue.add(List.of(lost));
-    queue.add(List.of(broken, delete("x")));
-    queue.add(List.of(next));
+    queue.add(List.of(lost), "");
+    queue.add(List.of(broken, delete("x")), "");
+    queue.add(List.of(next), "");
 
     command(0).outcome().completeExceptionally(FlotillaException.notLeader("deposed", null));
 
@@ -120,7 +120,7 @@ class TopicCommandQueueTest {
   @Test
   void aRequestRefusedEarlyIsNotProposedAndTheOthersGetTheirOwnAnswers() {
     List<TopicCommandQueue.Change> changes = List.of(create("a"), create("bad"), create("b"));
-    queue.add(changes);
+    queue.add(changes, "");
 
     assertThat(command(0).names()).containsExactly("a", "b");
     command(0)
@@ -145,7 +145,7 @@ class TopicCommandQueueTest {
   void aCommandIsNoLargerThanAnEntryOfTheLog() {
     List<TopicCommandQueue.Change> all =
         IntStream.range(0, 100).mapToObj(i -> create("topic-" + i)).toList();
-    queue.add(all);
+    queue.add(all, "");
 
     int sent = 0;
     for (int i = 0; sent < all.size(); i++) {
@@ -159,12 +159,40 @@ class TopicCommandQueueTest {
 
   @Test
   void tooManyThatWaitAreRefusedTogether() {
-    queue.add(List.of(create("first")));
+    queue.add(List.of(create("first")), "");
     List<TopicCommandQueue.Change> many =
         IntStream.range(0, 20_000).mapToObj(i -> create("topic-" + i)).toList();
-    queue.add(many);
+    queue.add(many, "");
 
-    assertThatThrownBy(() -> queue.add(List.of(create("one more"))))
+    assertThatThrownBy(() -> queue.add(List.of(create("one more")), ""))
         .hasMessage("20000 topics are waiting to be created or deleted");
+  }
+
+  @Test
+  void aUserThatFillsItsShareNeitherLocksOutNorDelaysAnother() {
+    for (int i = 0; i < 5_000; i++) { // Each change needs a command of its own.
+      queue.add(List.of(create("m"), delete("m")), "mallory");
+    }
+    assertThatThrownBy(() -> queue.add(List.of(create("a"), create("b"), create("c")), "mallory"))
+        .hasMessageContaining("topics are waiting");
+
+    queue.add(List.of(create("v")), "victor");
+    command(0).applied();
+    command(1).applied();
+    assertThat(command(2).names()).containsExactly("v");
+  }
+
+  @Test
+  void oneUserGetsHalfOfTheAlterationsInFlight() {
+    CompletableFuture<MetadataOutcome> slow = new CompletableFuture<>();
+    for (int i = 0; i < TopicCommandQueue.ALTERATIONS_MAX / 2; i++) {
+      assertThat(queue.alter("mallory", () -> slow)).isNotDone();
+    }
+    assertThatThrownBy(() -> queue.alter("mallory", () -> slow))
+        .hasMessage("100 changes of topics are in progress");
+    assertThat(queue.alter("victor", () -> slow)).isNotDone();
+
+    slow.completeExceptionally(FlotillaException.notLeader("deposed", null));
+    assertThat(queue.alter("mallory", CompletableFuture::new)).isNotDone();
   }
 }

@@ -129,7 +129,7 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
             scope,
             () ->
                 controller
-                    .alterTopic(change, exact.getValidateOnly())
+                    .alterTopic(change, exact.getValidateOnly(), scope.user())
                     .thenApply(done -> altered(topicId, change)),
             stub -> stub.alterTopic(exact));
     CompletableFuture<AlterTopicResponse> seen =

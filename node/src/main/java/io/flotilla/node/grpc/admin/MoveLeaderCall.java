@@ -53,7 +53,7 @@ record MoveLeaderCall(
             scope,
             () ->
                 controller
-                    .preferLeader(change, exact.getValidateOnly())
+                    .preferLeader(change, exact.getValidateOnly(), scope.user())
                     .thenApply(done -> answer(id, exact.getNodeId())),
             stub -> stub.moveLeader(exact));
     if (exact.getValidateOnly() || scope.direct()) {

@@ -128,7 +128,10 @@ final class TopicCalls {
   private CompletableFuture<CreateTopicsResponse> createHere(
       CreateTopicsRequest request, CallScope scope) {
     List<CompletableFuture<Integer>> ids =
-        EachTopic.change(request.getTopicsList(), this::wanted, controller::createTopics);
+        EachTopic.change(
+            request.getTopicsList(),
+            this::wanted,
+            topics -> controller.createTopics(topics, scope.user()));
     return EachTopic.refusals(ids)
         .thenComposeAsync(refusals -> ready(ids, refusals, scope), threads)
         .thenApply(
@@ -261,7 +264,7 @@ final class TopicCalls {
     MetadataImage before = router.image();
     DeleteTopicsRequest exact = exact(request, before);
     return leader
-        .run(scope, () -> deleteHere(exact), stub -> stub.deleteTopics(exact))
+        .run(scope, () -> deleteHere(exact, scope), stub -> stub.deleteTopics(exact))
         .thenApply(answer -> repeated(exact, answer, before))
         .thenCompose(answer -> gone(exact, answer, scope));
   }
@@ -306,9 +309,13 @@ final class TopicCalls {
         .build();
   }
 
-  private CompletableFuture<DeleteTopicsResponse> deleteHere(DeleteTopicsRequest request) {
+  private CompletableFuture<DeleteTopicsResponse> deleteHere(
+      DeleteTopicsRequest request, CallScope scope) {
     List<CompletableFuture<Integer>> ids =
-        EachTopic.change(request.getTopicsList(), this::unwanted, controller::deleteTopics);
+        EachTopic.change(
+            request.getTopicsList(),
+            this::unwanted,
+            topics -> controller.deleteTopics(topics, scope.user()));
     return EachTopic.refusals(ids)
         .thenApply(
             refusals -> {

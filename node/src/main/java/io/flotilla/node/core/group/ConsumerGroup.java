@@ -119,25 +119,16 @@ final class ConsumerGroup {
   }
 
   private void addTopics(JoinMember join) {
-    int partitions = topics.values().stream().mapToInt(GroupTopic::getPartitions).sum();
-    int count = topics.size();
-    boolean widens = false; // A subscription that has outgrown the limits still takes members.
-    for (GroupTopic topic : join.getKnownTopicsList()) {
-      if (!topics.containsKey(topic.getTopicId())) {
-        count++;
-        partitions += topic.getPartitions();
-        widens |= !left.containsKey(topic.getTopicId()) && firstDiscovered(topic) > 0;
-      }
+    // A subscription that has outgrown the limits still takes members.
+    if (join.getKnownTopicsList().stream()
+        .anyMatch(topic -> remembered(topic.getTopicId()) == null && firstDiscovered(topic) > 0)) {
+      GroupLimits.requireTopics(topics, join.getKnownTopicsList());
     }
-    if (widens && (count > GroupLimits.TOPICS_MAX || partitions > GroupLimits.PARTITIONS_MAX)) {
-      throw limit(
-          "%d topics (limit %d), %d partitions (limit %d)"
-              .formatted(count, GroupLimits.TOPICS_MAX, partitions, GroupLimits.PARTITIONS_MAX));
-    }
+    ConsumerGroupState subscribed = Discovery.subscribe(state, join);
     for (GroupTopic topic : join.getKnownTopicsList()) {
       put(topic, firstDiscovered(topic));
     }
-    state = Discovery.subscribe(state, join);
+    state = subscribed;
   }
 
   private int firstDiscovered(GroupTopic topic) {
@@ -304,7 +295,8 @@ final class ConsumerGroup {
 
   /** Computes each member's target assignment, and assigns the partitions that have no owner. */
   void share(long timeMs) {
-    WantedTopics.sharePositions(members.values(), topics.size());
+    WantedTopics.share(
+        members.values(), topics.values().stream().map(GroupTopic::getName).toList());
     leaveTopics(timeMs);
     state = Discovery.markEnded(state, members.values(), timeMs);
     int assignor = assignorInForce();

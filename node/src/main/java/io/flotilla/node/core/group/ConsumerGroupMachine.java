@@ -37,6 +37,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +51,7 @@ public final class ConsumerGroupMachine implements StateMachine {
 
   private final long coordinator;
   private final Consumer<Collection<String>> listener;
+  private final ObjLongConsumer<Runnable> meter;
   private final SortedMap<String, ConsumerGroup> groups = new TreeMap<>();
   private final Map<String, Set<String>> written = new HashMap<>(); // group → members with a row
   private final SortedSet<String> changed = new TreeSet<>();
@@ -57,13 +59,24 @@ public final class ConsumerGroupMachine implements StateMachine {
   private long generationFloor;
   private volatile Map<String, GroupImage> images = Map.of();
 
+  /** A machine whose work is not measured. */
+  public ConsumerGroupMachine(
+      long coordinator, Store store, Consumer<Collection<String>> listener) {
+    this(coordinator, store, listener, (work, owner) -> work.run());
+  }
+
   /**
    * @param coordinator the key prefix of its partition's rows
    * @param listener called on the apply thread with the consumer groups that changed or were
    *     deleted; must not block
+   * @param meter runs work immediately, and may charge it to the given owner
    */
   public ConsumerGroupMachine(
-      long coordinator, Store store, Consumer<Collection<String>> listener) {
+      long coordinator,
+      Store store,
+      Consumer<Collection<String>> listener,
+      ObjLongConsumer<Runnable> meter) {
+    this.meter = meter;
     this.coordinator = coordinator;
     this.listener = listener;
     open(store);
@@ -122,19 +135,15 @@ public final class ConsumerGroupMachine implements StateMachine {
   public ByteString apply(Applied at, ByteString command, WriteBatch batch) {
     CoordinatorCommand entry = decode(at, command);
     List<ConsumerGroupOutcome.Builder> outcomes = new ArrayList<>();
-    SortedSet<String> touched = new TreeSet<>();
+    SortedMap<String, Long> touched = new TreeMap<>(); // group → owner of its last command
     for (ConsumerGroupCommand one : entry.getCommandsList()) {
-      outcomes.add(apply(at, entry.getTimeUnixMs(), one, touched, batch));
+      meter.accept(
+          () -> outcomes.add(apply(at, entry.getTimeUnixMs(), one, touched, batch)),
+          one.getOwner());
     }
-    for (String name : touched) {
-      ConsumerGroup group = groups.get(name);
-      if (group != null) {
-        group.share(entry.getTimeUnixMs());
-      }
-      write(name, group, batch);
-      memory.measure(name, group);
-    }
-    changed.addAll(touched);
+    touched.forEach(
+        (name, owner) -> meter.accept(() -> assign(name, entry.getTimeUnixMs(), batch), owner));
+    changed.addAll(touched.keySet());
     CoordinatorOutcome.Builder answer = CoordinatorOutcome.newBuilder();
     for (int i = 0; i < outcomes.size(); i++) {
       ConsumerGroupOutcome.Builder outcome = outcomes.get(i);
@@ -149,6 +158,15 @@ public final class ConsumerGroupMachine implements StateMachine {
     return answer.build().toByteString();
   }
 
+  private void assign(String name, long timeMs, WriteBatch batch) {
+    ConsumerGroup group = groups.get(name);
+    if (group != null) {
+      group.share(timeMs);
+    }
+    write(name, group, batch);
+    memory.measure(name, group);
+  }
+
   private CoordinatorCommand decode(Applied at, ByteString command) {
     try {
       return CoordinatorCommand.parseFrom(command);
@@ -161,16 +179,16 @@ public final class ConsumerGroupMachine implements StateMachine {
       Applied at,
       long timeMs,
       ConsumerGroupCommand command,
-      SortedSet<String> touched,
+      Map<String, Long> touched,
       WriteBatch batch) {
     ConsumerGroupOutcome.Builder outcome = ConsumerGroupOutcome.newBuilder();
     ConsumerGroup group = groups.get(command.getGroup());
     if (group != null && group.skipTo(command.getGenerationMin(), timeMs)) {
-      touched.add(command.getGroup());
+      touched.put(command.getGroup(), command.getOwner());
     }
     try {
       execute(at, timeMs, command, batch);
-      touched.add(command.getGroup());
+      touched.put(command.getGroup(), command.getOwner());
     } catch (FlotillaException refusal) {
       outcome.setError(refusal.reason()).setMessage(String.valueOf(refusal.getMessage()));
     }
@@ -184,7 +202,7 @@ public final class ConsumerGroupMachine implements StateMachine {
         ConsumerGroup group = existingOrNew(command, timeMs);
         JoinMember join = command.getJoin();
         long bytes = GroupMemory.growth(group, join);
-        requireRoom(group, join);
+        GroupLimits.requireRoom(group, groups.values(), join);
         memory.require(join.getOwner(), bytes);
         group.join(join, timeMs);
         memory.charge(name, join.getOwner(), bytes);
@@ -247,42 +265,6 @@ public final class ConsumerGroupMachine implements StateMachine {
     owners.forEach(owner -> memory.charge(name, owner, bytes / owners.size()));
   }
 
-  /** Rejects a further member if its group or this coordinator has no room for it. */
-  private void requireRoom(ConsumerGroup group, JoinMember join) {
-    if (group.members.containsKey(join.getMemberId()) || group.holder(join) != null) {
-      return;
-    }
-    long owner = join.getOwner();
-    if (!hasRoom(owner, List.of(group), GroupLimits.MEMBERS_MAX)) {
-      throw ConsumerGroup.limit(
-          (group.members.size() + 1)
-              + " members; the limit is "
-              + GroupLimits.MEMBERS_MAX
-              + share(owner));
-    }
-    if (!hasRoom(owner, groups.values(), GroupLimits.COORDINATOR_MEMBERS_MAX)) {
-      throw new FlotillaException(
-          ErrorReason.ERROR_REASON_GROUP_LIMIT,
-          "the groups of its coordinator have too many members; the limit is "
-              + GroupLimits.COORDINATOR_MEMBERS_MAX
-              + share(owner));
-    }
-  }
-
-  private static boolean hasRoom(long owner, Collection<ConsumerGroup> in, int membersMax) {
-    return Owners.hasRoom(
-        owner,
-        in.stream().mapToInt(group -> group.members.size()).sum(),
-        membersMax,
-        in.stream()
-            .flatMap(group -> group.members.values().stream())
-            .mapToLong(member -> member.row().getOwner()));
-  }
-
-  private static String share(long owner) {
-    return owner == 0 ? "" : ", and " + Owners.SHARE;
-  }
-
   private ConsumerGroup existing(String name) {
     ConsumerGroup group = groups.get(name);
     if (group == null) {
@@ -307,7 +289,7 @@ public final class ConsumerGroupMachine implements StateMachine {
               + groups.size()
               + " consumer groups; the limit is "
               + GroupLimits.GROUPS_MAX
-              + share(owner));
+              + GroupLimits.share(owner));
     }
     memory.require(owner, name.length());
     // It is born below the minimum, so the committed offsets of a lost group belong to it.

@@ -42,6 +42,13 @@ public final class Discovery {
       var fresh = GroupSubscription.newBuilder().setPattern(pattern).setFirstNewTopicId(newest + 1);
       all.merge(pattern, fresh.build(), (old, any) -> old.toBuilder().clearLeftUnixMs().build());
     }
+    long present = all.values().stream().filter(one -> one.getLeftUnixMs() == 0).count();
+    if (present > GroupLimits.SUBSCRIPTIONS_KEPT) {
+      throw ConsumerGroup.limit(
+          present
+              + " different names and patterns; the limit is "
+              + GroupLimits.SUBSCRIPTIONS_KEPT);
+    }
     while (all.size() > GroupLimits.SUBSCRIPTIONS_KEPT) {
       all.remove(
           Collections.min(all.values(), Comparator.comparingLong(Discovery::endMs)).getPattern());

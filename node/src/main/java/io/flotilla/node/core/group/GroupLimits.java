@@ -1,5 +1,14 @@
 package io.flotilla.node.core.group;
 
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Owners;
+import io.flotilla.proto.state.v1.GroupTopic;
+import io.flotilla.proto.state.v1.JoinMember;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+
 /**
  * The limits that a coordinator enforces when it applies a command. They are constants, so they are
  * the same on every node.
@@ -29,11 +38,64 @@ public final class GroupLimits {
   /** Maximum topic names and patterns that one member subscribes to. */
   public static final int SUBSCRIPTIONS_MAX = 100;
 
-  /** Maximum names and patterns that a group remembers. Those that ended first are dropped. */
+  /**
+   * Maximum different names and patterns of a group's members. The group remembers ended ones, too,
+   * up to this number. Those that ended first are dropped.
+   */
   public static final int SUBSCRIPTIONS_KEPT = 500;
 
   /** How many recent changes are kept in a consumer group's history. */
   public static final int EVENTS_KEPT = 20;
 
   private GroupLimits() {}
+
+  /** Rejects a subscription to topics that would make a group too large to assign quickly. */
+  static void requireTopics(Map<Integer, GroupTopic> known, List<GroupTopic> added) {
+    int count = known.size();
+    long partitions = known.values().stream().mapToLong(GroupTopic::getPartitions).sum();
+    for (GroupTopic topic : added) {
+      GroupTopic before = known.get(topic.getTopicId());
+      count += before == null ? 1 : 0;
+      partitions +=
+          Math.max(0, topic.getPartitions() - (before == null ? 0 : before.getPartitions()));
+    }
+    if (count > TOPICS_MAX || partitions > PARTITIONS_MAX) {
+      throw ConsumerGroup.limit(
+          "%d topics (limit %d), %d partitions (limit %d)"
+              .formatted(count, TOPICS_MAX, partitions, PARTITIONS_MAX));
+    }
+  }
+
+  /** Rejects a further member if its group or its coordinator has no room for it. */
+  static void requireRoom(ConsumerGroup group, Collection<ConsumerGroup> all, JoinMember join) {
+    if (group.members.containsKey(join.getMemberId()) || group.holder(join) != null) {
+      return;
+    }
+    long owner = join.getOwner();
+    if (!hasRoom(owner, List.of(group), MEMBERS_MAX)) {
+      throw ConsumerGroup.limit(
+          (group.members.size() + 1) + " members; the limit is " + MEMBERS_MAX + share(owner));
+    }
+    if (!hasRoom(owner, all, COORDINATOR_MEMBERS_MAX)) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_GROUP_LIMIT,
+          "the groups of its coordinator have too many members; the limit is "
+              + COORDINATOR_MEMBERS_MAX
+              + share(owner));
+    }
+  }
+
+  private static boolean hasRoom(long owner, Collection<ConsumerGroup> in, int membersMax) {
+    return Owners.hasRoom(
+        owner,
+        in.stream().mapToInt(group -> group.members.size()).sum(),
+        membersMax,
+        in.stream()
+            .flatMap(group -> group.members.values().stream())
+            .mapToLong(member -> member.row().getOwner()));
+  }
+
+  static String share(long owner) {
+    return owner == 0 ? "" : ", and " + Owners.SHARE;
+  }
 }

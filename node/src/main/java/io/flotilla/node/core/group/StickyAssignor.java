@@ -3,12 +3,14 @@ package io.flotilla.node.core.group;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.GroupTopic;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -25,8 +27,19 @@ import org.jspecify.annotations.Nullable;
  * unless that member already has its fair share. Balance has priority over racks (Kafka's KIP-881),
  * and no partition moves only because of a rack. Stateless; the result does not depend on hash
  * order.
+ *
+ * <p>Balancing stops after a fixed amount of work. The next change of the group continues it, for
+ * example the release of a partition that moves. The search for racks has the same limit.
  */
 final class StickyAssignor implements PartitionAssignor {
+
+  /** The work limit of balancing, in steps. A step is one look at a member. */
+  private static final long STEPS_MAX = 5_000_000;
+
+  private static final int TOPIC_STEPS = 10;
+
+  /** The steps that a move counts for. So all partitions of a group can move in one run. */
+  private static final int MOVE_STEPS = 100;
 
   private final boolean byRack;
 
@@ -37,24 +50,26 @@ final class StickyAssignor implements PartitionAssignor {
   /** A member and its assigned partitions. Ordered by their count, then by member id. */
   private static final class Load implements Comparable<Load> {
     final Member member;
-    final SortedSet<PartitionId> share = new TreeSet<>();
-    final List<Pool> pools = new ArrayList<>();
+    final int number; // in the order of the ids
+    final TreeSet<PartitionId> share = new TreeSet<>();
 
-    Load(Member member) {
+    /** The part of the share that moves first: with racks, what has no replica in its rack. */
+    final TreeSet<PartitionId> far = new TreeSet<>();
+
+    Load(Member member, int number) {
       this.member = member;
+      this.number = number;
     }
 
     @Override
     public int compareTo(Load other) {
       int bySize = Integer.compare(share.size(), other.share.size());
-      return bySize != 0 ? bySize : member.id().compareTo(other.member.id());
+      return bySize != 0 ? bySize : Integer.compare(number, other.number);
     }
   }
 
-  /** The subscribers of a topic. Topics with the same subscribers share one pool. */
-  private static final class Pool {
-    final TreeSet<Load> loads = new TreeSet<>();
-  }
+  /** A topic, and the numbers of its subscribers. */
+  private record Topic(GroupTopic row, BitSet subscribers) {}
 
   @Override
   public Map<String, SortedSet<PartitionId>> assign(
@@ -64,41 +79,29 @@ final class StickyAssignor implements PartitionAssignor {
 
   /** The state of one assignment run. Confined to one thread. */
   private final class Sharing {
-    private final SortedMap<String, Load> loads = new TreeMap<>();
-    private final Map<Integer, Pool> poolOf = new HashMap<>(); // looked up by topic id only
-    private final Map<Integer, GroupTopic> topicOf = new HashMap<>(); // never iterated
+    private final List<Load> loads = new ArrayList<>();
+    private final TreeSet<Load> byLoad = new TreeSet<>();
+    private final Map<Integer, Topic> topicOf = new HashMap<>(); // never iterated
     private final List<PartitionId> all = new ArrayList<>();
 
+    /** By topic id: its least loaded subscriber, if that was looked up since the last change. */
+    private Map<Integer, Load> leastOf = new HashMap<>();
+
+    private long steps;
+
     Sharing(SortedMap<String, Member> members, Collection<GroupTopic> topics) {
-      members.values().forEach(member -> loads.put(member.id(), new Load(member)));
-      Map<List<String>, Pool> pools = new HashMap<>(); // never iterated
+      members.values().forEach(member -> loads.add(new Load(member, loads.size())));
+      byLoad.addAll(loads);
       for (GroupTopic topic : topics) {
-        List<String> wanting = new ArrayList<>();
-        for (Load load : loads.values()) {
-          if (load.member.wants(topic.getName())) {
-            wanting.add(load.member.id());
-          }
-        }
-        if (!wanting.isEmpty()) {
-          poolOf.put(topic.getTopicId(), pools.computeIfAbsent(wanting, this::pool));
-          topicOf.put(topic.getTopicId(), topic);
+        BitSet subscribers = new BitSet();
+        loads.forEach(load -> subscribers.set(load.number, load.member.wants(topic.getName())));
+        if (!subscribers.isEmpty()) {
+          topicOf.put(topic.getTopicId(), new Topic(topic, subscribers));
           for (int i = 0; i < topic.getPartitions(); i++) {
             all.add(new PartitionId(topic.getTopicId(), i));
           }
         }
       }
-    }
-
-    private Pool pool(List<String> ids) {
-      Pool pool = new Pool();
-      Set<String> wanting = new HashSet<>(ids);
-      for (Load load : loads.values()) {
-        if (wanting.contains(load.member.id())) {
-          load.pools.add(pool);
-          pool.loads.add(load);
-        }
-      }
-      return pool;
     }
 
     Map<String, SortedSet<PartitionId>> share() {
@@ -109,22 +112,25 @@ final class StickyAssignor implements PartitionAssignor {
           give(id, choose(id, fair));
         }
       }
+      steps = 0;
       boolean moved = level();
       while (moved) { // A member that gave up partitions may now receive others.
         moved = level();
       }
       Map<String, SortedSet<PartitionId>> shares = new TreeMap<>();
-      loads.forEach((member, load) -> shares.put(member, load.share));
+      loads.forEach(load -> shares.put(load.member.id(), load.share));
       return shares;
     }
 
     private Set<PartitionId> keep() {
-      Set<PartitionId> wanted = new HashSet<>(all);
       Set<PartitionId> kept = new HashSet<>();
-      for (Load load : loads.values()) {
+      for (Load load : loads) {
         for (PartitionId id : load.member.target) {
-          Pool pool = poolOf.get(id.topicId());
-          if (pool != null && load.pools.contains(pool) && wanted.contains(id) && kept.add(id)) {
+          Topic topic = topicOf.get(id.topicId());
+          if (topic != null
+              && topic.subscribers.get(load.number)
+              && id.partition() < topic.row.getPartitions()
+              && kept.add(id)) {
             give(id, load);
           }
         }
@@ -134,13 +140,17 @@ final class StickyAssignor implements PartitionAssignor {
 
     private void give(PartitionId id, Load to) {
       change(to, () -> to.share.add(id));
+      if (!byRack || !racksOf(id).contains(to.member.row().getRack())) {
+        to.far.add(id);
+      }
     }
 
-    /** Changes a load. It is taken out of its pools meanwhile, because they are sorted by load. */
+    /** Changes a load. It is taken out of the sorted set meanwhile. */
     private void change(Load load, Runnable how) {
-      load.pools.forEach(pool -> pool.loads.remove(load));
+      byLoad.remove(load);
       how.run();
-      load.pools.forEach(pool -> pool.loads.add(load));
+      byLoad.add(load);
+      leastOf = new HashMap<>();
     }
 
     /**
@@ -148,30 +158,42 @@ final class StickyAssignor implements PartitionAssignor {
      * bound. Otherwise returns the least loaded of all subscribers.
      */
     private Load choose(PartitionId id, int below) {
-      Pool pool = poolOf.get(id.topicId());
-      if (pool == null) {
-        throw new IllegalStateException("no member subscribes to " + id);
-      }
-      if (byRack) {
-        for (Load load : pool.loads) {
+      Set<String> racks = byRack ? Set.copyOf(racksOf(id)) : Set.of();
+      if (!racks.isEmpty() && steps < STEPS_MAX) {
+        BitSet subscribers = topic(id.topicId()).subscribers;
+        for (Load load : byLoad) {
+          steps++;
           if (load.share.size() >= below) {
             break;
           }
-          if (isNear(id, load)) {
+          if (subscribers.get(load.number) && racks.contains(load.member.row().getRack())) {
             return load;
           }
         }
       }
-      return pool.loads.first();
+      return least(id.topicId());
     }
 
-    private boolean isNear(PartitionId id, Load load) {
-      GroupTopic topic = topicOf.get(id.topicId());
-      String rack = load.member.row().getRack();
-      return topic != null
-          && !rack.isEmpty()
-          && id.partition() < topic.getRacksCount()
-          && topic.getRacks(id.partition()).getRacksList().contains(rack);
+    private Load least(int topicId) {
+      BitSet subscribers = topic(topicId).subscribers;
+      for (Load load : byLoad) {
+        steps++;
+        if (subscribers.get(load.number)) {
+          return load;
+        }
+      }
+      throw new IllegalStateException("no member subscribes to topic " + topicId);
+    }
+
+    private Topic topic(int topicId) {
+      return Objects.requireNonNull(topicOf.get(topicId));
+    }
+
+    private List<String> racksOf(PartitionId id) {
+      GroupTopic row = topic(id.topicId()).row;
+      return id.partition() < row.getRacksCount()
+          ? row.getRacks(id.partition()).getRacksList()
+          : List.of();
     }
 
     /**
@@ -180,19 +202,20 @@ final class StickyAssignor implements PartitionAssignor {
     private boolean level() {
       boolean moved = false;
       TreeSet<Load> fullest = new TreeSet<>(Comparator.<Load>reverseOrder());
-      fullest.addAll(loads.values());
-      while (!fullest.isEmpty()) {
+      fullest.addAll(loads);
+      while (!fullest.isEmpty() && steps < STEPS_MAX) {
         Load from = fullest.first();
+        fullest.remove(from);
         PartitionId id = movable(from);
         if (id == null) {
-          fullest.remove(from);
           continue;
         }
         Load to = choose(id, from.share.size() - 1);
-        fullest.remove(from);
         boolean counted = fullest.remove(to);
         change(from, () -> from.share.remove(id));
+        from.far.remove(id);
         give(id, to);
+        steps += MOVE_STEPS;
         moved = true;
         fullest.add(from);
         if (counted) {
@@ -204,15 +227,24 @@ final class StickyAssignor implements PartitionAssignor {
 
     /** The partition to move first; null if no subscriber has at least two partitions fewer. */
     private @Nullable PartitionId movable(Load from) {
-      PartitionId best = null;
-      for (PartitionId id : from.share) {
-        Pool pool = poolOf.get(id.topicId());
-        boolean helps = pool != null && pool.loads.first().share.size() + 1 < from.share.size();
-        if (helps && (best == null || !byRack || !isNear(id, from))) {
-          best = id;
-        }
+      PartitionId id = from.far.isEmpty() ? null : from.far.last();
+      while (id != null && !helps(from, id)) {
+        id = from.far.lower(new PartitionId(id.topicId(), 0));
       }
-      return best;
+      if (id != null || from.far.size() == from.share.size()) {
+        return id;
+      }
+      id = from.share.first();
+      while (id != null && !helps(from, id)) {
+        id = from.share.higher(new PartitionId(id.topicId(), Integer.MAX_VALUE));
+      }
+      return id;
+    }
+
+    private boolean helps(Load from, PartitionId id) {
+      steps += TOPIC_STEPS;
+      return leastOf.computeIfAbsent(id.topicId(), this::least).share.size() + 1
+          < from.share.size();
     }
   }
 }

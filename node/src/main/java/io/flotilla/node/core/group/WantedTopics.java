@@ -2,47 +2,64 @@ package io.flotilla.node.core.group;
 
 import java.util.BitSet;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
- * A member's names and patterns. Remembers in two bits whether they match a topic, because each
- * change of the group asks again while other groups wait. Confined to the apply thread.
+ * A member's names and patterns. The members of a group share the matches, so each pattern is
+ * matched against a topic once, however many members have it. Confined to the apply thread.
  */
 final class WantedTopics {
-  private final List<TopicPattern> patterns;
-  private final BitSet bits = new BitSet(); // for each topic: is known, matches
-  private Map<String, Integer> positions = new HashMap<>(); // of the bits, by topic
 
-  WantedTopics(List<String> namesAndPatterns) {
-    patterns = namesAndPatterns.stream().map(TopicPattern::new).toList();
+  /** The different patterns of some members, and which of them match a topic. */
+  private static final class Matches {
+    final Map<String, Integer> positions = new LinkedHashMap<>(); // of the bits, by pattern
+    final Map<String, BitSet> byTopic = new HashMap<>();
+
+    BitSet of(String topic) {
+      BitSet bits = new BitSet();
+      positions.forEach((pattern, at) -> bits.set(at, new TopicPattern(pattern).matches(topic)));
+      return bits;
+    }
   }
 
-  /** Gives a group's members one map of positions; a new one if most of its topics are gone. */
-  @SuppressWarnings("ReferenceEquality") // The bits belong to one instance.
-  static void sharePositions(Collection<Member> members, int topics) {
-    Map<String, Integer> shared =
+  private final List<String> patterns;
+  private final BitSet own = new BitSet();
+  private Matches matches = new Matches();
+
+  WantedTopics(List<String> namesAndPatterns) {
+    patterns = namesAndPatterns;
+    addTo(matches);
+  }
+
+  private void addTo(Matches shared) {
+    matches = shared;
+    own.clear();
+    for (String pattern : patterns) {
+      own.set(shared.positions.computeIfAbsent(pattern, any -> shared.positions.size()));
+    }
+  }
+
+  /** Lets a group's members share matches. Keeps the earlier ones if the patterns are the same. */
+  static void share(Collection<Member> members, Collection<String> topics) {
+    Matches before =
         members.stream()
-            .map(member -> member.wanted.positions)
-            .max(Comparator.comparingInt(Map::size))
-            .filter(largest -> largest.size() <= 2 * topics)
-            .orElseGet(HashMap::new);
-    for (Member member : members) {
-      if (member.wanted.positions != shared) {
-        member.wanted.positions = shared;
-        member.wanted.bits.clear();
-      }
+            .map(member -> member.wanted.matches)
+            .filter(matches -> !matches.byTopic.isEmpty())
+            .findFirst()
+            .orElseGet(Matches::new);
+    Matches shared = new Matches();
+    members.forEach(member -> member.wanted.addTo(shared));
+    if (shared.positions.equals(before.positions)) {
+      shared.byTopic.putAll(before.byTopic);
+      shared.byTopic.keySet().retainAll(Set.copyOf(topics));
     }
   }
 
   boolean contains(String topic) {
-    int at = positions.computeIfAbsent(topic, any -> 2 * positions.size());
-    if (!bits.get(at)) {
-      bits.set(at);
-      bits.set(at + 1, patterns.stream().anyMatch(pattern -> pattern.matches(topic)));
-    }
-    return bits.get(at + 1);
+    return matches.byTopic.computeIfAbsent(topic, matches::of).intersects(own);
   }
 }

@@ -4,12 +4,12 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The CPU time that one caller may still use: a token bucket whose balance can be negative, since
- * the cost of a task is known only afterwards. Guarded by the {@link Scheduler}.
+ * the cost of a task is known only afterwards. Not thread-safe.
  */
-final class CpuAllowance {
+public final class CpuAllowance {
 
   /** Enough for the handshakes of about a thousand clients that connect at once. */
-  static final long BURST_NANOS = TimeUnit.SECONDS.toNanos(2);
+  public static final long BURST_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** How long a caller counts as permitted after it has last used a permission. */
   private static final long PERMITTED_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -22,7 +22,7 @@ final class CpuAllowance {
   private long nextWarningNanos;
   private volatile long permittedNanos;
 
-  CpuAllowance(long now) {
+  public CpuAllowance(long now) {
     this.filledNanos = now;
     this.nextWarningNanos = now;
     this.permittedNanos = now - PERMITTED_NANOS;
@@ -41,7 +41,7 @@ final class CpuAllowance {
   }
 
   /** Returns the balance, after it has grown by the time of this many processors. */
-  double fill(long now, double processors) {
+  public double fill(long now, double processors) {
     double earned = (double) Math.max(0, now - filledNanos) * processors;
     balanceNanos = Math.min((double) BURST_NANOS, balanceNanos + earned);
     filledNanos = now;
@@ -57,7 +57,7 @@ final class CpuAllowance {
     return due;
   }
 
-  void spend(long nanos) {
+  public void spend(long nanos) {
     balanceNanos -= (double) nanos;
   }
 }

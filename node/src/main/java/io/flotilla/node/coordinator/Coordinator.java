@@ -172,7 +172,7 @@ final class Coordinator {
             .addAllKnownTopics(subscriptions.topics(metadata.get(), wanted.getTopicsList()))
             .build();
     var unused =
-        log.apply(command(session.group()).setJoin(join).build())
+        log.apply(command(session.group(), join.getOwner()).setJoin(join).build())
             .whenComplete((outcome, fault) -> entered(session, memberId, resumed, fault));
   }
 
@@ -229,7 +229,7 @@ final class Coordinator {
               .setPartition(partition.partition()));
     }
     var unused =
-        log.apply(command(session.group()).setRelease(release).build())
+        log.apply(command(session.group(), session.owner()).setRelease(release).build())
             .whenComplete((outcome, fault) -> released(session, fault));
   }
 
@@ -307,7 +307,8 @@ final class Coordinator {
   private CompletableFuture<ConsumerGroupOutcome> remove(
       String name, String memberId, RemovalReason reason) {
     RemoveMember remove = RemoveMember.newBuilder().setMemberId(memberId).setReason(reason).build();
-    return log.apply(command(name).setRemove(remove).build())
+    MemberState row = member(name, memberId);
+    return log.apply(command(name, row == null ? 0 : row.getOwner()).setRemove(remove).build())
         .whenComplete(
             (outcome, fault) -> {
               GroupImage image = groups().get(name);
@@ -372,7 +373,7 @@ final class Coordinator {
       if (forget != null) {
         LOG.info("removing expired state consumerGroup={} what={}", name, forget.getCommandCase());
         var unused =
-            log.apply(forget)
+            log.apply(forget.toBuilder().setOwner(image.state().getOwner()).build())
                 .whenComplete(
                     (outcome, fault) -> {
                       if (fault != null) {
@@ -388,7 +389,7 @@ final class Coordinator {
     return image == null ? null : image.members().get(memberId);
   }
 
-  private static ConsumerGroupCommand.Builder command(String name) {
-    return ConsumerGroupCommand.newBuilder().setGroup(name);
+  private static ConsumerGroupCommand.Builder command(String name, long owner) {
+    return ConsumerGroupCommand.newBuilder().setGroup(name).setOwner(owner);
   }
 }

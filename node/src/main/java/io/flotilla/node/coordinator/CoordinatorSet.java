@@ -10,12 +10,14 @@ import io.flotilla.node.metrics.Latency;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.model.Time;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.PartitionSet;
 import io.flotilla.node.store.Store;
 import io.flotilla.proto.internal.v1.GroupSnapshot;
 import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.internal.v1.SessionJoin;
+import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -47,11 +49,6 @@ public final class CoordinatorSet implements AutoCloseable {
   private static final Duration AGREE_EVERY = Duration.ofSeconds(1);
   private static final Duration FORGET_EVERY_MAX = Duration.ofMinutes(1);
 
-  /** The limit on unanswered requests to one coordinator's log. Further ones are rejected. */
-  private static final int WAITING_MAX = 10_000;
-
-  private static final Duration RETRY_AFTER = Duration.ofMillis(200);
-
   private record Hosted(long raftGroup, ConsumerGroupMachine machine) {}
 
   private final PartitionSet partitions;
@@ -60,7 +57,7 @@ public final class CoordinatorSet implements AutoCloseable {
   private final GroupTime time;
   private final List<Coordinator> coordinators = new ArrayList<>(); // by partition number
   private final Map<PartitionId, Hosted> machines = new ConcurrentHashMap<>();
-  private final int[] waiting = new int[Coordinators.COUNT]; // confined to the thread
+  private final List<CoordinatorQueue> queues = new ArrayList<>(); // by partition number
   private final TaskThread thread =
       new TaskThread("flotilla-coordinator", "coordinator task failed");
   private final AtomicBoolean topicsDue = new AtomicBoolean();
@@ -86,6 +83,7 @@ public final class CoordinatorSet implements AutoCloseable {
     this.time = time;
     for (int i = 0; i < Coordinators.COUNT; i++) {
       int number = i;
+      queues.add(new CoordinatorQueue(thread, this::after, Time.SYSTEM));
       coordinators.add(
           new Coordinator(number, () -> groups(number), this::replicate, metadata, this::after));
     }
@@ -126,7 +124,8 @@ public final class CoordinatorSet implements AutoCloseable {
     return place -> {
       int number = place.partition().partition();
       ConsumerGroupMachine machine =
-          new ConsumerGroupMachine(place.number(), store, names -> changed(number, names));
+          new ConsumerGroupMachine(
+              place.number(), store, names -> changed(number, names), queues.get(number)::measure);
       machines.put(place.partition(), new Hosted(raftGroup, machine));
       return machine;
     };
@@ -147,10 +146,19 @@ public final class CoordinatorSet implements AutoCloseable {
 
   private CompletableFuture<ConsumerGroupOutcome> replicate(ConsumerGroupCommand command) {
     int number = Coordinators.of(command.getGroup());
-    ConsumerGroupCommand stamped =
-        command.toBuilder().setGenerationMin(metadata.get().generationMin(number)).build();
-    return submit(
-            number, led -> led.committer().consumerGroupCommand(led.id(), stamped, time.unixMs()))
+    Function<Partition, CompletableFuture<AppendOutcome>> propose =
+        led -> {
+          long generationMin = metadata.get().generationMin(number);
+          var stamped = command.toBuilder().setGenerationMin(generationMin).build();
+          return led.committer().consumerGroupCommand(led.id(), stamped, time.unixMs());
+        };
+    return queues
+        .get(number)
+        .submit(
+            command.getOwner(),
+            command.getGroup(),
+            command.getSerializedSize(),
+            () -> send(number, propose))
         .thenApply(outcome -> accepted(outcome.getConsumerGroup()));
   }
 
@@ -161,20 +169,13 @@ public final class CoordinatorSet implements AutoCloseable {
     return outcome;
   }
 
-  /** Passes a request to a coordinator's partition. Runs and completes on the thread. */
-  private <T> CompletableFuture<T> submit(
+  /** Passes a request to a coordinator's partition. */
+  private <T> CompletableFuture<T> send(
       int number, Function<Partition, CompletableFuture<T>> request) {
     Partition partition = ledPartition(number);
-    if (partition == null) {
-      return CompletableFuture.failedFuture(Coordinator.notLeader(number));
-    }
-    if (waiting[number] >= WAITING_MAX) {
-      return CompletableFuture.failedFuture(
-          FlotillaException.throttled(
-              "too many changes of consumer groups are waiting", RETRY_AFTER));
-    }
-    waiting[number]++;
-    return request.apply(partition).whenCompleteAsync((value, fault) -> waiting[number]--, thread);
+    return partition == null
+        ? CompletableFuture.failedFuture(Coordinator.notLeader(number))
+        : request.apply(partition);
   }
 
   private Runnable after(long ms, Runnable task) {
@@ -251,9 +252,15 @@ public final class CoordinatorSet implements AutoCloseable {
   /** Reads consumer groups. The result includes all changes acknowledged before the call. */
   public CompletableFuture<List<GroupSnapshot>> read(ReadGroupsRequest request) {
     int number = request.getCoordinator();
+    if (number < 0 || number >= Coordinators.COUNT) {
+      return CompletableFuture.failedFuture(Coordinator.notLeader(number));
+    }
     return onThread(
         () ->
-            submit(number, led -> led.committer().barrier())
+            queues
+                .get(number)
+                .submit(
+                    request.getOwner(), "", 0, () -> send(number, led -> led.committer().barrier()))
                 .thenApply(done -> GroupSnapshots.of(coordinators.get(number), request)));
   }
 

@@ -41,6 +41,11 @@ final class Session {
     return memberId;
   }
 
+  /** The member's user; 0 until it has joined, and without a login. */
+  long owner() {
+    return owner;
+  }
+
   /** The member that has taken over the instance id; null if there is none. */
   @Nullable MemberState successorIn(GroupImage image) {
     return image.memberByInstance(instanceId, owner);

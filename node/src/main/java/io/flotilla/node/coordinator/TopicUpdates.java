@@ -83,8 +83,9 @@ final class TopicUpdates {
     String name = group.state().getName();
     long bytes = COMMAND_BYTES + news.getSerializedSize();
     pending.put(name, new Pending(owner, bytes));
+    var command = ConsumerGroupCommand.newBuilder().setGroup(name).setOwner(owner);
     var unused =
-        log.apply(ConsumerGroupCommand.newBuilder().setGroup(name).setUpdateTopics(news).build())
+        log.apply(command.setUpdateTopics(news).build())
             .whenComplete(
                 (outcome, fault) -> {
                   pending.remove(name);

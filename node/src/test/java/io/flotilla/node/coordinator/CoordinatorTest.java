@@ -22,6 +22,7 @@ import io.flotilla.proto.state.v1.JoinTokenSet;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.work.ManualTimers;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -41,10 +42,13 @@ import org.junit.jupiter.api.Test;
 class CoordinatorTest {
 
   private static final int SESSION_TIMEOUT_MS = 1_500;
+  private static final long OWNER = 5;
 
   private final Groups replica = new Groups();
   private final ManualTimers clock = new ManualTimers();
   private boolean majority = true;
+  private boolean queueFull;
+  private final List<ConsumerGroupCommand> proposed = new ArrayList<>();
   private int partitions = 2;
   private int recoveries;
   private Coordinator coordinator = elected();
@@ -71,6 +75,27 @@ class CoordinatorTest {
     b.letsGo(2);
     assertThat(b.partitions).isEqualTo("1");
     assertThat(c.partitions).isEqualTo("2");
+  }
+
+  @Test
+  void aReleaseWithoutRoomInTheQueueEndsTheStreamSoThatItIsSentAgain() {
+    queueFull = true;
+    a.letsGo(0);
+    assertThat(a.end).isEqualTo(ErrorReason.ERROR_REASON_THROTTLED);
+
+    queueFull = false;
+    clock.pass(SESSION_TIMEOUT_MS);
+    assertThat(b.partitions).as("a has not come back").isEqualTo("0 1");
+  }
+
+  @Test
+  void eachCommandNamesTheUserThatCausedIt() {
+    partitions = 3;
+    coordinator.refreshTopics();
+    a.leaves();
+
+    assertThat(proposed).allMatch(command -> command.getOwner() == OWNER);
+    assertThat(proposed.stream().map(ConsumerGroupCommand::getCommandCase).distinct()).hasSize(4);
   }
 
   @Test
@@ -145,15 +170,6 @@ class CoordinatorTest {
   }
 
   @Test
-  void aMemberExpiresIfItDoesNotComeBackAfterAFailedRelease() {
-    majority = false;
-    b.letsGo(1);
-    majority = true;
-    clock.pass(SESSION_TIMEOUT_MS);
-    assertThat(a.partitions).isEqualTo("0 1");
-  }
-
-  @Test
   void aNewLeaderKnowsTheMembersAndGivesThemMoreTimeToFindIt() {
     coordinator.follow();
     assertThat(List.of(a.end, b.end)).containsOnly(ERROR_REASON_LEADER_UNKNOWN);
@@ -203,6 +219,10 @@ class CoordinatorTest {
   }
 
   private CompletableFuture<ConsumerGroupOutcome> replicate(ConsumerGroupCommand command) {
+    proposed.add(command);
+    if (queueFull) {
+      return CompletableFuture.failedFuture(FlotillaException.throttled("full", Duration.ZERO));
+    }
     if (!majority) {
       return CompletableFuture.failedFuture(FlotillaException.notLeader("no majority", null));
     }
@@ -259,6 +279,7 @@ class CoordinatorTest {
           JoinMember.newBuilder()
               .setSessionToken("the token of " + member)
               .setSessionTimeoutMs(SESSION_TIMEOUT_MS)
+              .setOwner(OWNER)
               .addTopics("t1")
               .build();
       session =

@@ -49,8 +49,9 @@ public final class GroupCalls {
 
   /** Runs an idempotent command. */
   CompletableFuture<ConsumerGroupOutcome> propose(ConsumerGroupCommand command, CallScope scope) {
+    ConsumerGroupCommand owned = command.toBuilder().setOwner(scope.caller().owner()).build();
     ProposeGroupRequest request =
-        ProposeGroupRequest.newBuilder().setCommand(command.toByteString()).build();
+        ProposeGroupRequest.newBuilder().setCommand(owned.toByteString()).build();
     return ask(Coordinators.of(command.getGroup()), scope, stub -> stub.proposeGroup(request))
         .thenApply(GroupCalls::outcome);
   }
@@ -151,11 +152,12 @@ public final class GroupCalls {
 
   /** Reads the consumer groups of a coordinator, sorted by name. */
   CompletableFuture<List<GroupSnapshot>> read(ReadGroupsRequest request, CallScope scope) {
+    ReadGroupsRequest owned = request.toBuilder().setOwner(scope.caller().owner()).build();
     return coordinatorsExist()
         .thenCompose(
             made ->
                 made
-                    ? ask(request.getCoordinator(), scope, stub -> stub.readGroups(request))
+                    ? ask(request.getCoordinator(), scope, stub -> stub.readGroups(owned))
                         .thenApply(ReadGroupsResponse::getGroupsList)
                     : CompletableFuture.completedFuture(List.of()));
   }

@@ -110,6 +110,21 @@ class RecoverSurvivorsTest {
     }
   }
 
+  @Test
+  void aRecoveryRightAfterAKillCoversEveryPartition() throws Exception {
+    try (LocalCluster cluster = start(3, 3, 3)) {
+      var stub = ClusterServiceGrpc.newBlockingStub(cluster.channel(1)).withDeadlineAfter(SOON);
+      var request = RecoverClusterRequest.newBuilder().addAllLostNodes(List.of(2, 3)).build();
+      cluster.kill(2);
+      cluster.kill(3);
+
+      var recovered = stub.recoverCluster(request);
+
+      assertThat(recovered.getMetadataNode()).isOne();
+      assertThat(recovered.getPartitionsList()).hasSize(3);
+    }
+  }
+
   private static void publish(LocalCluster cluster, int node) {
     var stub = ProducerServiceGrpc.newBlockingStub(cluster.channel(node));
     StubProducer.open(stub.withWaitForReady().withDeadlineAfter(SOON), "").publish("orders", 0, 0);

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,12 +50,20 @@ record RecoverCall(
   private static final Logger LOG = LoggerFactory.getLogger(RecoverCall.class);
   private static final Duration ASKING_MAX = Duration.ofSeconds(2);
 
+  /** How long a call waits for replicas to notice that they have no leader. */
+  private static final Duration DOUBT_MAX = Duration.ofSeconds(20);
+
+  private static final Duration SURVEY_PAUSE = Duration.ofMillis(200);
+
+  private record Survey(
+      MetadataImage image, List<DescribeRaftGroupsResponse> reported, RecoveryPlan plan) {}
+
   CompletableFuture<RecoverClusterResponse> run() {
-    MetadataImage image = router.image();
-    return collectReports(image)
+    return survey(scope.asking(DOUBT_MAX))
         .thenComposeAsync(
-            reported -> {
-              RecoveryPlan plan = RecoveryPlan.of(image, reported);
+            survey -> {
+              MetadataImage image = survey.image();
+              RecoveryPlan plan = survey.plan();
               if (plan.lacksVoter() && image.isObserver(router.nodeId())) {
                 throw FlotillaException.invalid(
                     "the metadata cannot be recovered without a voter: start one of the nodes "
@@ -62,10 +71,37 @@ record RecoverCall(
                         + " with its disk");
               }
               RecoverClusterResponse answer =
-                  answer(image, plan).addAllForgottenTopics(plan.forgottenTopics(reported)).build();
+                  answer(image, plan)
+                      .addAllForgottenTopics(plan.forgottenTopics(survey.reported()))
+                      .build();
               return request.getValidateOnly()
                   ? done(answer)
                   : execute(plan).thenApply(x -> answer);
+            },
+            executor);
+  }
+
+  /** Asks the nodes until it is certain for each Raft group whether it has a majority. */
+  private CompletableFuture<Survey> survey(CallScope waiting) {
+    MetadataImage image = router.image();
+    return collectReports(image)
+        .thenComposeAsync(
+            reported -> {
+              RecoveryPlan plan = RecoveryPlan.of(image, reported);
+              if (plan.doubtful().isEmpty()) {
+                return done(new Survey(image, reported, plan));
+              }
+              if (waiting.left().compareTo(ASKING_MAX.plus(SURVEY_PAUSE)) < 0) {
+                Loss loss = plan.doubtful().get(0);
+                throw FlotillaException.notLeader(
+                    ("Raft group %d still has a leader, but nodes %s do not report their replicas:"
+                            + " stop these nodes if they are running, and try again")
+                        .formatted(loss.group(), loss.lostNodes()),
+                    null);
+              }
+              return new CompletableFuture<CallScope>()
+                  .completeOnTimeout(waiting, SURVEY_PAUSE.toMillis(), TimeUnit.MILLISECONDS)
+                  .thenComposeAsync(this::survey, executor);
             },
             executor);
   }

@@ -21,8 +21,11 @@ import org.jspecify.annotations.Nullable;
  * replica of each. A replica counts as lost when its node does not respond, or responds with a
  * different peer id because its disk was replaced. A replica that has diverged counts as lost too,
  * unless no other is left. Immutable.
+ *
+ * @param doubtful the losses in which a replica still knows a leader. Either the election timeout
+ *     has not passed yet, or the missing nodes are running.
  */
-record RecoveryPlan(List<Loss> losses) {
+record RecoveryPlan(List<Loss> losses, List<Loss> doubtful) {
 
   /**
    * A Raft group that lost its majority.
@@ -56,20 +59,19 @@ record RecoveryPlan(List<Loss> losses) {
    * @param reported the reports of the nodes that responded
    */
   static RecoveryPlan of(MetadataImage image, Collection<DescribeRaftGroupsResponse> reported) {
-    List<Loss> losses = new ArrayList<>();
-    add(RaftGroupIds.METADATA, 0, List.of(), reported, losses);
+    RecoveryPlan plan = new RecoveryPlan(new ArrayList<>(), new ArrayList<>());
+    plan.add(RaftGroupIds.METADATA, 0, List.of(), reported);
     for (RaftGroupInfo group : image.groups().values()) {
-      add(group.group(), group.recoveries(), group.peers(), reported, losses);
+      plan.add(group.group(), group.recoveries(), group.peers(), reported);
     }
-    return new RecoveryPlan(losses);
+    return plan;
   }
 
-  private static void add(
+  private void add(
       long group,
       int recoveries,
       List<String> placed,
-      Collection<DescribeRaftGroupsResponse> reported,
-      List<Loss> losses) {
+      Collection<DescribeRaftGroupsResponse> reported) {
     List<Copy> copies = new ArrayList<>();
     for (DescribeRaftGroupsResponse node : reported) {
       node.getCopiesList().stream()
@@ -79,9 +81,7 @@ record RecoveryPlan(List<Loss> losses) {
     int newest = copies.stream().mapToInt(c -> c.state().getRecoveries()).max().orElse(0);
     copies.removeIf(copy -> copy.state().getRecoveries() < newest);
     copies.removeIf(copy -> !copy.isMember()); // Non-members may report a stale leader.
-    if (copies.stream().anyMatch(copy -> copy.votes() && copy.state().getLed())) {
-      return;
-    }
+    boolean led = copies.stream().anyMatch(copy -> copy.votes() && copy.state().getLed());
     Copy best =
         copies.stream()
             .max(
@@ -97,7 +97,7 @@ record RecoveryPlan(List<Loss> losses) {
       members.stream()
           .filter(member -> !here.contains(member))
           .forEach(member -> lost.add(NodeIdentity.nodeIdOf(member)));
-      losses.add(new Loss(group, best, Math.max(newest, recoveries) + 1, lost));
+      (led ? doubtful : losses).add(new Loss(group, best, Math.max(newest, recoveries) + 1, lost));
     }
   }
 

@@ -3,14 +3,20 @@ package io.flotilla.node;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.LogReader;
-import io.flotilla.node.core.metadata.MetadataReader;
+import io.flotilla.node.core.log.LogReplay;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.MetadataMachine;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.raft.disk.RaftLogTails;
+import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.router.MetadataCopyFile;
 import io.flotilla.node.store.CorruptStoreException;
+import io.flotilla.node.store.OverlayBatch;
 import io.flotilla.node.store.Store;
+import io.flotilla.node.store.WriteBatch;
 import io.flotilla.node.store.rocks.RocksFault;
 import io.flotilla.node.store.rocks.RocksSettings;
 import io.flotilla.node.store.rocks.RocksStore;
@@ -19,12 +25,17 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.ObjIntConsumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the command line does with a node's data folder. It calls these methods by name, since it
@@ -73,33 +84,66 @@ public final class FolderTools {
     return found;
   }
 
-  /** Passes on each stored batch of a topic's chosen partitions, with its partition. */
+  /**
+   * Passes on each batch of a topic's chosen partitions, with its partition: first those in the
+   * store, then those that are only in the Raft logs.
+   */
   public static void export(
-      Path dir, String name, IntPredicate chosen, ObjIntConsumer<StoredBatch> batches)
-      throws IOException {
+      Path dir, String name, IntPredicate chosen, ObjIntConsumer<StoredBatch> batches) {
     if (!Files.exists(dir.resolve(DataFolder.STORE).resolve("CURRENT"))) {
       throw new IllegalStateException(dir + " has no data of a node");
     }
     try (Store store = RocksStore.openReadOnly(dir.resolve(DataFolder.STORE), SMALL)) {
-      TopicInfo topic = new MetadataCopyFile(dir).orNewer(MetadataReader.open(store)).topic(name);
-      List<PartitionId> partitions =
-          CarriedPartitions.all(store).values().stream()
-              .flatMap(List::stream)
-              .filter(
-                  id ->
-                      topic != null
-                          && id.topicId() == topic.topicId()
-                          && chosen.test(id.partition()))
-              .sorted(Comparator.comparingInt(PartitionId::partition))
-              .toList();
-      if (partitions.isEmpty()) {
+      RaftLogTails tails = new RaftLogTails(dir.resolve(DataFolder.RAFT), store);
+      TopicInfo topic = topic(dir, tails, name);
+      Predicate<PartitionId> wanted =
+          id -> topic != null && id.topicId() == topic.topicId() && chosen.test(id.partition());
+      Set<PartitionId> found = new TreeSet<>();
+      CarriedPartitions.all(store).values().forEach(found::addAll);
+      found.removeIf(wanted.negate());
+      found.forEach(
+          id -> export(new LogReader(store, id), batch -> batches.accept(batch, id.partition())));
+      for (long group : topic == null ? Set.<Long>of() : new TreeSet<>(topic.groups())) {
+        LogReplay replay =
+            new LogReplay(
+                store,
+                (id, batch) -> {
+                  if (wanted.test(id)) {
+                    found.add(id);
+                    batches.accept(batch, id.partition());
+                  }
+                });
+        tails.read(group, (at, command) -> replay.apply(command));
+      }
+      if (found.isEmpty()) {
         throw new IllegalStateException(dir + " has no events of this topic or partition");
       }
-      partitions.forEach(
-          id -> export(new LogReader(store, id), batch -> batches.accept(batch, id.partition())));
-    } catch (RocksFault | CorruptStoreException | FlotillaException e) {
+    } catch (IOException | RocksFault | CorruptStoreException | FlotillaException e) {
       throw new IllegalStateException(e.getMessage() + "; if its node is running, try again", e);
     }
+  }
+
+  /** The last topic with this name. It may be only in the metadata's Raft log. */
+  private static @Nullable TopicInfo topic(Path dir, RaftLogTails tails, String name)
+      throws IOException {
+    SortedMap<Long, TopicInfo> byRevision = new TreeMap<>();
+    Consumer<MetadataImage> listener =
+        image -> {
+          TopicInfo topic = image.topic(name);
+          if (topic != null) {
+            byRevision.put(image.revision(), topic);
+          }
+        };
+    MetadataMachine machine = new MetadataMachine(tails.store(), listener);
+    listener.accept(new MetadataCopyFile(dir).orNewer(machine.image()));
+    WriteBatch rows = new OverlayBatch(tails.store());
+    tails.read(
+        RaftGroupIds.METADATA,
+        (at, command) -> {
+          machine.apply(at, command, rows);
+          machine.makeVisible();
+        });
+    return byRevision.isEmpty() ? null : byRevision.get(byRevision.lastKey());
   }
 
   private static void export(LogReader log, Consumer<StoredBatch> batches) {

@@ -1,14 +1,18 @@
 package io.flotilla.node;
 
+import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.core.log.CarriedPartitions;
 import io.flotilla.node.core.log.LogReader;
+import io.flotilla.node.core.log.LogReplay;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.disk.DurableFiles;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.disk.RaftGroupFolders;
+import io.flotilla.node.raft.disk.RaftLogTails;
 import io.flotilla.node.raft.group.RaftGroupIds;
+import io.flotilla.node.store.Snapshot;
 import io.flotilla.node.store.Store;
 import io.flotilla.work.TaskThread;
 import java.io.IOException;
@@ -19,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,7 +43,7 @@ final class LostHistories implements AutoCloseable {
   private final RaftHost raft;
   private final Supplier<MetadataImage> metadata;
   private final TaskThread thread =
-      new TaskThread("flotilla-diverged", "could not flush a replica that has diverged");
+      new TaskThread("flotilla-diverged", "could not list the events of a diverged replica");
 
   /** The end offsets in the last copy. Guarded by this. */
   private Map<PartitionId, Long> kept = Map.of();
@@ -49,7 +54,8 @@ final class LostHistories implements AutoCloseable {
    *
    * @param recoveries those of the old metadata
    */
-  private record Precaution(Path folder, int recoveries, Map<Long, List<PartitionId>> groups) {}
+  private record Precaution(
+      Path folder, int recoveries, Map<Long, Map<PartitionId, Long>> groups) {}
 
   private volatile @Nullable Precaution precaution; // written under this
 
@@ -60,28 +66,30 @@ final class LostHistories implements AutoCloseable {
     this.metadata = metadata;
   }
 
-  /** Flushes the replica's events, so that an export finds them. Does not block. */
+  /** Logs the replica's events. Does not block. */
   void diverged(long group) {
     thread.execute(
         () -> {
           raft.divergence().awaitReplay();
-          store.flush();
           log("replica is stopped", ends(group), folder.dir());
         });
   }
 
-  /** Copies the store before a replica is deleted, unless the last copy has its events. Blocks. */
+  /**
+   * Copies the store, and the Raft entries that it lacks, before a replica is deleted. Does nothing
+   * if the last copy has the replica's events. Blocks.
+   */
   synchronized void setAside(long group) {
     raft.divergence().awaitReplay();
-    Map<PartitionId, Long> discarded = ends(group);
+    Map<PartitionId, Long> discarded = flat(loggedEnds(group));
     if (!discarded.isEmpty()) {
       precaution = null; // The last copy is needed.
     }
     if (kept.entrySet().containsAll(discarded.entrySet())) {
       return;
     }
-    Map<Long, List<PartitionId>> groups = CarriedPartitions.all(store);
-    Map<PartitionId, Long> all = ends(RaftGroupIds.METADATA);
+    Map<Long, Map<PartitionId, Long>> groups = loggedEnds(RaftGroupIds.METADATA);
+    Map<PartitionId, Long> all = flat(groups);
     Path aside = folder.newAside("recovery");
     try {
       copy(aside);
@@ -112,7 +120,7 @@ final class LostHistories implements AutoCloseable {
     }
     precaution = null;
     if (copy.groups().entrySet().stream()
-        .allMatch(each -> stays(image.group(each.getKey()), each.getValue()))) {
+        .allMatch(each -> stays(image.group(each.getKey()), each.getValue().keySet()))) {
       kept = Map.of(); // A replica that is discarded later needs a new copy.
       try {
         RaftGroupFolders.delete(copy.folder());
@@ -123,7 +131,7 @@ final class LostHistories implements AutoCloseable {
     }
   }
 
-  private boolean stays(@Nullable RaftGroupInfo group, List<PartitionId> partitions) {
+  private boolean stays(@Nullable RaftGroupInfo group, Set<PartitionId> partitions) {
     return group != null
         && group.isPlacedOn(raft.peerId())
         && (group.recoveries() == raft.recoveries(group.group())
@@ -134,6 +142,8 @@ final class LostHistories implements AutoCloseable {
   private void copy(Path aside) throws IOException {
     Files.createDirectories(aside);
     try {
+      // The logs first: they are purged only up to what the store has.
+      new RaftLogTails(raftDir(), store).copyTo(aside.resolve(DataFolder.RAFT));
       store.copyTo(aside.resolve(DataFolder.STORE));
       Path names = folder.dir().resolve(DataFolder.METADATA_COPY);
       if (Files.exists(names)) {
@@ -158,6 +168,35 @@ final class LostHistories implements AutoCloseable {
     partitions.forEach(id -> ends.put(id, new LogReader(store, id).state().getNextOffset()));
     ends.values().removeIf(end -> end == 0);
     return ends;
+  }
+
+  /** Like {@link #ends}, by group, and with the events that are only in the Raft logs. */
+  private Map<Long, Map<PartitionId, Long>> loggedEnds(long group) {
+    Map<Long, Map<PartitionId, Long>> groups = new TreeMap<>();
+    try (Snapshot rows = store.snapshot()) {
+      RaftLogTails tails = new RaftLogTails(raftDir(), rows);
+      for (long each : group == RaftGroupIds.METADATA ? tails.partitionGroups() : List.of(group)) {
+        Map<PartitionId, Long> ends = ends(each);
+        var replay =
+            new LogReplay(rows, (id, batch) -> ends.merge(id, BatchOffsets.next(batch), Math::max));
+        tails.read(each, (at, command) -> replay.apply(command));
+        groups.put(each, ends);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot read the Raft logs in " + raftDir(), e);
+    }
+    groups.values().removeIf(Map::isEmpty);
+    return groups;
+  }
+
+  private static Map<PartitionId, Long> flat(Map<Long, Map<PartitionId, Long>> groups) {
+    Map<PartitionId, Long> ends = new LinkedHashMap<>();
+    groups.values().forEach(ends::putAll);
+    return ends;
+  }
+
+  private Path raftDir() {
+    return folder.dir().resolve(DataFolder.RAFT);
   }
 
   private void log(String what, Map<PartitionId, Long> ends, Path where) {

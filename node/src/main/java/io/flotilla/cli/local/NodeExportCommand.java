@@ -28,8 +28,8 @@ import picocli.CommandLine.Parameters;
     footer = {
       "",
       "Saves the events of replicas that have diverged or were set aside. The node may run.",
-      "The output of -o ndjson is input for flotilla publish --format ndjson. Other replicas",
-      "lack the events since the last checkpoint, unless the node was stopped cleanly."
+      "The output of -o ndjson is input for flotilla publish --format ndjson. The last events",
+      "of a partition may include some that were never acknowledged."
     })
 @Examples(
     value = {

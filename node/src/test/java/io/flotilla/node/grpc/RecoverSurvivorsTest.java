@@ -125,6 +125,25 @@ class RecoverSurvivorsTest {
     }
   }
 
+  @Test
+  void eventsThatALostNodeHasOnlyInItsRaftLogAreSetAside() throws Exception {
+    try (LocalCluster cluster = start(2, 1, 2)) {
+      Path indexes = folder.resolve("n2/raft/durable-index");
+      byte[] earlier = Files.readAllBytes(indexes);
+      publish(cluster, 1);
+      cluster.kill(2);
+      Files.write(indexes, earlier); // It was killed before it recorded the commit.
+      Files.delete(indexes.resolveSibling("durable-index.unsynced"));
+      recover(cluster, 1, List.of(2));
+
+      cluster.restart(2);
+
+      try (var aside = Files.list(folder.resolve("n2/set-aside"))) {
+        assertThat(ExportTest.offsets(aside.sorted().toList().get(0))).containsExactly(0L, 1L);
+      }
+    }
+  }
+
   private static void publish(LocalCluster cluster, int node) {
     var stub = ProducerServiceGrpc.newBlockingStub(cluster.channel(node));
     StubProducer.open(stub.withWaitForReady().withDeadlineAfter(SOON), "").publish("orders", 0, 0);

@@ -5,7 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.model.FlotillaException;
-import io.flotilla.node.store.Store;
+import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
@@ -34,7 +34,7 @@ public final class MetadataMachine implements StateMachine {
    * @param listener called on the apply thread with each new image; must not block. The initial
    *     image from the store is available from {@link #image}
    */
-  public MetadataMachine(Store store, Consumer<MetadataImage> listener) {
+  public MetadataMachine(View store, Consumer<MetadataImage> listener) {
     this.state = new MetadataState(store);
     this.nodes = new NodeCommands(state);
     this.topics = new TopicCommands(state);

@@ -11,6 +11,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -107,6 +108,11 @@ record SegmentFile(Path path, long first, long end) {
   }
 
   Content read() throws IOException {
+    return read(null);
+  }
+
+  /** Also passes on each valid entry, if there is a consumer. */
+  Content read(@Nullable Consumer<LogEntryProto> consumer) throws IOException {
     byte[] bytes = Files.readAllBytes(path);
     int header = matching(bytes);
     if (header < HEADER.length) {
@@ -114,10 +120,11 @@ record SegmentFile(Path path, long first, long end) {
       return new Content(
           first - 1, 0, 0, torn ? null : "its header is not a Raft log header", false);
     }
-    return entries(bytes);
+    return entries(bytes, consumer);
   }
 
-  private Content entries(byte[] bytes) {
+  private Content entries(byte[] bytes, @Nullable Consumer<LogEntryProto> consumer)
+      throws IOException {
     long last = first - 1;
     long lastTerm = 0;
     int at = HEADER.length;
@@ -131,6 +138,9 @@ record SegmentFile(Path path, long first, long end) {
       if (fault != null) {
         boolean goesOn = frame.next <= bytes.length && isEntry(bytes, frame.next);
         return new Content(last, lastTerm, at, fault + ", at byte " + at, goesOn);
+      }
+      if (consumer != null) {
+        consumer.accept(LogEntryProto.parser().parseFrom(bytes, frame.data, frame.length));
       }
       lastTerm = termIndex[0];
       last = termIndex[1];

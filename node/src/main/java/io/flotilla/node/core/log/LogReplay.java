@@ -1,0 +1,62 @@
+package io.flotilla.node.core.log;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.store.Keys;
+import io.flotilla.node.store.OverlayBatch;
+import io.flotilla.node.store.Table;
+import io.flotilla.node.store.View;
+import io.flotilla.node.store.WriteBatch;
+import io.flotilla.proto.state.v1.PartitionCommand;
+import io.flotilla.proto.state.v1.RaftGroupCommand;
+import io.flotilla.proto.types.v1.StoredBatch;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.BiConsumer;
+
+/**
+ * Finds the batches that a Raft group's next commands would append, with their offsets. It never
+ * changes the store, keeps no batch in memory, and ignores commands that delete events. Not
+ * thread-safe.
+ */
+public final class LogReplay {
+  private final WriteBatch rows;
+  private final BiConsumer<PartitionId, StoredBatch> appended;
+  private final Map<PartitionId, EventLog> logs = new HashMap<>();
+
+  public LogReplay(View store, BiConsumer<PartitionId, StoredBatch> appended) {
+    this.rows = new OverlayBatch(store);
+    this.appended = appended;
+  }
+
+  /** Takes the command of the next Raft entry. */
+  public void apply(ByteString command) {
+    try {
+      RaftGroupCommand entry = RaftGroupCommand.parseFrom(command);
+      entry.getCommandsList().forEach(each -> apply(entry, each));
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("a command in the Raft log cannot be read", e);
+    }
+  }
+
+  private void apply(RaftGroupCommand entry, PartitionCommand command) {
+    PartitionId partition = PartitionId.of(command.getPartitionId());
+    EventLog log = logs.computeIfAbsent(partition, id -> EventLog.open(rows, id));
+    long offset = log.state().getNextOffset();
+    if (command.hasAppend()) {
+      log.append(entry.getTimeUnixMs(), entry.getHistory(), command.getAppend(), rows);
+    } else if (command.hasTrim()) { // It may also correct the append time.
+      log.trim(command.getTrim().toBuilder().clearUpToOffset().build(), rows);
+    }
+    if (log.state().getNextOffset() > offset) {
+      byte[] key = Keys.of(LogPlace.of(rows, partition).number(), offset);
+      byte[] row = requireNonNull(rows.get(Table.EVENTS, key));
+      appended.accept(partition, BatchRows.decode(partition, row));
+      rows.delete(Table.EVENTS, key);
+      log.takeAppended();
+    }
+  }
+}

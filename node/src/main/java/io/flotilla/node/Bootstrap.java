@@ -9,7 +9,9 @@ import io.flotilla.node.model.IdentityCheck;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.model.Sender;
 import io.flotilla.node.router.Hellos;
+import io.flotilla.proto.internal.v1.HelloRequest;
 import io.flotilla.proto.internal.v1.HelloResponse;
+import io.flotilla.proto.internal.v1.NodeReport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -104,8 +106,10 @@ final class Bootstrap {
    * Returns when this node has a cluster, and no other process has its id. Stores the identity.
    *
    * @param calledBy the nodes of a cluster that call this node while it has none
+   * @return the reports of the other nodes that are running
    */
-  void enter(IdentityFile file, Supplier<List<ClusterNode>> calledBy) throws InterruptedException {
+  List<HelloRequest> enter(IdentityFile file, Supplier<List<ClusterNode>> calledBy)
+      throws InterruptedException {
     Founding founding = new Founding(config, probe, calledBy);
     while (!identity.self().formed()) {
       NodeIdentity found = founding.attempt(others(greetOnceIdIsFree(true, List.of())));
@@ -113,7 +117,7 @@ final class Bootstrap {
         file.write(found);
         identity.become(found);
         file.addAddresses(config.nodes());
-        return;
+        return List.of();
       }
     }
     Path marker = new DataFolder(config.dir()).copyMarker();
@@ -126,10 +130,13 @@ final class Bootstrap {
             .limit(1)
             .filter(node -> !node.equals(config.self()))
             .toList();
-    greetOnceIdIsFree(false, movedFrom)
-        .values()
-        .forEach(response -> identity.learnRecoveries(response.getMetadataRecoveries()));
+    Collection<HelloResponse> responses = greetOnceIdIsFree(false, movedFrom).values();
+    responses.forEach(response -> identity.learnRecoveries(response.getMetadataRecoveries()));
     file.addAddresses(config.joins() ? List.of(config.self()) : config.nodes());
+    return responses.stream()
+        .flatMap(response -> response.getReportsList().stream())
+        .map(NodeReport::getHello)
+        .toList();
   }
 
   /** Two processes with one id could vote as one member. Skips unreachable nodes. */

@@ -282,12 +282,13 @@ public final class FlotillaNode implements AutoCloseable {
     web.start();
     MetadataImage known = observer.stored();
     FeatureLevel.demandKnown(known.featureLevel());
-    new Bootstrap(config, known, probe).enter(identityFile, reports::calledBy);
+    var others = new Bootstrap(config, known, probe).enter(identityFile, reports::calledBy);
     learnRecoveries(known);
     probe.endWait();
     stage = Stage.OPENING;
     reports.start(known);
     raft.start();
+    others.forEach(reports.recovery()::compareIfOnlyVoter);
     metadata.start(raft, observer, probe);
     partitions.start();
     coordinators.start();

@@ -47,7 +47,7 @@ public final class MetadataFeed {
   public CompletableFuture<FetchMetadataResponse> fetch(
       FetchMetadataRequest request, Executor executor) {
     Replica replica = raft.replica(RaftGroupIds.METADATA);
-    if (replica == null) {
+    if (replica == null || raft.divergence().isStopped(RaftGroupIds.METADATA)) {
       throw FlotillaException.notLeader("this node does not vote on the metadata", null);
     }
     long known = request.getWait() ? request.getRevision() : -1;

@@ -1,5 +1,6 @@
 package io.flotilla.node.router;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
@@ -10,7 +11,9 @@ import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.CopyState;
 import io.flotilla.node.raft.group.RaftGroupIds;
+import io.flotilla.node.raft.history.LeaderTerms;
 import io.flotilla.proto.internal.v1.DescribeRaftGroupsResponse;
+import io.flotilla.proto.internal.v1.HelloRequest;
 import io.flotilla.proto.internal.v1.PartitionCopy;
 import io.flotilla.proto.internal.v1.RaftGroupCopy;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -107,6 +110,32 @@ public final class Recovery implements AutoCloseable {
           ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND, "this node has no copy of the metadata");
     }
     raft.recover(RaftGroupIds.METADATA, recoveries);
+  }
+
+  /** Adds what other nodes need to compare their metadata's history with this node's. */
+  HelloRequest.Builder withHistory(HelloRequest.Builder report) {
+    Sender self = raft.identity().sender();
+    if (raft.replica(RaftGroupIds.METADATA) != null) {
+      LeaderTerms last = raft.divergence().lastApplied(RaftGroupIds.METADATA, self.recoveries());
+      report.setLastMetadataCommand(ByteString.copyFrom(last.toBytes()));
+    }
+    return report
+        .setMetadataRecoveries(self.recoveries())
+        .setRecoveredUnixMs(self.recoveredUnixMs());
+  }
+
+  /**
+   * Stops this node if it is the only voter, and a node of its cluster has later metadata. That
+   * node need not be known here: it may have joined after a snapshot of this node.
+   */
+  public void compareIfOnlyVoter(HelloRequest report) {
+    if (raft.replica(RaftGroupIds.METADATA) != null
+        && report.getNodeId() != raft.identity().self().nodeId()
+        && report.getMetadataRecoveries() == raft.recoveries(RaftGroupIds.METADATA)
+        && report.getRecoveredUnixMs() == raft.identity().sender().recoveredUnixMs()) {
+      var theirs = LeaderTerms.parse(report.getLastMetadataCommand().asReadOnlyByteBuffer());
+      raft.divergence().compareIfAlone(RaftGroupIds.METADATA, "node " + report.getNodeId(), theirs);
+    }
   }
 
   /** Handles another node's forced metadata recoveries. May sync one file. */

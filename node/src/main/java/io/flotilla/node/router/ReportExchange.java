@@ -139,6 +139,9 @@ public final class ReportExchange implements AutoCloseable {
       return CompletableFuture.completedFuture(answer);
     }
     boolean member = identity.isOwn(caller.clusterId());
+    if (member) {
+      recovery.compareIfOnlyVoter(hello);
+    }
     // An observer that lost its copy of the metadata may know none of the voters.
     boolean unknowable = member && router.image().revision() == 0;
     if (hello.getNodeId() != 0
@@ -202,11 +205,9 @@ public final class ReportExchange implements AutoCloseable {
   }
 
   private HelloRequest ownReport() {
-    Sender self = identity.sender();
-    return Hellos.request(identity, addresses)
+    return recovery
+        .withHistory(Hellos.request(identity, addresses))
         .setRetention(retention.own())
-        .setMetadataRecoveries(self.recoveries())
-        .setRecoveredUnixMs(self.recoveredUnixMs())
         .setTimeUnixMs(Time.SYSTEM.unixMs())
         .setDisk(PeerReports.disk(disk.status()))
         .build();

@@ -111,6 +111,28 @@ class RecoverSurvivorsTest {
   }
 
   @Test
+  void aRestoredSoleVoterAsksTheNodesThatItKnowsBeforeItServes() throws Exception {
+    try (LocalCluster cluster = start(2, 1, 2)) {
+      cluster.stop(2);
+      recover(cluster, 1, List.of(2));
+      publish(cluster, 1);
+      cluster.stop(1);
+      OtherHistoryTest.copy(folder, "n1", "snapshot");
+      List.of(1, 2).forEach(cluster::restart);
+      awaitTwoMembers(cluster);
+      cluster.flotilla(0, "topic", "create", "later", "--partitions=1");
+      cluster.kill(1);
+      cluster.wipe(1);
+      OtherHistoryTest.copy(folder, "snapshot", "n1");
+
+      cluster.restart(1);
+
+      assertThat(copies(cluster, 1)).allMatch(RaftGroupCopy::getStopped);
+      assertThatThrownBy(() -> publish(cluster, 1)).hasMessageContaining("diverged");
+    }
+  }
+
+  @Test
   void aRecoveryRightAfterAKillCoversEveryPartition() throws Exception {
     try (LocalCluster cluster = start(3, 3, 3)) {
       var stub = ClusterServiceGrpc.newBlockingStub(cluster.channel(1)).withDeadlineAfter(SOON);
@@ -142,6 +164,17 @@ class RecoverSurvivorsTest {
         assertThat(ExportTest.offsets(aside.sorted().toList().get(0))).containsExactly(0L, 1L);
       }
     }
+  }
+
+  private static void awaitTwoMembers(LocalCluster cluster) {
+    await()
+        .atMost(SOON)
+        .ignoreExceptions()
+        .until(
+            () ->
+                copies(cluster, 2).stream()
+                    .allMatch(copy -> copy.getRecoveries() == 1 && copy.getMembersCount() == 2));
+    cluster.flotilla(0, "cluster", "health", "--wait", "--timeout", "1m");
   }
 
   private static void publish(LocalCluster cluster, int node) {

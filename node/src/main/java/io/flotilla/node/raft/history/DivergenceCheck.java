@@ -18,6 +18,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.jspecify.annotations.Nullable;
@@ -164,6 +165,41 @@ public final class DivergenceCheck {
         && own.committed() != null
         && theirEnd.compareTo(own.end()) >= 0
         && theirs.lacks(own.committed());
+  }
+
+  /** The last command that the local replica has applied; none if it is stopped or not open. */
+  public LeaderTerms lastApplied(long group, int recoveries) {
+    RaftServer.Division division = division(RaftGroupIds.toRatis(group, recoveries));
+    LeaderTerms.Term last = division == null ? null : ReplicaTerms.of(division).lastApplied();
+    return last == null || isStopped(group) ? LeaderTerms.EMPTY : LeaderTerms.EMPTY.plus(last);
+  }
+
+  /**
+   * Stops the local replica if it is its group's only member, and lacks another node's {@link
+   * #lastApplied}. It then predates that node's membership, and may never hear of another leader.
+   */
+  public void compareIfAlone(long group, String node, LeaderTerms theirs) {
+    RaftServer.Division division = division(ids.of(group));
+    LeaderTerms.Term committed = theirs.last();
+    try {
+      if (division != null
+          && committed != null
+          && isAlone(division)
+          && read(division).leaderTerms().lacks(committed)) {
+        stop(group, "it is the only member, but " + node + " has entries that it lacks");
+      }
+    } catch (IOException | IllegalStateException e) { // Also while the log opens or closes.
+      LOG.debug("could not compare; the next report repeats it raftGroup={}", group, e);
+    }
+  }
+
+  /** A follower is not alone, even while it replays a membership with only itself. */
+  private static boolean isAlone(RaftServer.Division division) {
+    var members = division.getRaftConf().getAllPeers();
+    RaftPeerId leader = division.getInfo().getLeaderId();
+    return !members.isEmpty()
+        && members.stream().allMatch(peer -> peer.getId().equals(division.getId()))
+        && (leader == null || leader.equals(division.getId()));
   }
 
   private static @Nullable String contradiction(ReplicaTerms.Log own, LeaderTerms theirs) {

@@ -77,6 +77,10 @@ public final class ReplicaTerms {
     applied = new State(earlier, command);
   }
 
+  LeaderTerms.@Nullable Term lastApplied() {
+    return applied.newest;
+  }
+
   /** The index of the last command that is known to be committed; -1 = none. */
   public long committedIndex() {
     LeaderTerms.Term newest = applied.newest;

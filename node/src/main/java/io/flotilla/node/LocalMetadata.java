@@ -58,7 +58,9 @@ final class LocalMetadata {
     boolean open = raft.replica(RaftGroupIds.METADATA) != null;
     boolean observes = observer.isObserving();
     if ((open || !observes) && recoveries > raft.recoveries(RaftGroupIds.METADATA)) {
-      joinRecovered(raft, recoveries, probe);
+      if (observer.stored().recoveryTimes().isEmpty()) { // Otherwise Recovery compares them first.
+        joinRecovered(raft, recoveries, probe);
+      }
     } else if (!observes && (!open || hasNoConfiguration(raft, identity))) {
       // With an empty member list the node cannot vote, and waits until the leader adds it.
       raft.addGroup(RaftGroupIds.METADATA, identity.founder() ? identity.founders() : List.of());

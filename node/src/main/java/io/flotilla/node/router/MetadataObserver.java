@@ -266,6 +266,10 @@ public final class MetadataObserver implements AutoCloseable {
       return;
     }
     if (newer && image.recoveries() > recoveries() && image.recoveries() > stored().recoveries()) {
+      if (!stored().isContinuedBy(image.recoveryTimes())) {
+        raft.divergence().stop(RaftGroupIds.METADATA, "the voters have separate forced recoveries");
+        return;
+      }
       raft.copies().setAllAside(); // The recovered metadata may lack their topics.
     }
     boolean settled = answer.getMembersIndex() >= 0;

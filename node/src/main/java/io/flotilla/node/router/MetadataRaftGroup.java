@@ -92,7 +92,9 @@ public record MetadataRaftGroup(
       }
       RaftGroupStatus status = replica.status();
       boolean shown = known.leaderNode() == self && known.leaderTerm() == status.term();
-      if (status.ready() && !shown && raft.recoveries(group) == known.recoveries()) {
+      boolean current =
+          raft.recoveries(group) == known.recoveries() && !raft.divergence().isStopped(group);
+      if (status.ready() && !shown && current) {
         leaders
             .addLeadersBuilder()
             .setRaftGroup(group)

@@ -119,6 +119,10 @@ public final class Recovery implements AutoCloseable {
       LeaderTerms last = raft.divergence().lastApplied(RaftGroupIds.METADATA, self.recoveries());
       report.setLastMetadataCommand(ByteString.copyFrom(last.toBytes()));
     }
+    MetadataImage image = metadata.images().get();
+    if (image.recoveries() == self.recoveries()) {
+      report.addAllRecoveryTimes(image.recoveryTimes());
+    }
     return report
         .setMetadataRecoveries(self.recoveries())
         .setRecoveredUnixMs(self.recoveredUnixMs());
@@ -139,21 +143,40 @@ public final class Recovery implements AutoCloseable {
   }
 
   /** Handles another node's forced metadata recoveries. May sync one file. */
-  void onReport(Sender sender) {
+  void onReport(HelloRequest report) {
+    Sender sender = Hellos.sender(report);
     if (raft.identity().compareRecovery(sender) > 0) {
       String why = "node " + sender.nodeId() + " has a separate, later forced recovery";
       raft.divergence().stop(RaftGroupIds.METADATA, why);
     }
     int recoveries = sender.recoveries();
+    boolean behind = recoveries > raft.recoveries(RaftGroupIds.METADATA) && mayFollow(report);
     if (recoveries > metadataRecoveries()) {
       raft.identity().learnRecoveries(recoveries);
       partitions.closeStopped(); // Events published to them would be lost.
     }
-    boolean behind = recoveries > raft.recoveries(RaftGroupIds.METADATA);
     boolean open = raft.replica(RaftGroupIds.METADATA) != null || interrupted;
     if (behind && open && following.compareAndSet(false, true)) {
       thread.execute(() -> follow(recoveries));
     }
+  }
+
+  /**
+   * Whether the sender's metadata has this node's last recovery. If it lacks that, this node stops:
+   * its recovered Raft groups would continue beside the sender's.
+   */
+  private boolean mayFollow(HelloRequest report) {
+    MetadataImage published = metadata.images().get();
+    MetadataImage own = published.revision() > 0 ? published : metadata.observer().stored();
+    if (report.getMetadataRecoveries() <= own.recoveries()
+        || own.isContinuedBy(report.getRecoveryTimesList())) {
+      return true;
+    }
+    if (report.getRecoveryTimesCount() > 0) { // Otherwise the sender is still catching up.
+      String why = "node " + report.getNodeId() + " has separate, and more, forced recoveries";
+      raft.divergence().stop(RaftGroupIds.METADATA, why);
+    }
+    return false;
   }
 
   private void follow(int recoveries) {

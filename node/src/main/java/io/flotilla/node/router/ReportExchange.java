@@ -228,7 +228,7 @@ public final class ReportExchange implements AutoCloseable {
     }
     if (admitted) {
       retention.onReport(node, report.getRetention());
-      recovery.onReport(Hellos.sender(report));
+      recovery.onReport(report);
     }
   }
 

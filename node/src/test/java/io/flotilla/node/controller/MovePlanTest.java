@@ -94,6 +94,7 @@ class MovePlanTest {
             hidden,
             0,
             0,
+            List.of(),
             ProducerImage.EMPTY);
     return new MovePlan(image, states, PartitionConfig.defaults(), uses);
   }

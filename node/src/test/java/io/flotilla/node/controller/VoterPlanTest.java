@@ -74,6 +74,7 @@ class VoterPlanTest {
         null,
         0,
         0,
+        List.of(),
         ProducerImage.EMPTY);
   }
 

@@ -256,6 +256,7 @@ class CoordinatorTest {
         null,
         recoveries,
         0,
+        List.of(),
         ProducerImage.EMPTY);
   }
 

@@ -58,6 +58,7 @@ class SubscriptionsTest {
             null,
             recoveries,
             0,
+            List.of(),
             none.producers());
     return subscriptions.topics(image, List.of("log-*")).stream().map(GroupTopic::getName).toList();
   }

@@ -10,7 +10,11 @@ import io.flotilla.node.raft.disk.RaftGroupFolders;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.proto.internal.v1.DescribeRaftGroupsRequest;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
+import io.flotilla.proto.internal.v1.ProposeMetadataRequest;
 import io.flotilla.proto.internal.v1.RaftGroupCopy;
+import io.flotilla.proto.internal.v1.RecoverMetadataRequest;
+import io.flotilla.proto.state.v1.MetadataCommand;
+import io.flotilla.proto.state.v1.RecoverRaftGroups;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
 import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.FetchRequest;
@@ -111,6 +115,52 @@ class RecoverSurvivorsTest {
   }
 
   @Test
+  void ofTwoSeparatePartsTheOneWithMoreRecoveriesContinues() throws Exception {
+    try (LocalCluster cluster = start(3, 1, 3)) {
+      List.of(2, 3).forEach(cluster::stop);
+      recover(cluster, 1, List.of(2, 3));
+      for (int term = 0; term < 4; term++) {
+        publish(cluster, 1);
+        cluster.restart(1);
+      }
+      cluster.stop(1);
+      cluster.restart(2);
+      recover(cluster, 2, List.of(1, 3));
+      publish(cluster, 2);
+      recoverOnlyTheMetadata(cluster, 2, 2);
+
+      var unused = cluster.begin(1);
+
+      await()
+          .atMost(SOON)
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(() -> readable(cluster, 1)).hasMessageContaining("diverged"));
+      publish(cluster, 2);
+      assertThat(readable(cluster, 2)).isEqualTo(3);
+      assertThat(copies(cluster, 2)).noneMatch(RaftGroupCopy::getStopped);
+      assertThat(ExportTest.offsets(folder.resolve("n1"))).hasSize(5);
+    }
+  }
+
+  @Test
+  void aNodeThatMissedOnlyTheSecondRecoveryIsRebuilt() throws Exception {
+    try (LocalCluster cluster = start(2, 1, 2)) {
+      cluster.stop(2);
+      recover(cluster, 1, List.of(2));
+      cluster.restart(2);
+      awaitTwoMembers(cluster);
+      cluster.stop(2);
+      recover(cluster, 1, List.of(2));
+      publish(cluster, 1);
+
+      cluster.restart(2);
+
+      await().atMost(SOON).ignoreExceptions().until(() -> readable(cluster, 2) == 2);
+    }
+  }
+
+  @Test
   void aRestoredSoleVoterAsksTheNodesThatItKnowsBeforeItServes() throws Exception {
     try (LocalCluster cluster = start(2, 1, 2)) {
       cluster.stop(2);
@@ -175,6 +225,17 @@ class RecoverSurvivorsTest {
                 copies(cluster, 2).stream()
                     .allMatch(copy -> copy.getRecoveries() == 1 && copy.getMembersCount() == 2));
     cluster.flotilla(0, "cluster", "health", "--wait", "--timeout", "1m");
+  }
+
+  /** As if the node had lost the majority of the metadata again, and of no partition. */
+  private static void recoverOnlyTheMetadata(LocalCluster cluster, int node, int recoveries) {
+    var request = RecoverMetadataRequest.newBuilder().setRecoveries(recoveries).build();
+    var unused = PeerServiceGrpc.newBlockingStub(cluster.channel(node)).recoverMetadata(request);
+    var command = MetadataCommand.newBuilder();
+    var rest = command.setRecoverRaftGroups(RecoverRaftGroups.getDefaultInstance()).build();
+    var proposal = ProposeMetadataRequest.newBuilder().setCommand(rest.toByteString()).build();
+    var peer = PeerServiceGrpc.newBlockingStub(cluster.channel(node));
+    await().atMost(SOON).ignoreExceptions().until(() -> peer.proposeMetadata(proposal) != null);
   }
 
   private static void publish(LocalCluster cluster, int node) {

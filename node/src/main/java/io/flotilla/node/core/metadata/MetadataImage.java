@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  *     needed. It is not in {@code topics} or {@code topicsById}, so no listing or lookup finds it
  * @param recoveries how often the metadata was recovered from a single replica
  * @param recoveredUnixMs the time of the last recovery; 0 = none
+ * @param recoveryTimes identify the last forced recoveries, also those of other Raft groups
  * @param producers the keys of producer ids, and the epochs of named producers
  */
 public record MetadataImage(
@@ -46,6 +47,7 @@ public record MetadataImage(
     @Nullable TopicInfo hiddenTopic,
     int recoveries,
     long recoveredUnixMs,
+    List<Long> recoveryTimes,
     ProducerImage producers) {
 
   /** Exceeds the generations that a consumer group uses between two forced recoveries. */
@@ -78,6 +80,7 @@ public record MetadataImage(
         null,
         0,
         0,
+        List.of(),
         ProducerImage.EMPTY);
   }
 
@@ -90,6 +93,11 @@ public record MetadataImage(
           Collections.emptySortedMap(),
           1,
           MetadataLimits.FIRST_GROUP);
+
+  /** Whether other metadata, given by its recovery times, has this one's last recovery, if any. */
+  public boolean isContinuedBy(List<Long> times) {
+    return recoveryTimes.isEmpty() || times.contains(recoveryTimes.get(recoveryTimes.size() - 1));
+  }
 
   /** The highest feature level that all nodes support. */
   public int knownFeatureLevel() {
@@ -134,6 +142,7 @@ public record MetadataImage(
         hiddenTopic,
         recoveries,
         recoveredUnixMs,
+        recoveryTimes,
         producers);
   }
 

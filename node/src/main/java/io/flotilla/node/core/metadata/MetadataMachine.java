@@ -82,7 +82,8 @@ public final class MetadataMachine implements StateMachine {
       case ALLOCATE_PRODUCER_IDS ->
           producers.allocate(command.getAllocateProducerIds(), batch, outcome);
       case OPEN_NAMED_PRODUCER -> producers.open(command.getOpenNamedProducer(), batch, outcome);
-      case RECOVER_RAFT_GROUPS -> recoveries.recover(command.getRecoverRaftGroups(), batch);
+      case RECOVER_RAFT_GROUPS ->
+          recoveries.recover(command.getRecoverRaftGroups(), command.getTimeUnixMs(), batch);
       case REMOVE_NODE -> nodes.remove(command.getRemoveNode(), batch);
       case DRAIN_NODES -> nodes.drain(command.getDrainNodes(), batch);
       case CHANGE_VOTERS -> nodes.changeVoters(command.getChangeVoters(), batch);

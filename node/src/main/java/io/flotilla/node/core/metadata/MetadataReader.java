@@ -105,6 +105,7 @@ public final class MetadataReader {
         hiddenTopic,
         counters.getRecoveries(),
         counters.getRecoveredUnixMs(),
+        counters.getRecoveryTimesList(),
         ProducerImage.of(
             counters,
             copy.getNamedProducersList().stream().sorted(ProducerImage.BY_SERIAL).toList()));

@@ -74,6 +74,7 @@ final class MetadataState {
               hiddenTopic,
               counters.getRecoveries(),
               counters.getRecoveredUnixMs(),
+              counters.getRecoveryTimesList(),
               producers());
       nodesOwned = false;
       topicsOwned = false;

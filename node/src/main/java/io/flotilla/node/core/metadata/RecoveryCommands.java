@@ -29,7 +29,10 @@ record RecoveryCommands(MetadataState state) {
   /** A new history skips at most this fraction of the unused topic ids: 262,143 at first. */
   private static final int TOPIC_SKIP_DIVISOR = 8_192;
 
-  void recover(RecoverRaftGroups command, WriteBatch batch) {
+  /** A node that has missed this many recoveries counts as recovered separately. */
+  private static final int RECOVERY_TIMES_MAX = 32;
+
+  void recover(RecoverRaftGroups command, long timeMs, WriteBatch batch) {
     command.getRaftGroupsList().forEach(this::check);
     boolean changed = false;
     for (RaftGroupRecovery recovery : command.getRaftGroupsList()) {
@@ -40,8 +43,21 @@ record RecoveryCommands(MetadataState state) {
       }
     }
     if (changed) {
+      addRecoveryTime(timeMs, batch);
       state.raiseRevision(batch);
     }
+  }
+
+  private void addRecoveryTime(long timeMs, WriteBatch batch) {
+    List<Long> times = new ArrayList<>(state.counters().getRecoveryTimesList());
+    times.removeIf(time -> time == timeMs); // One command may recover the metadata and groups.
+    times.add(timeMs);
+    if (times.size() > RECOVERY_TIMES_MAX) {
+      times.remove(0);
+    }
+    state.setCounters(
+        state.counters().toBuilder().clearRecoveryTimes().addAllRecoveryTimes(times).build(),
+        batch);
   }
 
   private void check(RaftGroupRecovery recovery) {
@@ -106,6 +122,7 @@ record RecoveryCommands(MetadataState state) {
             .setRecoveredUnixMs(timeMs)
             .build(),
         batch);
+    addRecoveryTime(timeMs, batch);
     state.retireProducerSerials(batch);
   }
 

@@ -79,7 +79,14 @@ record RecoveryPlan(List<Loss> losses, List<Loss> doubtful) {
           .forEach(copy -> copies.add(new Copy(node.getPeer(), copy)));
     }
     int newest = copies.stream().mapToInt(c -> c.state().getRecoveries()).max().orElse(0);
-    copies.removeIf(copy -> copy.state().getRecoveries() < newest);
+    // A stopped replica may be from a separate recovery.
+    int current =
+        copies.stream()
+            .filter(Copy::votes)
+            .mapToInt(c -> c.state().getRecoveries())
+            .max()
+            .orElse(newest);
+    copies.removeIf(copy -> copy.state().getRecoveries() != current);
     copies.removeIf(copy -> !copy.isMember()); // Non-members may report a stale leader.
     boolean led = copies.stream().anyMatch(copy -> copy.votes() && copy.state().getLed());
     Copy best =

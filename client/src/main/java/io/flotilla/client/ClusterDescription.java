@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * @param securityWarnings such as an expiring certificate; empty unless replicas were requested
  * @param mismatches what does not belong to the cluster's history; empty unless replicas were
  *     requested
+ * @param partitionsAwaitingReplicas how many partitions have fewer replicas than their topic's
+ *     replication factor, because it was raised; 0 unless replicas were requested
  */
 public record ClusterDescription(
     String clusterId,
@@ -46,7 +48,8 @@ public record ClusterDescription(
     List<String> runningMoves,
     List<String> stuckMoves,
     List<String> securityWarnings,
-    Mismatches mismatches) {
+    Mismatches mismatches,
+    int partitionsAwaitingReplicas) {
 
   /**
    * Data and nodes of other histories or clusters, as text.

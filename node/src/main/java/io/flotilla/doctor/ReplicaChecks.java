@@ -98,6 +98,12 @@ public final class ReplicaChecks {
         (node, count) ->
             found.warn(
                 "node " + node + " has " + DisplayFormat.count(count, "replica") + " to rebuild"));
+    if (cluster.partitionsAwaitingReplicas() > 0) {
+      found.warn(
+          "a higher replication factor is not reached yet in "
+              + DisplayFormat.count(cluster.partitionsAwaitingReplicas(), "partition")
+              + "; see flotilla operation list");
+    }
     return found.orOk(seen);
   }
 

@@ -85,7 +85,8 @@ public final class Samples {
         List.of(),
         List.of(),
         List.of(),
-        ClusterDescription.Mismatches.NONE);
+        ClusterDescription.Mismatches.NONE,
+        0);
   }
 
   /** Two partitions led by node 1 and by another, both with this many events. */

@@ -97,7 +97,8 @@ final class PartitionDiagnoser {
         about(group, all.runningMoves()),
         about(group, all.stuckMoves()),
         all.securityWarnings(),
-        all.mismatches());
+        all.mismatches(),
+        0);
   }
 
   /** The descriptions of the moves of one Raft group. */

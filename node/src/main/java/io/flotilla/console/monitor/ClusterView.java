@@ -130,7 +130,8 @@ public final class ClusterView {
         new ClusterDescription.Mismatches(
             mask.texts(all.mismatches().divergedReplicas()),
             all.mismatches().rejectedNodes(),
-            all.mismatches().setAside()));
+            all.mismatches().setAside()),
+        all.partitionsAwaitingReplicas());
   }
 
   private ReplicaDescription masked(ReplicaDescription one) {

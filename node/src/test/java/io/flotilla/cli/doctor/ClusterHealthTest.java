@@ -48,7 +48,8 @@ final class ClusterHealthTest {
             List.of(),
             List.of(),
             List.of(),
-            ClusterDescription.Mismatches.NONE);
+            ClusterDescription.Mismatches.NONE,
+            0);
     Map<String, @Nullable String> servers = new HashMap<>();
     servers.put("h:9001", connection);
     return Health.of(

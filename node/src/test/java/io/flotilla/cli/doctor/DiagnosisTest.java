@@ -89,7 +89,8 @@ final class DiagnosisTest {
             List.of(),
             stuck,
             List.of(),
-            ClusterDescription.Mismatches.NONE);
+            ClusterDescription.Mismatches.NONE,
+            0);
     Map<String, @Nullable String> servers = new HashMap<>();
     servers.put("h:9001", null);
     return Diagnosis.of(

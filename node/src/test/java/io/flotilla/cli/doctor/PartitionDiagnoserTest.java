@@ -77,7 +77,8 @@ final class PartitionDiagnoserTest {
             running,
             stuck,
             List.of(),
-            ClusterDescription.Mismatches.NONE);
+            ClusterDescription.Mismatches.NONE,
+            0);
     PartitionDescription partition =
         new PartitionDescription(2, 5, List.of(1, 2, 3), new Leader(1, "h", 9001, 7), null);
     return new PartitionDiagnoser(ORDERS, partition, cluster).diagnose(ORDERS);

@@ -280,7 +280,8 @@ class PagesTest {
             List.of(),
             List.of(),
             List.of(),
-            ClusterDescription.Mismatches.NONE);
+            ClusterDescription.Mismatches.NONE,
+            0);
     ServingNode seen = place.seenIn(cluster);
     assertThat(seen.others())
         .containsExactly(

@@ -102,7 +102,8 @@ final class Seen {
         changing ? List.of("a running move") : List.of(),
         changing ? List.of("a stuck move") : List.of(),
         List.of(),
-        ClusterDescription.Mismatches.NONE);
+        ClusterDescription.Mismatches.NONE,
+        0);
   }
 
   static NodeDescription node(int id, @Nullable Load load) {

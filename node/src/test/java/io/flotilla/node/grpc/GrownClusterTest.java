@@ -44,6 +44,15 @@ class GrownClusterTest {
   }
 
   @Test
+  void healthWaitsForTheReplicasOfAHigherReplicationFactor() {
+    cluster.flotilla(0, "topic", "alter", "orders", "--replicas=2");
+
+    cluster.flotilla(0, "cluster", "health", "--wait", "--timeout", "1m");
+
+    assertThat(describe(1).getReplicasList()).hasSize(2);
+  }
+
+  @Test
   void theRestoredFirstNodeStopsWhenALaterNodeCallsAndKeepsWhatItAcknowledged() throws Exception {
     cluster.kill(1);
     cluster.kill(2);

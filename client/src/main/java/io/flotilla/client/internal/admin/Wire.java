@@ -138,7 +138,8 @@ public final class Wire {
         new ClusterDescription.Mismatches(
             answer.getMismatches().getDivergedReplicasList(),
             answer.getMismatches().getRejectedNodesList(),
-            answer.getMismatches().getSetAsideList()));
+            answer.getMismatches().getSetAsideList()),
+        answer.getPartitionsAwaitingReplicas());
   }
 
   static ClusterRecovery recovery(RecoverClusterResponse answer) {

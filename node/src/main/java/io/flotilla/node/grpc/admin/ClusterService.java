@@ -324,6 +324,7 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
                     warning -> description.addSecurityWarnings("node " + id + ": " + warning)));
     return description
         .addAllReplicas(Replicas.all(image, all).stream().map(one -> masked(one, mask)).toList())
+        .setPartitionsAwaitingReplicas(Replicas.awaitingMore(image))
         .setClockUnixMs(self.clockMs())
         .build();
   }

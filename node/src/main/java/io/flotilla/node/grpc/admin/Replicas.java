@@ -81,6 +81,17 @@ final class Replicas {
     return all;
   }
 
+  /** How many partitions have fewer replicas than their topic asks for. */
+  static int awaitingMore(MetadataImage image) {
+    int count = 0;
+    for (TopicInfo topic : image.topics().values()) {
+      for (int partition = 0; partition < topic.partitionCount(); partition++) {
+        count += nodes(image, topic, partition).size() < topic.replicationFactor() ? 1 : 0;
+      }
+    }
+    return count;
+  }
+
   /** Adds sizes to the topics. A partition has the size of the replica that has applied most. */
   static List<Topic> withSizes(List<Topic> topics, List<Replica> reported) {
     Map<Key, Replica> newest = new HashMap<>();

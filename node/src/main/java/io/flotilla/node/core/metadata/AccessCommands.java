@@ -5,6 +5,7 @@ import io.flotilla.node.model.TopicName;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.AlterAccess;
+import io.flotilla.proto.state.v1.Requester;
 import io.flotilla.proto.types.v1.AccessRule;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
@@ -51,8 +52,7 @@ record AccessCommands(MetadataState state) {
                 + " access. If you intend that, first run flotilla user lock --undo");
       }
       if (before != null) { // Otherwise already applied.
-        state.putAccess(who, null, batch);
-        state.raiseRevision(batch);
+        put(command, null, batch);
       }
       return;
     }
@@ -90,8 +90,45 @@ record AccessCommands(MetadataState state) {
     boolean empty =
         !user && next.toBuilder().clearWho().clearCreatedUnixMs().build().getSerializedSize() == 0;
     if (empty ? before != null : !next.equals(before)) {
-      state.putAccess(who, empty ? null : next, batch);
-      state.raiseRevision(batch);
+      put(command, empty ? null : next, batch);
+    }
+  }
+
+  private void put(AlterAccess command, @Nullable AccessState next, WriteBatch batch) {
+    if (command.hasRequester()) {
+      requirePermitted(command.getRequester(), next);
+    }
+    state.putAccess(command.getWho(), next, batch);
+    state.raiseRevision(batch);
+  }
+
+  /**
+   * Checks the requester again, in the order of the log. Otherwise a command in flight could undo
+   * the revocation that is applied before it. A retry changes nothing, and so is not checked.
+   */
+  private void requirePermitted(Requester by, @Nullable AccessState next) {
+    AccessImage access = state.access();
+    if (!access.isValid(by.getName(), by.getTokenId())) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_UNAUTHENTICATED,
+          "the token of " + by.getName() + " is no longer valid");
+    }
+    AccessState own = access.rows().get(by.getName());
+    boolean ownTokens =
+        own != null
+            && next != null
+            && own.toBuilder()
+                .clearTokens()
+                .addAllTokens(next.getTokensList())
+                .build()
+                .equals(next);
+    List<AccessState> rights = access.rights(by.getName(), by.getRolesList());
+    if (!ownTokens
+        && !AccessImage.decide(rights, Operation.OPERATION_ALTER, Resource.RESOURCE_CLUSTER, "")
+            .allowed()) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_PERMISSION_DENIED,
+          by.getName() + " may no longer alter the cluster");
     }
   }
 

@@ -109,6 +109,12 @@ public record AccessImage(
     return row == null || row.getLocked() ? null : row;
   }
 
+  /** Whether a user's login is still valid. An external user has no token id. */
+  public boolean isValid(String user, String tokenId) {
+    AccessState owner = bearer(tokenId);
+    return tokenId.isEmpty() ? !isLocked(user) : owner != null && owner.getWho().equals(user);
+  }
+
   /** The stored token with this id, used to verify a caller's secret; null if there is none. */
   public static @Nullable AccessToken token(AccessState row, String tokenId) {
     return row.getTokensList().stream()

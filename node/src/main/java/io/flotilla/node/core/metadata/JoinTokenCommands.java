@@ -82,9 +82,7 @@ record JoinTokenCommands(MetadataState state) {
     String creator = token.getCreator();
     AccessImage access = state.access();
     return creator.startsWith(AccessImage.KEY_HOLDER)
-        || (!access.isLocked(creator)
-            && (token.getCreatorTokenId().isEmpty()
-                || access.bearer(token.getCreatorTokenId()) != null)
+        || (access.isValid(creator, token.getCreatorTokenId())
             && access.matching(creator).stream()
                 .anyMatch(row -> row.getRolesList().contains(AccessImage.ADMIN)));
   }

@@ -14,6 +14,7 @@ import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.router.Router;
+import io.flotilla.node.security.AuthenticatedUser;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.AlterAccess;
 import io.flotilla.proto.state.v1.MetadataCommand;
@@ -132,6 +133,14 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
   private <T> void run(AlterAccess.Builder change, StreamObserver<T> observer, T answer) {
     demandEnforced();
     CallScope scope = CallScope.current();
+    AuthenticatedUser user = scope.caller().credential();
+    if (!scope.caller().isNode() && !user.name().startsWith(AccessImage.KEY_HOLDER)) {
+      change
+          .getRequesterBuilder()
+          .setName(user.name())
+          .setTokenId(user.tokenId())
+          .addAllRoles(user.roles());
+    }
     MetadataCommand command = MetadataCommand.newBuilder().setAlterAccess(change).build();
     FeatureLevel.demand(command, router.image().featureLevel());
     CompletableFuture<T> done =

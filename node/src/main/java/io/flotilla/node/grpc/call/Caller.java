@@ -372,12 +372,7 @@ public final class Caller {
     if (image == before.at) {
       return before;
     }
-    AccessState owner = image.bearer(proof.tokenId());
-    boolean valid =
-        kind != Kind.USER
-            || (proof.tokenId().isEmpty()
-                ? !image.isLocked(name)
-                : owner != null && owner.getWho().equals(name));
+    boolean valid = kind != Kind.USER || image.isValid(name, proof.tokenId());
     Set<Need> still = ConcurrentHashMap.newKeySet();
     for (Need need : before.allowed) {
       if (valid && decide(image, need).allowed()) {

@@ -16,6 +16,7 @@ import io.flotilla.proto.state.v1.AccessToken;
 import io.flotilla.proto.state.v1.AlterAccess;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MetadataOutcome;
+import io.flotilla.proto.state.v1.Requester;
 import io.flotilla.proto.types.v1.AccessRule;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
@@ -73,6 +74,38 @@ class AccessCommandsTest {
     return AccessImage.decide(
             metadata.image().access().rights(user, List.of()), operation, resource, name)
         .allowed();
+  }
+
+  private static AlterAccess.Builder by(String user, AlterAccess.Builder change) {
+    return change.setRequester(Requester.newBuilder().setName(user).setTokenId(user));
+  }
+
+  @Test
+  void aChangeNeedsItsPermissionWhenItIsApplied() {
+    AccessRule manage = allow(Operation.OPERATION_ALTER, Resource.RESOURCE_CLUSTER, "");
+    done(create("ops", manage));
+    done(by("ops", create("billing")));
+
+    done(alter("ops").addRemoveRules(manage));
+
+    for (var late :
+        List.of(alter("ops", manage), create("spare"), alter("billing").setDelete(true))) {
+      assertThat(apply(by("ops", late)).getError())
+          .isEqualTo(ErrorReason.ERROR_REASON_PERMISSION_DENIED);
+    }
+  }
+
+  @Test
+  void aUserThatReplacesItsOwnTokenCanRetryThatButNothingElse() {
+    done(create("billing"));
+    var replace =
+        by("billing", alter("billing").addRemoveTokens("billing").addAddTokens(token("new")));
+
+    done(replace);
+    done(replace);
+
+    assertThat(apply(by("billing", alter("billing").addAddTokens(token("late")))).getError())
+        .isEqualTo(ErrorReason.ERROR_REASON_UNAUTHENTICATED);
   }
 
   @Test

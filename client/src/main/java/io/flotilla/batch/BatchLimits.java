@@ -25,6 +25,12 @@ public record BatchLimits(
   /** The last millisecond of the year 9999, the limit of google.protobuf.Timestamp. */
   public static final long TIMESTAMP_MS_MAX = 253_402_300_799_999L;
 
+  /**
+   * The largest response that a reader of stored batches must accept. Compaction compresses a batch
+   * again, so it can grow to its uncompressed size. Other batches may precede it in the response.
+   */
+  public static final int RESPONSE_BYTES_MAX = 20 << 20;
+
   public static BatchLimits defaults() {
     return new BatchLimits(1 << 20, 16 << 20, 10_000, 64 << 10, 100, 64 << 10);
   }

@@ -1,5 +1,6 @@
 package io.flotilla.node.router;
 
+import io.flotilla.batch.BatchLimits;
 import io.flotilla.certs.NodeTls;
 import io.flotilla.node.security.NodeSecurity;
 import io.grpc.CallOptions;
@@ -120,7 +121,7 @@ public final class PeerChannels implements AutoCloseable {
     return NettyChannelBuilder.forAddress(host, port, credentials)
         .intercept(peer)
         .intercept(headers)
-        .maxInboundMessageSize(messageBytesMax)
+        .maxInboundMessageSize(Math.max(messageBytesMax, BatchLimits.RESPONSE_BYTES_MAX))
         .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
         .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .keepAliveWithoutCalls(true)

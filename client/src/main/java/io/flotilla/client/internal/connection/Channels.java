@@ -1,5 +1,6 @@
 package io.flotilla.client.internal.connection;
 
+import io.flotilla.batch.BatchLimits;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -45,9 +46,6 @@ import java.util.concurrent.atomic.AtomicInteger;
  * the calls on a connection, and further calls would wait for streams that never end. Thread-safe.
  */
 public final class Channels implements AutoCloseable {
-
-  /** The maximum response size. Batches are far smaller. */
-  static final int INBOUND_BYTES_MAX = 16 << 20;
 
   /** Far below the 1,000 concurrent calls per connection that nodes allow. */
   static final int CALLS_PER_CONNECTION = 100;
@@ -150,7 +148,7 @@ public final class Channels implements AutoCloseable {
             .channelType(socketType)
             .executor(callbacks)
             .proxyDetector(target -> null) // https.proxyHost is meant for external hosts
-            .maxInboundMessageSize(INBOUND_BYTES_MAX)
+            .maxInboundMessageSize(BatchLimits.RESPONSE_BYTES_MAX)
             .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)

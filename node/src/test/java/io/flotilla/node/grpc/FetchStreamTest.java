@@ -67,6 +67,33 @@ class FetchStreamTest extends ClusterFixture {
   }
 
   @Test
+  void aNodeKeepsNoResponsesOfAForwardedFetchThatWasRemoved() {
+    Topic topic = create(1, 1).getTopic();
+    publish(1, topic, 0, "unwanted");
+    Answers<FetchStreamRequest, FetchStreamResponse> answers = new Answers<>();
+    var stream =
+        ConsumerServiceGrpc.newStub(cluster.channel(stranger(topic, 0))).fetchStream(answers);
+    var fetch = FetchPartition.newBuilder().setTopic(topic.getName());
+    var outOfRange = fetch.clone().setFetchId(2).setFrom(at(99));
+
+    // A failure needs no credit. It shows that the other node has handled the request.
+    for (int round = 1; round <= 5; round++) {
+      fetch.setFetchId(1).setFrom(at(round < 5 ? 0 : 1));
+      stream.onNext(
+          FetchStreamRequest.newBuilder().addRemove(1).addAdd(fetch).addAdd(outOfRange).build());
+      int failures = round;
+      await()
+          .atMost(SOON)
+          .until(() -> answers.seen().stream().filter(r -> r.hasFailure()).count() == failures);
+    }
+    stream.onNext(FetchStreamRequest.newBuilder().setCreditBytes(1 << 20).build());
+
+    await().atMost(SOON).until(() -> answers.seen().stream().anyMatch(r -> r.getStartedAt() == 1));
+    assertThat(fetched(answers.seen())).isZero();
+    answers.cancel();
+  }
+
+  @Test
   void creditBoundsWhatIsSent() {
     Topic topic = topic();
     String large = "x".repeat(50_000);

@@ -1,5 +1,7 @@
 package io.flotilla.node.grpc.read;
 
+import com.google.common.collect.BiMap;
+import com.google.common.collect.HashBiMap;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.ChargedCall;
@@ -17,16 +19,15 @@ import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards the fetches whose partitions are on another node, through a separate FetchStream and
- * under the same fetch ids. Grants that node a fixed credit, which is renewed as responses are
- * passed on. The credit bounds the data buffered here. Confined to the stream's serial executor, to
- * which gRPC's callbacks submit their work.
+ * Forwards the fetches whose partitions are on another node, through a separate FetchStream. Grants
+ * that node a fixed credit, which is renewed as responses are passed on. The credit bounds the
+ * batches buffered here. Other responses need no credit, so those of a removed fetch are dropped at
+ * once. Confined to the stream's serial executor, to which gRPC's callbacks submit their work.
  */
 final class FetchRelay implements FetchSource {
 
@@ -34,10 +35,14 @@ final class FetchRelay implements FetchSource {
   private final ChargedCall charged;
   private final int nodeId;
   private final Runnable signal;
-  private final Set<Integer> fetchIds = new HashSet<>();
+
+  /** The reader's fetch ids, and those on the other node. Only the reader uses an id again. */
+  private final BiMap<Integer, Integer> fetchIds = HashBiMap.create();
+
   private final Deque<FetchStreamResponse> held = new ArrayDeque<>();
   private @Nullable ClientCallStreamObserver<FetchStreamRequest> call;
   private @Nullable FlotillaException broken;
+  private int lastRemoteId;
   private boolean over;
 
   /**
@@ -61,12 +66,12 @@ final class FetchRelay implements FetchSource {
   }
 
   void add(int fetchId, TopicInfo topic, int partition, Position from) {
-    fetchIds.add(fetchId);
+    fetchIds.put(fetchId, ++lastRemoteId);
     send(
         FetchStreamRequest.newBuilder()
             .addAdd(
                 FetchPartition.newBuilder()
-                    .setFetchId(fetchId)
+                    .setFetchId(lastRemoteId)
                     .setTopic(topic.name())
                     .setTopicId(topic.topicId())
                     .setPartition(partition)
@@ -84,18 +89,29 @@ final class FetchRelay implements FetchSource {
       }
       return null;
     }
+    release(response);
+    if (response.hasFailure()) {
+      fetchIds.remove(response.getFetchId());
+    }
+    return response;
+  }
+
+  private void receive(FetchStreamResponse response) {
+    Integer fetchId = fetchIds.inverse().get(response.getFetchId());
+    if (over || fetchId == null || response.equals(FetchStreamResponse.getDefaultInstance())) {
+      release(response);
+    } else {
+      held.add(response.toBuilder().setFetchId(fetchId).build());
+      signal.run();
+    }
+  }
+
+  private void release(FetchStreamResponse response) {
     long bytes = bytes(response);
     charged.release(bytes);
     if (bytes > 0) {
       send(FetchStreamRequest.newBuilder().setCreditBytes(bytes).build());
     }
-    if (!fetchIds.contains(response.getFetchId())) {
-      return next(bytesMax);
-    }
-    if (response.hasFailure()) {
-      fetchIds.remove(response.getFetchId());
-    }
-    return response;
   }
 
   @Override
@@ -105,13 +121,17 @@ final class FetchRelay implements FetchSource {
 
   @Override
   public Set<Integer> fetchIds() {
-    return fetchIds;
+    return fetchIds.keySet();
   }
 
   @Override
   public void remove(int fetchId) {
-    fetchIds.remove(fetchId);
-    send(FetchStreamRequest.newBuilder().addRemove(fetchId).build());
+    Integer remoteId = fetchIds.remove(fetchId);
+    if (remoteId != null) {
+      send(FetchStreamRequest.newBuilder().addRemove(remoteId).build());
+    }
+    held.stream().filter(response -> response.getFetchId() == fetchId).forEach(this::release);
+    held.removeIf(response -> response.getFetchId() == fetchId);
   }
 
   @Override
@@ -165,11 +185,8 @@ final class FetchRelay implements FetchSource {
           () -> {
             if (response.hasGoAway()) {
               ended(gone("node " + nodeId + " sent go_away"));
-            } else if (!over && !response.equals(FetchStreamResponse.getDefaultInstance())) {
-              held.add(response);
-              signal.run();
             } else {
-              charged.release(bytes(response));
+              receive(response);
             }
           });
     }

@@ -21,6 +21,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Two users may read the same topic and the same consumer groups. One attacks the other's member.
@@ -103,6 +105,38 @@ class GroupOwnersTest {
 
     assertThat(forged.await(1)).isEmpty();
     assertThat(forged.reason()).isEqualTo(ErrorReason.ERROR_REASON_INVALID_ARGUMENT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"deleted", "locked", "no-group", "no-topic"})
+  void aMemberThatMayNotJoinAgainGivesItsPartitionsUpAtOnce(String name) {
+    var group = List.of(MatrixRow.rule("read group:" + name));
+    var topic = List.of(MatrixRow.rule("read topic:orders"));
+    String token = root.access().createUser(name, List.of(), List.of(group.get(0), topic.get(0)));
+    generation(join(token, member(name).setInstanceId("pod-0").setSessionTimeoutMs(3_600_000)));
+    var other = join(victor, member(name));
+
+    switch (name) {
+      case "deleted" -> root.access().deleteUser(name);
+      case "locked" -> root.access().lockUser(name, true);
+      default ->
+          root.access().changeRules(name, List.of(), name.equals("no-group") ? group : topic);
+    }
+
+    assertThat(generation(other)).isPositive();
+  }
+
+  @Test
+  void aStaticMemberWhoseTokenIsReplacedKeepsItsPlace() {
+    var rules = List.of(MatrixRow.rule("read topic:orders"), MatrixRow.rule("read group:*"));
+    String old = root.access().createUser("rosa", List.of(), rules);
+    var member = join(old, member("replaced").setInstanceId("pod-0"));
+    generation(member);
+
+    root.access().deleteToken("rosa", old.substring(4, 14));
+
+    assertThat(member.reason()).isEqualTo(ErrorReason.ERROR_REASON_STREAM_ENDED);
+    assertThat(root.admin().describeGroup("replaced").members()).hasSize(1);
   }
 
   private static JoinGroup.Builder member(String group) {

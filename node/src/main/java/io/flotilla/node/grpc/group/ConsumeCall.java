@@ -309,12 +309,13 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
   }
 
   /**
-   * A member that has events pushed to it leaves the group, so its partitions are reassigned
-   * immediately. A member that fetches events itself, or has an instance id, resumes later.
+   * A member leaves the group, so its partitions are reassigned immediately. But one that fetches
+   * events itself, or has an instance id, resumes later if the rules let it.
    */
   private void finishInOrder() {
     if (!writer.ended() && !finishing && join != null) {
-      finish(!join.getAssignmentsOnly() && join.getInstanceId().isEmpty());
+      boolean resumes = join.getAssignmentsOnly() || !join.getInstanceId().isEmpty();
+      finish(!resumes || !JoinChecks.isPermitted(join, scope.caller()));
     }
   }
 

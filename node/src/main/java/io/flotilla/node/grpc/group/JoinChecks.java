@@ -2,14 +2,20 @@ package io.flotilla.node.grpc.group;
 
 import io.flotilla.node.core.group.GroupLimits;
 import io.flotilla.node.core.group.TopicPattern;
+import io.flotilla.node.core.metadata.AccessImage;
+import io.flotilla.node.grpc.call.Caller;
 import io.flotilla.node.grpc.call.FieldChecks;
 import io.flotilla.node.grpc.read.ReadChecks;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PrintableName;
+import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.JoinMember;
+import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Position;
+import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.proto.v1.Assignor;
 import io.flotilla.proto.v1.JoinGroup;
+import java.util.List;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.regex.Pattern;
@@ -61,6 +67,18 @@ final class JoinChecks {
     if (join.getAssignor() == Assignor.UNRECOGNIZED) {
       throw FlotillaException.invalid("assignor " + join.getAssignorValue() + " is not known here");
     }
+  }
+
+  /** Whether the rules still let this user be such a member, with any of its tokens. */
+  static boolean isPermitted(JoinGroup join, Caller caller) {
+    List<AccessState> rights = caller.rights();
+    return rights.stream().noneMatch(AccessState::getLocked)
+        && caller.may(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, join.getGroup())
+        && join.getTopicsList().stream()
+            .allMatch(
+                topic ->
+                    caller.may(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic)
+                        || AccessImage.allowsPattern(rights, topic));
   }
 
   private static void position(Position from) {

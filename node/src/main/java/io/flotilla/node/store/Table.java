@@ -31,11 +31,11 @@ public enum Table {
    * continues (core.log.Producers).
    */
   PRODUCER_USERS,
-  /** Place (8), event key → KeyState: the latest event of each key, as far as it was compacted. */
+  /** Place (8), shortened event key → KeyState: its latest event, as far as it was compacted. */
   KEYS,
   /** Place (8), first offset of a batch (8) → SupersededEvents, not yet removed from it. */
   SUPERSEDED,
-  /** Place (8), when it may be deleted (8), offset of the tombstone (8) → its key. */
+  /** Place (8), when it may be deleted (8), offset of the tombstone (8) → its shortened key. */
   TOMBSTONES,
   /** Place (8), consumer group's name → OffsetState: the group's committed offset. */
   COMMITTED_OFFSETS,

@@ -108,7 +108,7 @@ final class Compaction {
         if (bytesLeft <= 0) {
           return false;
         }
-        bytesLeft -= row.length;
+        bytesLeft -= cost(stored, row);
         index(stored);
         state
             .setIndexedOffset(BatchOffsets.next(stored))
@@ -116,6 +116,11 @@ final class Compaction {
       }
     }
     return true;
+  }
+
+  /** What a batch takes of a step's bytes. A small row may take long to decompress. */
+  static int cost(StoredBatch stored, byte[] row) {
+    return Math.max(row.length, stored.getBatch().getUncompressedBytes());
   }
 
   private void index(StoredBatch stored) {
@@ -134,13 +139,14 @@ final class Compaction {
       Event event = events.get(i);
       long offset = BatchOffsets.of(stored, i);
       if (event.hasKey() && offset >= logStartOffset) {
-        supersedeBefore(offset, event.getKey());
-        keys.put(event.getKey(), offset, stored.getBaseOffset());
+        ByteString key = KeyRows.shortened(event.getKey());
+        supersedeBefore(offset, key);
+        keys.put(key, offset, stored.getBaseOffset());
         if (!event.hasValue()) {
           batch.put(
               Table.TOMBSTONES,
               Keys.of(place.number(), command.getTombstonesExpireUnixMs(), offset),
-              event.getKey().toByteArray());
+              key.toByteArray());
         }
       }
     }

@@ -10,8 +10,25 @@ import io.flotilla.proto.state.v1.KeyState;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** The latest event of each key, in table KEYS. Confined to the apply thread. */
+/**
+ * The latest event of each key, in table KEYS. All keys are {@link #shortened}. Confined to the
+ * apply thread.
+ */
 record KeyRows(LogPlace place, WriteBatch batch) {
+
+  private static final int WHOLE_BYTES_MAX = 64;
+
+  /**
+   * Replaces the end of a long key by the key's SHA-256. Otherwise a few compressed kilobytes could
+   * become megabytes of rows. The result is longer than any whole key, so it never equals one.
+   */
+  static ByteString shortened(ByteString key) {
+    if (key.size() <= WHOLE_BYTES_MAX) {
+      return key;
+    }
+    byte[] hash = HashChain.sha256().digest(key.toByteArray());
+    return key.substring(0, WHOLE_BYTES_MAX + 1 - hash.length).concat(ByteString.copyFrom(hash));
+  }
 
   @Nullable KeyState get(ByteString key) {
     byte[] row = batch.get(Table.KEYS, row(key));

@@ -64,7 +64,7 @@ final class SupersededRows {
   /**
    * Removes superseded events from their batches, oldest first.
    *
-   * @param bytesMax approximate limit on stored bytes to read; at least one batch is read
+   * @param bytesMax approximate limit on uncompressed bytes to read; at least one batch is read
    * @return true if no superseded events remain
    */
   boolean clean(long logStartOffset, long bytesMax) {
@@ -87,7 +87,7 @@ final class SupersededRows {
     return true;
   }
 
-  /** Removes events from one batch. Returns the number of bytes read. */
+  /** Removes events from one batch. Returns the bytes that this has cost. */
   private int compactBatch(long base, NavigableSet<Long> offsets, long logStartOffset) {
     byte[] key = Keys.of(place.number(), base);
     byte[] row = batch.get(Table.EVENTS, key);
@@ -110,7 +110,7 @@ final class SupersededRows {
     int freed = row.length - (next == null ? 0 : next.length);
     bytesFreed += freed;
     new LogMarks(place, batch).freed(base, freed, state);
-    return row.length;
+    return Compaction.cost(stored, row);
   }
 
   private NavigableSet<Long> read(long baseOffset) {

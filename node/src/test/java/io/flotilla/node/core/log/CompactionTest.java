@@ -71,6 +71,40 @@ class CompactionTest extends CompactedLog {
   }
 
   @Test
+  void aStepCountsTheUncompressedSizeOfItsBatches() {
+    String large = "x".repeat(Compaction.BYTES_MIN);
+    for (String key : List.of("a", "b", "c")) {
+      List<Event> events = List.of(event(key + "=" + large), event(key + "=" + large));
+      machine.append(
+          P0, Machine.anonymous(BatchCodec.encode(events, Compression.COMPRESSION_ZSTD)));
+    }
+    Compact step = command(6).toBuilder().setBytesMax(Compaction.BYTES_MIN).build();
+
+    assertThat(apply(step)).isTrue();
+    assertThat(machine.reader(P0).state().getCompaction().getIndexedOffset()).isEqualTo(2);
+
+    assertThat(apply(step)).isTrue();
+    assertThat(apply(step)).isTrue();
+    assertThat(machine.reader(P0).state().getCompaction().getRemovedEvents()).isEqualTo(1);
+  }
+
+  @Test
+  void longKeysAreToldApartButNotStoredAgain() {
+    String begin = "k".repeat(60_000);
+    append(begin + "a=1", begin + "b=1", begin + "c=1");
+    append(begin + "a=2", begin + "c");
+
+    compact(5);
+    for (Table table : List.of(Table.KEYS, Table.TOMBSTONES)) {
+      assertThat(StoreRows.of(machine.store, table).toString().length()).isLessThan(1_000);
+    }
+
+    nowMs += GRACE_MS;
+    compact(5);
+    assertThat(log()).map(event -> event.replace(begin, "")).containsExactly("1 b=1", "3 a=2");
+  }
+
+  @Test
   void anEmptyValueIsNoTombstone() {
     append("a=");
     compact(1);

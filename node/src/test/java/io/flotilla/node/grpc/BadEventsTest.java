@@ -3,6 +3,10 @@ package io.flotilla.node.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.UnknownFieldSet.Field;
+import io.flotilla.batch.BatchCodec;
 import io.flotilla.client.Compression;
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
@@ -13,6 +17,14 @@ import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerOptions;
 import io.flotilla.client.Quota;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.EventBatch;
+import io.flotilla.proto.v1.ConsumerServiceGrpc;
+import io.flotilla.proto.v1.FetchRequest;
+import io.flotilla.proto.v1.OpenPublish;
+import io.flotilla.proto.v1.ProducerServiceGrpc;
+import io.flotilla.proto.v1.PublishBatch;
+import io.flotilla.proto.v1.PublishStreamRequest;
+import io.flotilla.proto.v1.PublishStreamResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -80,6 +92,36 @@ class BadEventsTest {
               assertThat(e.reason()).isEqualTo(reason);
               assertThat(e.kind()).isEqualTo(FlotillaClientException.Kind.REFUSED);
             });
+  }
+
+  /** Beyond the size of a Raft entry, they would make the leader of other topics step down. */
+  @Test
+  void unknownFieldsOfABatchAreNotStored() {
+    admin.admin().createTopic(NewTopic.of("padded", 1));
+    var padding = Field.newBuilder().addLengthDelimited(ByteString.copyFrom(new byte[1_000_000]));
+    EventBatch plain =
+        BatchCodec.encode(
+            List.of(ClusterFixture.event("x")),
+            io.flotilla.proto.types.v1.Compression.COMPRESSION_NONE);
+    var padded = PublishBatch.newBuilder().setTopic("padded").setEncoded(plain);
+    padded
+        .getEncodedBuilder()
+        .setUnknownFields(UnknownFieldSet.newBuilder().addField(99, padding.build()).build());
+    Answers<PublishStreamRequest, PublishStreamResponse> responses = new Answers<>();
+    var stream =
+        SecuredNodes.with(nodes.adminToken(), ProducerServiceGrpc.newStub(nodes.channel(1)))
+            .publishStream(responses);
+
+    stream.onNext(PublishStreamRequest.newBuilder().setOpen(OpenPublish.newBuilder()).build());
+    stream.onNext(PublishStreamRequest.newBuilder().setBatch(padded).build());
+    stream.onCompleted();
+
+    assertThat(responses.awaitEnd()).anyMatch(PublishStreamResponse::hasAck);
+    var stored =
+        SecuredNodes.with(nodes.adminToken(), ConsumerServiceGrpc.newBlockingStub(nodes.channel(1)))
+            .fetch(FetchRequest.newBuilder().setTopic("padded").setEncoded(true).build());
+    assertThat(stored.getBatches(0).getBatch().getSerializedSize())
+        .isEqualTo(plain.getSerializedSize());
   }
 
   @Test

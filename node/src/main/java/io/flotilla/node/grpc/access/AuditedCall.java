@@ -1,7 +1,5 @@
 package io.flotilla.node.grpc.access;
 
-import com.google.protobuf.DiscardUnknownFieldsParser;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.flotilla.node.grpc.call.CallGate;
@@ -65,7 +63,7 @@ final class AuditedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     List<String> texts = new ArrayList<>();
     BoundedText text = new BoundedText(budgeted ? Audit.CHANGE_CHARS_MAX : REQUEST_CHARS_MAX);
     try {
-      for (Message part : parts(withoutUnknownFields(request))) {
+      for (Message part : parts(request)) {
         TextFormat.printer().emittingSingleLine(true).print(part, text);
         // Tokens are hidden before lines are split, because a split token would not be recognised.
         texts.add(UserTokens.hidden(text.take()));
@@ -155,15 +153,5 @@ final class AuditedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
       return batch.getTopicsList();
     }
     return request instanceof DeleteTopicsRequest batch ? batch.getTopicsList() : List.of(request);
-  }
-
-  /** The node ignores unknown fields, so they would only fill the log. */
-  private static Message withoutUnknownFields(Message request) {
-    try {
-      return DiscardUnknownFieldsParser.wrap(request.getParserForType())
-          .parseFrom(request.toByteString());
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("cannot parse the request a second time", e);
-    }
   }
 }

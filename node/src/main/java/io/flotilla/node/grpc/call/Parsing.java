@@ -3,6 +3,7 @@ package io.flotilla.node.grpc.call;
 import com.google.common.io.ByteStreams;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import io.flotilla.node.model.FlotillaException;
@@ -161,7 +162,8 @@ public final class Parsing {
         call.reserveForRequest(heapBytes - bytes.length);
         CodedInputStream in = whole.newCodedInput();
         in.enableAliasing(true); // Payloads are not copied again.
-        return type.getParserForType().parseFrom(in);
+        // No limit covers unknown fields, so they must not be stored, forwarded or logged.
+        return DiscardUnknownFieldsParser.wrap(type.getParserForType()).parseFrom(in);
       } catch (FlotillaException e) {
         if (e.reason() != ErrorReason.ERROR_REASON_THROTTLED) {
           throw e;

@@ -29,9 +29,9 @@ import java.util.List;
 public interface EventReader extends AutoCloseable {
 
   /**
-   * Returns the next events, 1,000 at most. Returns at least one, unless the timeout passes, the
-   * end is reached, the consumer is closed or the thread is interrupted. The interrupt flag is
-   * kept.
+   * Returns the next events, 1,000 at most, and no further batch after 4 MiB. Returns at least one,
+   * unless the timeout passes, the end is reached, the consumer is closed or the thread is
+   * interrupted. The interrupt flag is kept.
    */
   default List<ReceivedEvent> poll(Duration timeout) {
     return poll(timeout, Integer.MAX_VALUE);

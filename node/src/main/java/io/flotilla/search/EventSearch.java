@@ -1,6 +1,7 @@
 package io.flotilla.search;
 
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.Header;
 import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
@@ -64,6 +65,12 @@ public final class EventSearch {
    */
   private static final long WINDOW_MAX = 200_000;
 
+  /** The most bytes of matches that a backward search holds for sorting. */
+  private static final long HELD_BYTES_MAX = 8L << 20;
+
+  /** The estimated heap of an event or a header, without its content. */
+  private static final int OBJECT_BYTES = 128;
+
   static final Comparator<ReceivedEvent> BY_TIME =
       Comparator.comparing(ReceivedEvent::appendTime)
           .thenComparingInt(ReceivedEvent::partition)
@@ -73,6 +80,10 @@ public final class EventSearch {
   private final EventQuery query;
   private final List<OffsetRange> ranges;
   private final Map<Integer, OffsetRange> unread = new TreeMap<>();
+
+  /** For each partition, the offset after the newest match that was dropped in this round. */
+  private final Map<Integer, Long> dropped = new HashMap<>();
+
   private final boolean resumed;
   private final long timeMax;
   private final long began = System.nanoTime();
@@ -190,7 +201,7 @@ public final class EventSearch {
       for (var each : together ? List.of(windows) : windows.stream().map(List::of).toList()) {
         inTime = inTime && readWindows(each, fitting, receiver);
       }
-      newestFirst(fitting, receiver);
+      deliver(fitting, receiver);
       if (found >= query.max() && unread.values().stream().anyMatch(range -> range.size() > 0)) {
         return End.LIMIT;
       }
@@ -198,7 +209,8 @@ public final class EventSearch {
         return End.TIME;
       }
       together = false;
-      window = Math.min(window * WINDOW_GROWTH, WINDOW_MAX);
+      window = dropped.isEmpty() ? Math.min(window * WINDOW_GROWTH, WINDOW_MAX) : WINDOW_MIN;
+      dropped.clear();
     }
   }
 
@@ -212,36 +224,61 @@ public final class EventSearch {
             windows,
             events -> {
               events.stream().filter(query.filter()).forEach(here::add);
+              keepNewest(here);
               receiver.found(List.of());
               return !isTimedOut();
             });
     if (all) {
       fitting.addAll(here);
+      keepNewest(fitting);
       windows.forEach(window -> advance(window.partition(), window.from()));
     }
     return all;
   }
 
-  private void newestFirst(List<ReceivedEvent> fitting, Receiver receiver) throws IOException {
+  /** Sorts matches, newest first. Drops those beyond the query's limit, or beyond the memory. */
+  private void keepNewest(List<ReceivedEvent> matches) {
     // Within one partition, sort by offset, because clocks may have jumped.
-    fitting.sort(
+    matches.sort(
         (ranges.size() == 1 ? Comparator.comparingLong(ReceivedEvent::offset) : BY_TIME)
             .reversed());
-    int wanted = (int) Math.min(fitting.size(), query.max() - found);
-    receiver.found(fitting.subList(0, wanted));
+    long wanted = Math.min(matches.size(), query.max() - found);
+    int kept = 0;
+    for (long bytes = 0; kept < wanted && bytes < HELD_BYTES_MAX; kept++) {
+      bytes += heapBytes(matches.get(kept));
+    }
+    List<ReceivedEvent> rest = matches.subList(kept, matches.size());
+    rest.forEach(event -> dropped.merge(event.partition(), event.offset() + 1, Math::max));
+    rest.clear();
+  }
+
+  private static long heapBytes(ReceivedEvent event) {
+    long bytes = OBJECT_BYTES + length(event.key()) + length(event.value());
+    for (Header header : event.headers()) {
+      bytes += OBJECT_BYTES + header.key().length() + length(header.value());
+    }
+    return bytes;
+  }
+
+  private static long length(byte @Nullable [] bytes) {
+    return bytes == null ? 0 : bytes.length;
+  }
+
+  private void deliver(List<ReceivedEvent> fitting, Receiver receiver) throws IOException {
+    receiver.found(fitting);
     synchronized (this) {
-      found += wanted;
-      // Matches beyond the limit are read again when the search resumes.
-      for (ReceivedEvent event : fitting.subList(wanted, fitting.size())) {
-        unread.computeIfPresent(
-            event.partition(),
-            (same, range) ->
-                new OffsetRange(
-                    range.partition(),
-                    range.logStart(),
-                    range.from(),
-                    Math.max(range.until(), event.offset() + 1)));
-      }
+      found += fitting.size();
+      // Dropped matches are read again in the next round, or when the search resumes.
+      dropped.forEach(
+          (partition, until) ->
+              unread.computeIfPresent(
+                  partition,
+                  (same, range) ->
+                      new OffsetRange(
+                          partition,
+                          range.logStart(),
+                          range.from(),
+                          Math.max(range.until(), until))));
     }
   }
 

@@ -10,6 +10,7 @@ import io.flotilla.client.FlotillaClientException.Kind;
 import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.SkippedEvents;
 import io.flotilla.proto.types.v1.Event;
+import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.ArrayDeque;
 import java.util.Iterator;
@@ -28,6 +29,12 @@ import org.slf4j.LoggerFactory;
 final class FetchQueue {
 
   private static final Logger LOG = LoggerFactory.getLogger(FetchQueue.class);
+
+  /** A poll begins no further batch after this much. Credit counts only compressed bytes. */
+  private static final int POLL_BYTES_MAX = 4 << 20;
+
+  /** A larger batch is parsed event by event. Its headers could take 100 MB as objects. */
+  private static final int PARSED_BYTES_MAX = 1 << 20;
 
   private final Fetcher fetcher;
   private final Consumer<SkippedEvents> onSkipped;
@@ -92,7 +99,11 @@ final class FetchQueue {
   @SuppressWarnings("ReferenceEquality") // Runs for each event of a handler.
   private List<Event> open(Entry entry) {
     if (entry != open) {
-      openEvents = BatchCodec.decode(entry.batch().getBatch(), BatchLimits.defaults());
+      EventBatch batch = entry.batch().getBatch();
+      openEvents =
+          batch.getUncompressedBytes() > PARSED_BYTES_MAX
+              ? BatchCodec.view(batch, BatchLimits.defaults())
+              : BatchCodec.decode(batch, BatchLimits.defaults());
       open = entry;
     }
     return openEvents;
@@ -114,7 +125,8 @@ final class FetchQueue {
    * them.
    */
   void fill(List<ReceivedEvent> events, int most, Progress progress) {
-    while (!entries.isEmpty() && events.size() < most) {
+    long bytes = 0;
+    while (!entries.isEmpty() && events.size() < most && bytes < POLL_BYTES_MAX) {
       Entry entry = entries.removeFirst();
       int before = events.size();
       try {
@@ -126,6 +138,7 @@ final class FetchQueue {
         return;
       } finally {
         if (events.size() > before) {
+          bytes += entry.batch().getBatch().getUncompressedBytes();
           progress.delivered(entry.reader(), events.get(before).offset());
         }
       }

@@ -11,10 +11,9 @@ import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.CompactionState;
 import io.flotilla.proto.state.v1.SupersededEvents;
 import io.flotilla.proto.types.v1.StoredBatch;
-import java.util.NavigableSet;
+import java.util.BitSet;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
  * Tracks events that are superseded by a newer event with the same key. They are collected by batch
@@ -28,8 +27,11 @@ final class SupersededRows {
   private final CompactionState.Builder state;
   private final BatchLimits limits;
 
-  /** Superseded events found in this step: the batch's base offset → their offsets. */
-  private final SortedMap<Long, NavigableSet<Long>> found = new TreeMap<>();
+  /**
+   * The batch's base offset → its superseded events, relative to that. A step may touch 10,000
+   * batches that have 10,000 each, so an event takes only a bit.
+   */
+  private final SortedMap<Long, BitSet> found = new TreeMap<>();
 
   private long added;
   private long gone;
@@ -45,7 +47,10 @@ final class SupersededRows {
   }
 
   void add(long baseOffset, long offset) {
-    if (found.computeIfAbsent(baseOffset, this::read).add(offset)) {
+    BitSet deltas = found.computeIfAbsent(baseOffset, this::read);
+    int delta = Math.toIntExact(offset - baseOffset);
+    if (!deltas.get(delta)) {
+      deltas.set(delta);
       added++;
     }
   }
@@ -53,9 +58,9 @@ final class SupersededRows {
   /** Writes the offsets found in this step to the table. */
   void write() {
     found.forEach(
-        (base, offsets) -> {
+        (base, deltas) -> {
           SupersededEvents.Builder row = SupersededEvents.newBuilder();
-          offsets.forEach(offset -> row.addOffsetDeltas((int) (offset - base)));
+          deltas.stream().forEach(row::addOffsetDeltas);
           batch.put(Table.SUPERSEDED, Keys.of(place.number(), base), row.build().toByteArray());
         });
     found.clear();
@@ -78,9 +83,9 @@ final class SupersededRows {
         }
         any = true;
         long base = Keys.number(rows.key(), 1);
-        NavigableSet<Long> offsets = parse(base, rows.value());
-        left -= compactBatch(base, offsets, logStartOffset);
-        gone += offsets.size();
+        BitSet deltas = parse(rows.value());
+        left -= compactBatch(base, deltas, logStartOffset);
+        gone += deltas.cardinality();
         batch.delete(Table.SUPERSEDED, rows.key());
       }
     }
@@ -88,7 +93,7 @@ final class SupersededRows {
   }
 
   /** Removes events from one batch. Returns the bytes that this has cost. */
-  private int compactBatch(long base, NavigableSet<Long> offsets, long logStartOffset) {
+  private int compactBatch(long base, BitSet deltas, long logStartOffset) {
     byte[] key = Keys.of(place.number(), base);
     byte[] row = batch.get(Table.EVENTS, key);
     if (row == null) {
@@ -98,7 +103,8 @@ final class SupersededRows {
     if (BatchOffsets.next(stored) <= logStartOffset) {
       return row.length;
     }
-    StoredBatch compacted = BatchCompaction.without(stored, offsets::contains, limits);
+    StoredBatch compacted =
+        BatchCompaction.without(stored, offset -> deltas.get((int) (offset - base)), limits);
     byte[] next = compacted == null ? null : BatchRows.encode(place.partition(), compacted);
     if (next == null) {
       batch.delete(Table.EVENTS, key);
@@ -113,18 +119,16 @@ final class SupersededRows {
     return Compaction.cost(stored, row);
   }
 
-  private NavigableSet<Long> read(long baseOffset) {
+  private BitSet read(long baseOffset) {
     byte[] row = batch.get(Table.SUPERSEDED, Keys.of(place.number(), baseOffset));
-    return row == null ? new TreeSet<>() : parse(baseOffset, row);
+    return row == null ? new BitSet() : parse(row);
   }
 
-  private NavigableSet<Long> parse(long baseOffset, byte[] row) {
+  private BitSet parse(byte[] row) {
     try {
-      NavigableSet<Long> offsets = new TreeSet<>();
-      for (int delta : SupersededEvents.parseFrom(row).getOffsetDeltasList()) {
-        offsets.add(baseOffset + delta);
-      }
-      return offsets;
+      BitSet deltas = new BitSet();
+      SupersededEvents.parseFrom(row).getOffsetDeltasList().forEach(deltas::set);
+      return deltas;
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException(
           "a row of superseded events of " + place.partition() + " is unreadable", e);

@@ -55,6 +55,19 @@ class ProcessedEventsTest extends ConsumerFixture {
   }
 
   @Test
+  void aSubscriberThatStopsAtTheEndHasNoPositionBeyondIt() {
+    publish(0, 3);
+    Positions saved = new Positions(0, Map.of(0, 3L, 1, 0L), Map.of(0, 7L));
+    cluster.holdFetches = true;
+    try (Subscriber job = client.subscribe(subscription().resume(saved).untilEnd(true).build())) {
+      publish(0, 2); // These are for the next run.
+      cluster.holdFetches = false;
+      job.forEach(event -> log.add("unexpected " + event));
+      assertThat(job.positions().offsets()).isEqualTo(saved.offsets());
+    }
+  }
+
+  @Test
   void aSubscriberResumesAlthoughOnePartitionHasNoLeader() {
     publish(0, 3);
     cluster.leaderless = 1;

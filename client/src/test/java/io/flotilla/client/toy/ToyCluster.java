@@ -59,6 +59,9 @@ public final class ToyCluster implements AutoCloseable {
   /** The partition whose batches get no response; -1: none. */
   public volatile int silent = -1;
 
+  /** While true, fetches get no response. */
+  public volatile boolean holdFetches;
+
   /** Commits of these partition numbers are rejected. */
   public final Map<Integer, ErrorReason> rejectCommits = new ConcurrentHashMap<>();
 

@@ -144,7 +144,7 @@ final class ToyConsumerService extends ConsumerServiceGrpc.ConsumerServiceImplBa
     }
 
     private synchronized void pump() {
-      boolean more = !over;
+      boolean more = !over && !cluster.holdFetches;
       while (more && credit > 0) {
         more = false;
         for (Map.Entry<Integer, Fetch> entry : Map.copyOf(fetches).entrySet()) {

@@ -121,7 +121,7 @@ public final class PartitionReader {
     String logStart = error.metadata().get("log_start");
     return logStart == null || !error.is(ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE)
         ? 0
-        : Math.max(0, Long.parseLong(logStart) - received);
+        : Math.max(0, Math.min(Long.parseLong(logStart), end) - received);
   }
 
   /** Skips deleted offsets, and returns the new position. */
@@ -165,7 +165,7 @@ public final class PartitionReader {
 
   /** Advances the position to this offset, because no events remain before it. */
   void reached(long offset) {
-    received = Math.max(received, offset);
+    received = Math.max(received, Math.min(offset, end)); // Events after the end are not delivered.
     if (queued == 0) {
       handedOut = received;
     }

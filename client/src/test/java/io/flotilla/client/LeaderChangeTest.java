@@ -77,6 +77,38 @@ class LeaderChangeTest {
   }
 
   @Test
+  void eachNewStreamOfASlowReaderGetsItsCredit() {
+    cluster.create("slow", 2);
+    client.admin().describeTopic("slow");
+    List<TopicPartition> quiet = List.of(new TopicPartition("slow", 1));
+    var inOneBatch =
+        ProducerOptions.builder().compression(Compression.NONE).linger(Duration.ofHours(1));
+    try (Producer large = client.producer(inOneBatch.build())) {
+      for (int i = 0; i < 2; i++) {
+        var unused = large.publish("slow", 0, Event.of(null, new byte[5_000]));
+      }
+    }
+    try (GroupConsumer member =
+        client.join(ConsumerFixture.member().topics("slow").bufferBytes(10_000).build())) {
+      assertThat(member.poll(ConsumerFixture.LONG, 1)).hasSize(1); // The batch fills the buffer.
+      int requests = cluster.fetchRequests.get();
+      member.pause(quiet);
+      await().until(() -> cluster.fetchRequests.get() > requests);
+      cluster.node(1).stop();
+      await().until(() -> cluster.fetchRequests.get() > requests + 1); // A stream through node 2.
+      cluster.lead(2);
+      client.admin().describeTopic("slow");
+      member.resume(quiet); // This opens a direct stream to the new leader.
+      producer.publish("slow", 1, Event.of("later")).join();
+
+      assertThat(member.poll(ConsumerFixture.LONG, 1)).hasSize(1);
+      assertThat(member.poll(ConsumerFixture.LONG, 1))
+          .extracting(ReceivedEvent::valueText)
+          .containsExactly("later");
+    }
+  }
+
+  @Test
   void aWatchOfManyTopicsIsNotReopenedAtOnce() {
     try (ToyCluster large = new ToyCluster(2)) {
       IntStream.range(0, 1_000).forEach(i -> large.create("t" + i, 1));

@@ -161,8 +161,10 @@ public final class Fetcher {
           Math.max(Math.min(CREDIT_LEAST, bufferBytes), bufferBytes / (streams.size() + 1));
       stream = new FetchStream(route, this, share);
       stream.open(cluster.channels());
+      // Each queued byte is returned once, so only one stream may wait for it.
+      long awaited = streams.values().stream().mapToLong(open -> open.withheld).sum();
+      stream.withheld = Math.min(share, bytesOfLostStreams - awaited);
       streams.put(route, stream);
-      stream.withheld = Math.min(share, bytesOfLostStreams);
       credit = share - stream.withheld;
     }
     List<FetchPartition> add = new ArrayList<>();

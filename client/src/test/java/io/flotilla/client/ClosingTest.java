@@ -11,7 +11,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -58,6 +62,29 @@ class ClosingTest {
   }
 
   /** For example, a shutdown hook closes the producer while main closes the client. */
+  @Test
+  void everyEventThatIsPublishedDuringCloseHasAResult() {
+    for (int round = 0; round < 8; round++) {
+      Queue<CompletableFuture<Position>> events = new ConcurrentLinkedQueue<>();
+      List<CompletableFuture<Void>> threads;
+      try (FlotillaClient client = FlotillaClient.connect(cluster.servers())) {
+        Producer producer = client.producer();
+        Runnable untilRejected =
+            () -> {
+              CompletableFuture<Position> last;
+              do {
+                last = producer.publish("t", Event.of("v"));
+                events.add(last);
+              } while (!last.isCompletedExceptionally());
+            };
+        threads = Stream.generate(() -> ConsumerFixture.inThread(untilRejected)).limit(6).toList();
+        ConsumerFixture.until(() -> events.stream().findFirst().filter(Future::isDone).isPresent());
+      }
+      threads.forEach(CompletableFuture::join);
+      assertThat(events.stream().filter(event -> !event.isDone()).count()).isZero();
+    }
+  }
+
   @Test
   void aClientThatIsClosedMeanwhileWaitsUntilItsProducerHasSentEverything() throws Exception {
     FlotillaClient client = FlotillaClient.connect(cluster.servers());

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.flotilla.client.toy.ToyCluster;
 import io.flotilla.client.toy.ToyCluster.Fault;
 import io.flotilla.proto.types.v1.ErrorReason;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -69,6 +70,22 @@ class ProducerSessionTest {
       }
       await().untilAsserted(() -> assertThat(cluster.node(1).openStreams()).isOne());
     }
+  }
+
+  @Test
+  void aProducerThatWasClosedDuringAnOutageDoesNotOpenItsNameLater() {
+    client.admin().describeTopic("t");
+    var named = ProducerOptions.builder().name("w").closeTimeout(Duration.ofMillis(1)).build();
+    cluster.rejectCalls = ErrorReason.ERROR_REASON_STARTING;
+    Producer old = client.producer(named);
+    var unused = old.publish("t", Event.of("given up"));
+    await().until(() -> cluster.rejectedCalls.get() >= 7); // Its pauses are long now.
+    assertThatThrownBy(old::close).hasMessageContaining("1 published events failed");
+    int calls = cluster.proxied.get();
+    cluster.rejectCalls = null;
+
+    // An OpenProducer call would fence the producer that has the name by now.
+    await().during(Duration.ofMillis(1_500)).until(() -> cluster.proxied.get() == calls);
   }
 
   private List<String> values() {

@@ -49,7 +49,6 @@ public final class BatchingProducer implements Producer {
   private final Map<String, Integer> sticky = new ConcurrentHashMap<>();
   private final AtomicBoolean ending = new AtomicBoolean();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
-  private volatile boolean closed;
 
   public BatchingProducer(
       ProducerOptions options,
@@ -128,16 +127,16 @@ public final class BatchingProducer implements Producer {
       return CompletableFuture.failedFuture(full(queue));
     }
     CallError ended = context.ended();
-    if (closed || ended != null) {
+    CompletableFuture<Position> future = new PublishFuture<>();
+    Appended appended =
+        ended == null ? queue.append(event, timestamp, bodySize, future) : Appended.CLOSED;
+    if (appended == Appended.CLOSED) {
       queue.buffer.release(cost(bodySize), false);
       return ended == null
           ? refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, "the producer is closed")
           : CompletableFuture.failedFuture(ended.toException());
     }
-    CompletableFuture<Position> future = new PublishFuture<>();
-    context.counters().accepted.increment();
-    boolean batchGone = queue.append(event, timestamp, bodySize, future);
-    if (sticks && batchGone) {
+    if (sticks && appended == Appended.BATCH_SEALED) {
       sticky.put(topic, next(topic, queue.partition, partitions));
     }
     return future;
@@ -281,7 +280,6 @@ public final class BatchingProducer implements Producer {
 
   /** Stops accepting events. Starts the close timeout. */
   public void closing() {
-    closed = true;
     context.closing();
   }
 

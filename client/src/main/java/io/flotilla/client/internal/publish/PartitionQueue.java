@@ -61,20 +61,22 @@ final class PartitionQueue {
     this.completions = new Completions(topic, partition, context, buffer);
   }
 
-  /** Adds an event whose bytes are reserved. True if its batch accepts no more events. */
-  boolean append(Event event, long timestamp, int bodySize, CompletableFuture<Position> future) {
-    boolean[] batchGone = new boolean[1];
+  /** Adds an event whose bytes are reserved. The lock makes close() see every accepted event. */
+  Appended append(Event event, long timestamp, int bodySize, CompletableFuture<Position> future) {
+    Appended[] result = {Appended.CLOSED};
     locked(
         () -> {
-          Batch batch = pending.add(event, timestamp, bodySize, future);
-          if (options.linger().isZero()) {
-            pump();
-          } else if (batch.eventCount() == 1) { // Sent after the linger time, or when full.
-            context.later(this::wake, Deadlines.nanos(options.linger()) / 1_000_000 + 1);
+          if (!context.isClosing()) {
+            Batch batch = pending.add(event, timestamp, bodySize, future);
+            if (options.linger().isZero()) {
+              pump();
+            } else if (batch.eventCount() == 1) { // Sent after the linger time, or when full.
+              context.later(this::wake, Deadlines.nanos(options.linger()) / 1_000_000 + 1);
+            }
+            result[0] = pending.isOpen(batch) ? Appended.BATCH_OPEN : Appended.BATCH_SEALED;
           }
-          batchGone[0] = !pending.isOpen(batch);
         });
-    return batchGone[0];
+    return result[0];
   }
 
   /** The number of batches that wait for earlier ones to be acknowledged. Takes no lock. */

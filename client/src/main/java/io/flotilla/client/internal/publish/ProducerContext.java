@@ -17,6 +17,7 @@ import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.OpenProducerRequest;
 import io.flotilla.proto.v1.OpenProducerResponse;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
+import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,15 +47,6 @@ final class ProducerContext implements AutoCloseable {
   /** How often timeouts are checked. A client may have a thousand producers. */
   private static final long TICK_MS = 200;
 
-  /** After this long without a response, batches are resent to another node. */
-  private static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(20);
-
-  /** After this long without a response, the leaders are looked up on another node. */
-  private static final long SUSPECT_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
-
-  /** After this long without a response, the stream to a former leader is cancelled. */
-  private static final long DEPOSED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-
   /**
    * How often the cached leader is asked again while it knows no leader. In a leadership transfer
    * it soon names its successor. That is faster than forwarding through another node.
@@ -81,6 +73,7 @@ final class ProducerContext implements AutoCloseable {
   private final Set<Address> visited = new HashSet<>();
   private final Set<PartitionQueue> waiting = new LinkedHashSet<>();
   private final Runnable stopTicks;
+  private final Context.CancellableContext untilClosed = Context.ROOT.withCancellation();
   private final long instance = UUID.randomUUID().getLeastSignificantBits();
   private boolean requesting;
   private int failures;
@@ -156,7 +149,11 @@ final class ProducerContext implements AutoCloseable {
     batchBytesMax = bytes > 0 ? bytes : options.batchBytes();
   }
 
-  /** Starts the close timeout. */
+  boolean isClosing() {
+    return closing;
+  }
+
+  /** Stops accepting events, and starts the close timeout. */
   void closing() {
     if (!closing) {
       progressed();
@@ -291,9 +288,11 @@ final class ProducerContext implements AutoCloseable {
             .setHeldEpoch(held == null ? 0 : held.producer().getEpoch())
             .setExplicitPartitions(true)
             .build();
-    ProducerServiceGrpc.newStub(channels.to(route))
-        .withDeadlineAfter(OPEN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-        .openProducer(request, new Opening(route));
+    untilClosed.run(
+        () ->
+            ProducerServiceGrpc.newStub(channels.to(route))
+                .withDeadlineAfter(OPEN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .openProducer(request, new Opening(route)));
   }
 
   /** Receives the response to OpenProducer. */
@@ -317,6 +316,9 @@ final class ProducerContext implements AutoCloseable {
 
     @Override
     public void onError(Throwable thrown) {
+      if (untilClosed.isCancelled()) {
+        return;
+      }
       CallError error = CallErrors.read(thrown);
       if (error.retryable() || error.serverFault()) {
         int inRow;
@@ -362,33 +364,14 @@ final class ProducerContext implements AutoCloseable {
   private void tick() {
     long now = System.nanoTime();
     queues().forEach(queue -> queue.expire(now));
-    connections().forEach(this::checkStalled);
+    connections().forEach(PublishConnection::checkStalled);
     connections().forEach(PublishConnection::closeIfObsolete);
-  }
-
-  /**
-   * Detects a node that hangs or is cut off from the others, since neither breaks the connection.
-   * It is safe to resend the batch elsewhere: its sequence number prevents a duplicate.
-   */
-  private void checkStalled(PublishConnection connection) {
-    PublishConnection.Unanswered oldest = connection.longestUnanswered();
-    if (oldest.nanos() > SUSPECT_NANOS) {
-      topology.suspect(connection.route());
-    }
-    PartitionQueue queue = oldest.queue();
-    boolean deposed =
-        oldest.nanos() > DEPOSED_NANOS
-            && queue != null
-            && topology.ledElsewhere(queue.topic, queue.partition, connection.route());
-    if (deposed || oldest.nanos() > STALLED_NANOS) {
-      topology.avoid(connection.route());
-      connection.cancel("no answer within " + oldest.nanos() / 1_000_000 + " ms");
-    }
   }
 
   @Override
   public void close() {
     stopTicks.run();
+    untilClosed.close(); // A late OpenProducer would fence the next producer of this name.
     connections().forEach(connection -> connection.cancel("the producer is closed"));
   }
 

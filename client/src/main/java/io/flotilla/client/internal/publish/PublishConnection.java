@@ -21,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class PublishConnection
     implements ClientResponseObserver<PublishStreamRequest, PublishStreamResponse> {
+
+  /** After this long without a response, batches are resent to another node. */
+  private static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(20);
+
+  /** After this long without a response, the leaders are looked up on another node. */
+  private static final long SUSPECT_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
+
+  /** After this long without a response, the stream to a former leader is cancelled. */
+  private static final long DEPOSED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /** The result of offering a batch to the stream. */
   enum Offer {
@@ -168,9 +178,9 @@ final class PublishConnection
    * @param nanos how long it has waited, at most since the node last reported throttling by a
    *     quota; 0 if none waits
    */
-  record Unanswered(@Nullable PartitionQueue queue, long nanos) {}
+  private record Unanswered(@Nullable PartitionQueue queue, long nanos) {}
 
-  synchronized Unanswered longestUnanswered() {
+  private synchronized Unanswered longestUnanswered() {
     long now = System.nanoTime();
     if (closed || (opened && inFlight.isEmpty())) {
       return new Unanswered(null, 0);
@@ -180,6 +190,26 @@ final class PublishConnection
     }
     Sent oldest = inFlight.values().iterator().next();
     return new Unanswered(oldest.queue(), Math.min(now - oldest.nanos(), now - throttledNanos));
+  }
+
+  /**
+   * Detects a node that hangs or is cut off from the others, since neither breaks the connection.
+   * It is safe to resend the batch elsewhere: its sequence number prevents a duplicate.
+   */
+  void checkStalled() {
+    Unanswered oldest = longestUnanswered();
+    if (oldest.nanos() > SUSPECT_NANOS) {
+      context.topology().suspect(route);
+    }
+    PartitionQueue queue = oldest.queue();
+    boolean deposed =
+        oldest.nanos() > DEPOSED_NANOS
+            && queue != null
+            && context.topology().ledElsewhere(queue.topic, queue.partition, route);
+    if (deposed || oldest.nanos() > STALLED_NANOS) {
+      context.topology().avoid(route);
+      cancel("no answer within " + oldest.nanos() / 1_000_000 + " ms");
+    }
   }
 
   void cancel(String why) {

@@ -11,6 +11,7 @@ import io.flotilla.proto.v1.CommitResult;
 import io.flotilla.proto.v1.ConsumeResponse;
 import io.flotilla.proto.v1.Delivery;
 import io.flotilla.proto.v1.EventPosition;
+import io.flotilla.proto.v1.GoAway;
 import io.flotilla.proto.v1.Joined;
 import io.flotilla.proto.v1.Lost;
 import io.flotilla.proto.v1.Revoked;
@@ -20,7 +21,20 @@ import java.util.List;
 /** Builds the messages that are sent to a member of a consumer group. Stateless. */
 final class ConsumeAnswers {
 
+  /** How long a member may still acknowledge the events of its other partitions. */
+  private static final long GRACE_MS = 10_000;
+
   private ConsumeAnswers() {}
+
+  /** Ends a stream on which an acknowledgement could mean two different events. */
+  static GoAway positionsReused(HeldPartition one) {
+    return GoAway.newBuilder()
+        .setMessage(
+            "topic %s was created again or restored while events were unacknowledged; join again"
+                .formatted(one.topic().name()))
+        .setGraceMs(GRACE_MS)
+        .build();
+  }
 
   /** The error for a member whose responses pile up. */
   static FlotillaException notRead() {

@@ -7,7 +7,6 @@ import io.flotilla.node.grpc.call.EventTraces;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.StreamCall;
 import io.flotilla.node.grpc.call.Throttle;
-import io.flotilla.node.grpc.read.EventChunk;
 import io.flotilla.node.grpc.read.TopicReader;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.internal.v1.SessionAssignment;
@@ -278,9 +277,13 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
   }
 
   private void send(HeldPartitions.Taken taken) {
-    EventChunk chunk = taken.chunk();
+    if (taken.ambiguous()) {
+      goAway(ConsumeAnswers.positionsReused(taken.from()));
+      return;
+    }
     String group = join == null ? "" : join.getGroup();
-    EventTraces.delivered(context.traces(), taken.from().topic().name(), group, chunk.events());
+    String topic = taken.from().topic().name();
+    EventTraces.delivered(context.traces(), topic, group, taken.chunk().events());
     writer.send(ConsumeAnswers.delivery(taken));
   }
 

@@ -12,6 +12,8 @@ import io.flotilla.proto.v1.Skipped;
 import io.flotilla.proto.v1.TopicPartition;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,12 +22,23 @@ import org.jspecify.annotations.Nullable;
  */
 final class HeldPartition {
 
+  /** Delivered events, from an offset to before another one. */
+  record Unacknowledged(int topicId, long from, long to, Set<Long> histories) {
+
+    /** Whether a late acknowledgement of these events would cover another event. */
+    boolean conflictsWith(int otherTopicId, ReceivedEvent other) {
+      boolean sameOffset = other.getOffset() >= from && other.getOffset() < to;
+      return otherTopicId != topicId || (sameOffset && !histories.contains(other.getHistory()));
+    }
+  }
+
   private static final long NOTHING = -1;
 
   private final SessionPartition assigned;
   private final PartitionId id;
   private final TopicInfo topic;
   private final ArrayDeque<Long> unacked = new ArrayDeque<>();
+  private final Set<Long> unackedHistories = new HashSet<>();
   private @Nullable EventSource source;
   private @Nullable Alarm deadline;
   private long delivered;
@@ -136,6 +149,9 @@ final class HeldPartition {
     for (ReceivedEvent event : chunk.events()) {
       unacked.add(event.getOffset());
       delivered = event.getOffset() + 1;
+      if (event.getHistory() != history || unackedHistories.isEmpty()) {
+        unackedHistories.add(event.getHistory());
+      }
       history = event.getHistory();
     }
     for (Skipped gap : chunk.skipped()) {
@@ -164,6 +180,9 @@ final class HeldPartition {
     while (!unacked.isEmpty() && unacked.peek() <= offset) {
       unacked.remove();
       acked++;
+    }
+    if (unacked.isEmpty()) {
+      unackedHistories.clear();
     }
     toCommit = Math.max(toCommit, offset + 1);
     return acked;
@@ -194,6 +213,14 @@ final class HeldPartition {
 
   boolean idle() {
     return !committing && toCommit == NOTHING;
+  }
+
+  /** The events that the member may still acknowledge; null if there are none. */
+  @Nullable Unacknowledged unacknowledged() {
+    return unacked.isEmpty()
+        ? null
+        : new Unacknowledged(
+            topic.topicId(), unacked.element(), delivered, Set.copyOf(unackedHistories));
   }
 
   /** Closes the partition. Returns the number of delivered events that remain unacknowledged. */

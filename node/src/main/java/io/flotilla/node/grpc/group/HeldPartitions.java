@@ -4,6 +4,7 @@ import io.flotilla.node.grpc.read.EventChunk;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.v1.TopicPartition;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -15,8 +16,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class HeldPartitions {
 
-  /** Events and the partition that they come from. */
-  record Taken(HeldPartition from, EventChunk chunk) {}
+  /**
+   * Events and the partition that they come from.
+   *
+   * @param ambiguous the member may still acknowledge other events with these positions, from a
+   *     deleted topic or a lost history. The events must not be sent on this stream
+   */
+  record Taken(HeldPartition from, EventChunk chunk, boolean ambiguous) {}
+
+  /** How many dropped partitions are remembered. The oldest are forgotten first. */
+  private static final int DROPPED_MAX = 1_000;
 
   /** The read-ahead buffer for all of a member's partitions, and the minimum for one partition. */
   private static final int BUFFER_BYTES = 1 << 20;
@@ -24,6 +33,7 @@ final class HeldPartitions {
   private static final int BUFFER_BYTES_MIN = 16 << 10;
 
   private final Map<PartitionId, HeldPartition> held = new TreeMap<>();
+  private final Map<String, HeldPartition.Unacknowledged> dropped = new LinkedHashMap<>();
   private List<HeldPartition> turns = List.of();
   private int turn;
   private long unacked;
@@ -57,6 +67,13 @@ final class HeldPartitions {
   }
 
   void drop(HeldPartition one) {
+    HeldPartition.Unacknowledged open = one.unacknowledged();
+    if (open != null) {
+      dropped.put(key(one), open);
+      if (dropped.size() > DROPPED_MAX) {
+        dropped.remove(dropped.keySet().iterator().next());
+      }
+    }
     unacked -= one.close();
     held.remove(one.id(), one);
     turns = List.copyOf(held.values());
@@ -80,10 +97,25 @@ final class HeldPartitions {
       EventChunk chunk = one.next(bytesMax, eventsMax);
       if (chunk != null) {
         unacked += chunk.events().size();
-        return new Taken(one, chunk);
+        boolean ambiguous = isAmbiguous(one, chunk);
+        if (ambiguous) {
+          drop(one); // Acknowledgements for it are rejected from now on.
+        }
+        return new Taken(one, chunk, ambiguous);
       }
     }
     return null;
+  }
+
+  private boolean isAmbiguous(HeldPartition one, EventChunk chunk) {
+    HeldPartition.Unacknowledged old = dropped.isEmpty() ? null : dropped.get(key(one));
+    return old != null
+        && chunk.events().stream().anyMatch(event -> old.conflictsWith(one.id().topicId(), event));
+  }
+
+  /** A partition as acknowledgements name it: without its topic's id. */
+  private static String key(HeldPartition one) {
+    return one.topic().name() + "/" + one.id().partition();
   }
 
   boolean mayHaveMore() {

@@ -45,6 +45,7 @@ class MemberPartitionsTest {
   private final ManualTimers clock = new ManualTimers();
   private final List<String> told = new ArrayList<>();
   private boolean fenced;
+  private long history = 1;
   private Map<String, String> details = Map.of();
   private final List<StartFrom> starts = new ArrayList<>();
   private boolean permitted = true;
@@ -60,6 +61,20 @@ class MemberPartitionsTest {
     member.assigned(owned(2));
     sees("leader: claim", "member: assigned from 5");
     assertThat(delivered()).containsExactly(5L, 6L, 7L);
+  }
+
+  @Test
+  void eventsOfAnotherHistoryAreNotSentWhileTheirOffsetsMayStillBeAcknowledged() {
+    memberWorksOnThreeEvents();
+    member.assigned(owned(3));
+    assertThat(member.next(1_000, 1_000)).extracting("ambiguous").isEqualTo(false);
+
+    history = 2;
+    member.assigned(owned(4));
+    assertThat(member.next(1_000, 1_000)).extracting("ambiguous").isEqualTo(true);
+    told.clear();
+    ack(7);
+    sees("member: refused ERROR_REASON_MEMBER_FENCED");
   }
 
   @Test
@@ -339,7 +354,7 @@ class MemberPartitionsTest {
     public EventSource read(
         HeldPartition partition, int aheadBytes, Consumer<FlotillaException> onEnd) {
       endRead = onEnd;
-      return new Log(partition);
+      return new Log(partition, history);
     }
 
     @Override
@@ -353,13 +368,13 @@ class MemberPartitionsTest {
     }
   }
 
-  private record Log(HeldPartition reader) implements EventSource {
+  private record Log(HeldPartition reader, long history) implements EventSource {
 
     @Override
     public EventChunk next(int bytesMax, long eventsMax) {
       List<ReceivedEvent> events = new ArrayList<>();
       for (long offset = reader.position(); offset < 8; offset++) {
-        events.add(ReceivedEvent.newBuilder().setOffset(offset).build());
+        events.add(ReceivedEvent.newBuilder().setOffset(offset).setHistory(history).build());
       }
       return new EventChunk(events, List.of());
     }

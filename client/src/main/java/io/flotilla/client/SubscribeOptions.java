@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param partitions the partitions to read; empty: all. With untilEnd, partitions that are added
  *     later are not read
  * @param from where to begin; required unless every partition has an entry in {@code resume}
- * @param resume the next offset of partitions that were read before
+ * @param resume the next offset of partitions that were read before. Partitions added since then
+ *     are read from their first event
  * @param histories see {@link Positions#histories}
  * @param topicId the id of the topic that the offsets belong to; 0: the topic that has this name
  *     now

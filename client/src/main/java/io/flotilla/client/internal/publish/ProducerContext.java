@@ -94,6 +94,7 @@ final class ProducerContext implements AutoCloseable {
     this.budget = new BufferBudget(options.bufferBytes());
     this.compressor = new BatchCompressor(options.compression());
     this.stopTicks = timer.every(this::tick, TICK_MS);
+    topology.follow(); // Keys depend on the partition count, also behind a load balancer.
   }
 
   BufferBudget budget() {

@@ -5,7 +5,6 @@ import io.flotilla.client.Handler;
 import io.flotilla.client.Positions;
 import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.SkippedEvents;
-import io.flotilla.client.StartPosition;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
 import io.flotilla.client.internal.admin.AdminCalls;
@@ -126,9 +125,7 @@ public final class FetchSubscriber extends FetchReader implements Subscriber {
       PartitionReader any = readers.values().iterator().next();
       List<PartitionReader> added = new ArrayList<>();
       for (int i = readers.size(); i < topology.partitions(any.topic, any.topicId); i++) {
-        added.add(
-            new PartitionReader(
-                any.topic, any.topicId, i, StartPosition.earliest(), PartitionReader.NO_END));
+        added.add(PartitionReader.ofAdded(any.topic, any.topicId, i, PartitionReader.NO_END));
       }
       if (!added.isEmpty()) {
         read(added);

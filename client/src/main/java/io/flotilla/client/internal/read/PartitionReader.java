@@ -68,6 +68,17 @@ public final class PartitionReader {
     }
   }
 
+  /**
+   * Reads a partition that was added since the subscription began. Its position is known at once,
+   * so saved positions include it.
+   */
+  static PartitionReader ofAdded(String topic, long topicId, int partition, long end) {
+    PartitionReader reader =
+        new PartitionReader(topic, topicId, partition, StartPosition.earliest(), end);
+    reader.reached(0);
+    return reader;
+  }
+
   /** The position at which a new stream must start. */
   Position position() {
     return received < 0

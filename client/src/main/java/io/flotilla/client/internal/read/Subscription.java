@@ -120,7 +120,12 @@ final class Subscription {
       @Nullable ListedOffset latest,
       Instant now) {
     long end = latest == null ? PartitionReader.NO_END : latest.getOffset();
-    StartPosition start = start(options, topic, partition);
+    long stop = options.untilEnd() ? end : PartitionReader.NO_END;
+    boolean fromEarliest = options.from() instanceof StartPosition.Earliest;
+    if (partition >= countThen(options, topic) && !fromEarliest) {
+      return PartitionReader.ofAdded(topic.getName(), topic.getTopicId(), partition, stop);
+    }
+    StartPosition start = start(options, partition);
     if (start instanceof StartPosition.Latest && latest == null) {
       LOG.warn(
           "{}-{} has no leader; it will be read from the timestamp {}",
@@ -132,12 +137,7 @@ final class Subscription {
       start = StartPosition.offset(end);
     }
     PartitionReader reader =
-        new PartitionReader(
-            topic.getName(),
-            topic.getTopicId(),
-            partition,
-            start,
-            options.untilEnd() ? end : PartitionReader.NO_END);
+        new PartitionReader(topic.getName(), topic.getTopicId(), partition, start, stop);
     Long resumed = options.resume().get(partition);
     if (resumed != null) {
       reader.histories.saw(resumed, options.histories().getOrDefault(partition, 0L));
@@ -161,13 +161,10 @@ final class Subscription {
     return all ? saved : topic.getPartitionCount();
   }
 
-  private static StartPosition start(SubscribeOptions options, Topic topic, int partition) {
+  private static StartPosition start(SubscribeOptions options, int partition) {
     Long resumed = options.resume().get(partition);
     if (resumed != null) {
       return StartPosition.offset(resumed);
-    }
-    if (partition >= countThen(options, topic)) {
-      return StartPosition.earliest();
     }
     StartPosition from = options.from();
     if (from == null) {

@@ -46,10 +46,10 @@ final class SubscribeCall extends StreamCall<SubscribeResponse> {
   private final List<Integer> partitions;
   private final TopicReader reader;
   private final Traces traces;
+  private final Map<Integer, ListedOffset> unsentStarts = new HashMap<>();
   private int partitionCount; // how many of the topic's partitions this call covers
   private long sent;
   private boolean started;
-  private Map<Integer, ListedOffset> unsentStarts = Map.of();
   private boolean over;
   private boolean caughtUpSent;
 
@@ -114,14 +114,22 @@ final class SubscribeCall extends StreamCall<SubscribeResponse> {
 
   private record Start(Map<Integer, ListedOffset> positions, Map<Integer, Long> ends) {}
 
+  /** The partitions that start at the request's position. */
   private Map<Integer, Position> wanted() {
     Map<Integer, Position> wanted = new HashMap<>();
-    int resumed = ReadChecks.countThen(request, topic);
-    partitions.forEach(
-        partition ->
-            wanted.put(partition, partition < resumed ? request.getFrom() : StartPositions.at(0)));
+    int countThen = ReadChecks.countThen(request, topic);
+    partitions.stream().filter(p -> p < countThen).forEach(p -> wanted.put(p, request.getFrom()));
     request.getResumeList().forEach(at -> wanted.remove(at.getPartition()));
     return wanted;
+  }
+
+  /** Added partitions start at offset 0. The source reports the events that were deleted since. */
+  private static Map<Integer, ListedOffset> added(int countBefore, int count) {
+    Map<Integer, ListedOffset> added = new HashMap<>();
+    for (int partition = countBefore; partition < count; partition++) {
+      added.put(partition, ListedOffset.getDefaultInstance());
+    }
+    return added;
   }
 
   /** A resume offset below the log start is not rejected. The source skips the deleted events. */
@@ -160,11 +168,17 @@ final class SubscribeCall extends StreamCall<SubscribeResponse> {
       fail(thrown);
     } else if (start != null && !writer.ended()) {
       started = true;
-      reader.open(StartPositions.numbers(start.positions()), start.ends());
-      start.positions().forEach((partition, at) -> reader.expect(partition, at.getHistory()));
-      unsentStarts = start.positions();
+      Map<Integer, ListedOffset> all = added(ReadChecks.countThen(request, topic), partitionCount);
+      all.putAll(start.positions());
+      open(all, start.ends());
       pump();
     }
+  }
+
+  private void open(Map<Integer, ListedOffset> starts, Map<Integer, Long> ends) {
+    reader.open(StartPositions.numbers(starts), ends);
+    starts.forEach((partition, at) -> reader.expect(partition, at.getHistory()));
+    unsentStarts.putAll(starts);
   }
 
   private SubscribeResponse afterSilence() {
@@ -177,12 +191,8 @@ final class SubscribeCall extends StreamCall<SubscribeResponse> {
     TopicInfo now = router.image().topic(topic.topicId());
     boolean whole = request.getPartitionsCount() == 0 && !request.getUntilEnd();
     if (now != null && now.partitionCount() > partitionCount && whole && started && !over) {
-      Map<Integer, Long> added = new HashMap<>();
-      for (int partition = partitionCount; partition < now.partitionCount(); partition++) {
-        added.put(partition, 0L);
-      }
+      open(added(partitionCount, now.partitionCount()), Map.of());
       partitionCount = now.partitionCount();
-      reader.open(added, Map.of());
     }
   }
 
@@ -247,7 +257,7 @@ final class SubscribeCall extends StreamCall<SubscribeResponse> {
                 .setPartition(partition)
                 .setOffset(at.getOffset())
                 .setHistory(at.getHistory()));
-    unsentStarts = Map.of();
+    unsentStarts.clear();
     return response;
   }
 

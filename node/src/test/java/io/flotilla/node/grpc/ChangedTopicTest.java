@@ -1,0 +1,236 @@
+package io.flotilla.node.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.flotilla.client.Event;
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.Positions;
+import io.flotilla.client.Producer;
+import io.flotilla.client.StartPosition;
+import io.flotilla.client.SubscribeOptions;
+import io.flotilla.client.Subscriber;
+import io.flotilla.client.TopicChange;
+import io.flotilla.client.TopicSettings;
+import io.flotilla.node.config.GrpcConfig;
+import io.flotilla.node.config.PartitionConfig;
+import io.flotilla.proto.types.v1.PartitionOffset;
+import io.flotilla.proto.types.v1.StartFrom;
+import io.flotilla.proto.v1.ConsumeRequest;
+import io.flotilla.proto.v1.ConsumeResponse;
+import io.flotilla.proto.v1.ConsumerServiceGrpc;
+import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
+import io.flotilla.proto.v1.SubscribeRequest;
+import io.flotilla.proto.v1.SubscribeResponse;
+import io.grpc.stub.StreamObserver;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Clients skip no event when their topic grows, or is deleted and created again. */
+class ChangedTopicTest {
+
+  private static final Duration SOON = Duration.ofSeconds(30);
+
+  @TempDir static Path folder;
+  private static LocalCluster cluster;
+  private static FlotillaClient client;
+
+  @BeforeAll
+  static void start() throws Exception {
+    cluster = LocalCluster.of(1, folder, GrpcConfig.defaults(), PartitionConfig.defaults());
+    client = FlotillaClient.connect(cluster.servers().get(0));
+  }
+
+  @AfterAll
+  static void stop() {
+    client.close();
+    cluster.close();
+  }
+
+  @Test
+  void aLateAcknowledgementForADeletedTopicCommitsNothingInItsSuccessor() {
+    create("jobs");
+    publish("jobs", 0, "old 0", "old 1");
+    Answers<ConsumeRequest, ConsumeResponse> slow = new Answers<>();
+    StreamObserver<ConsumeRequest> requests = join("jobs", slow);
+    await().atMost(SOON).until(() -> delivered(slow).size() == 2);
+
+    client.admin().deleteTopic("jobs");
+    create("jobs");
+    publish("jobs", 0, "new 0", "new 1", "new 2");
+    await().atMost(SOON).until(() -> delivered(slow).size() == 5 || slow.refusal() != null);
+    // The worker has only now processed "old 1". It has not read the later responses.
+    ConsumeRequest.Builder ack = ConsumeRequest.newBuilder();
+    ack.getAckBuilder().addProcessedBuilder().setTopic("jobs").setOffset(1);
+    requests.onNext(ack.build());
+    requests.onCompleted();
+    slow.awaitEnd();
+
+    Answers<ConsumeRequest, ConsumeResponse> next = new Answers<>();
+    join("jobs", next);
+    await().atMost(SOON).until(() -> delivered(next).contains("new 2"));
+    next.cancel();
+    assertThat(delivered(next)).containsExactly("new 0", "new 1", "new 2");
+  }
+
+  @Test
+  void aStubResumesInAddedPartitionsThatHadDeliveredNothing() {
+    create("clicks");
+    SubscribeRequest.Builder request = fromLatest("clicks");
+    Answers<SubscribeRequest, SubscribeResponse> first = subscribe(request);
+    first.await(1);
+    grow("clicks", 3);
+    publish("clicks", 0, "a");
+    publish("clicks", 2, "b");
+    await().atMost(SOON).until(() -> values(first.seen()).size() == 2);
+    first.cancel();
+
+    publish("clicks", 1, "while away");
+    Map<Integer, Long> next = new TreeMap<>();
+    for (SubscribeResponse response : first.seen()) {
+      response.getStartedAtList().forEach(at -> next.put(at.getPartition(), at.getOffset()));
+      response.getEventsList().forEach(one -> next.put(one.getPartition(), one.getOffset() + 1));
+    }
+    next.forEach((p, offset) -> request.addResumeBuilder().setPartition(p).setOffset(offset));
+
+    assertThat(values(subscribe(request.setUntilEnd(true)).awaitEnd()))
+        .containsExactly("while away");
+  }
+
+  @Test
+  void aStubResumesAlthoughAnAddedPartitionHasLostItsFirstEvents() {
+    create("views");
+    grow("views", 2);
+    publish("views", 1, "removed", "kept");
+    client.admin().trimPartition("views", 1, 1);
+
+    var resumed =
+        subscribe(
+            fromLatest("views").addResume(PartitionOffset.getDefaultInstance()).setUntilEnd(true));
+
+    List<SubscribeResponse> responses = resumed.awaitEnd();
+    assertThat(resumed.refusal()).isNull();
+    assertThat(values(responses)).containsExactly("kept");
+    assertThat(responses).flatMap(SubscribeResponse::getSkippedList).hasSize(1);
+  }
+
+  @Test
+  void positionsIncludeAddedPartitionsBeforeTheyHaveResponded() {
+    create("orders");
+    var options = SubscribeOptions.builder().topic("orders").from(StartPosition.latest());
+    Positions saved;
+    try (Subscriber subscriber = client.subscribe(options.build())) {
+      saved = subscriber.positions();
+    }
+    grow("orders", 3);
+    publish("orders", 0, "a");
+    publish("orders", 1, "b");
+    publish("orders", 2, "c");
+
+    // The buffer holds one batch. The application saves its positions after each event, and ends.
+    List<String> read = new ArrayList<>();
+    for (int run = 0; run < 3; run++) {
+      options.resume(saved).untilEnd(true).maxEvents(1).bufferBytes(1);
+      try (Subscriber subscriber = client.subscribe(options.build())) {
+        subscriber.forEach(event -> read.add(event.valueText()));
+        saved = subscriber.positions();
+      }
+    }
+    assertThat(read).containsExactlyInAnyOrder("a", "b", "c");
+  }
+
+  @Test
+  void aSubscriberCountsTheEventsThatAnAddedPartitionHasLost() {
+    create("visits");
+    grow("visits", 2);
+    publish("visits", 1, "removed", "kept");
+    client.admin().trimPartition("visits", 1, 1);
+
+    var options = SubscribeOptions.builder().topic("visits").resume(Map.of(0, 0L));
+    try (Subscriber subscriber = client.subscribe(options.passOverRemoved(true).build())) {
+      assertThat(OtherHistoryTest.poll(subscriber, 1)).containsExactly("kept");
+      assertThat(subscriber.missed()).isOne();
+    }
+  }
+
+  @Test
+  void aProducerBehindALoadBalancerLearnsOfAddedPartitions() {
+    create("users");
+    try (FlotillaClient proxied =
+            FlotillaClient.builder(cluster.servers().get(0)).routeToLeaders(false).build();
+        Producer producer = proxied.producer()) {
+      producer.publish("users", Event.of("before")).join();
+      grow("users", 2);
+      await()
+          .atMost(SOON)
+          .ignoreExceptions()
+          .until(() -> producer.publish("users", 1, Event.of("after")).join().partition() == 1);
+    }
+  }
+
+  private static void create(String topic) {
+    client.admin().createTopic(NewTopic.of(topic, 1));
+  }
+
+  private static void grow(String topic, int partitions) {
+    client.admin().alterTopic(TopicChange.of(topic, TopicSettings.NONE).withPartitions(partitions));
+    client.admin().describeTopic(topic); // The client knows the new count now.
+  }
+
+  private static void publish(String topic, int partition, String... values) {
+    try (Producer producer = client.producer()) {
+      for (String value : values) {
+        producer.publish(topic, partition, Event.of(value)).join();
+      }
+    }
+  }
+
+  private static StreamObserver<ConsumeRequest> join(
+      String topic, Answers<ConsumeRequest, ConsumeResponse> responses) {
+    var requests = GroupConsumerServiceGrpc.newStub(cluster.channel(1)).consume(responses);
+    ConsumeRequest.Builder request = ConsumeRequest.newBuilder();
+    request
+        .getJoinBuilder()
+        .setGroup(topic)
+        .addTopics(topic)
+        .setFrom(ClusterFixture.from(StartFrom.START_FROM_EARLIEST));
+    requests.onNext(request.build());
+    return requests;
+  }
+
+  private static List<String> delivered(Answers<ConsumeRequest, ConsumeResponse> responses) {
+    return responses.seen().stream()
+        .flatMap(response -> response.getDelivery().getEventsList().stream())
+        .map(received -> received.getEvent().getValue().toStringUtf8())
+        .toList();
+  }
+
+  private static SubscribeRequest.Builder fromLatest(String topic) {
+    return SubscribeRequest.newBuilder()
+        .setTopic(topic)
+        .setFrom(ClusterFixture.from(StartFrom.START_FROM_LATEST));
+  }
+
+  private static Answers<SubscribeRequest, SubscribeResponse> subscribe(
+      SubscribeRequest.Builder request) {
+    Answers<SubscribeRequest, SubscribeResponse> responses = new Answers<>();
+    ConsumerServiceGrpc.newStub(cluster.channel(1)).subscribe(request.build(), responses);
+    return responses;
+  }
+
+  private static List<String> values(List<SubscribeResponse> responses) {
+    return responses.stream()
+        .flatMap(response -> response.getEventsList().stream())
+        .map(received -> received.getEvent().getValue().toStringUtf8())
+        .toList();
+  }
+}

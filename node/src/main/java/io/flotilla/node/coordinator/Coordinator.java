@@ -15,7 +15,6 @@ import io.flotilla.proto.state.v1.PartitionRef;
 import io.flotilla.proto.state.v1.ReleaseOwned;
 import io.flotilla.proto.state.v1.RemovalReason;
 import io.flotilla.proto.state.v1.RemoveMember;
-import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.retry.ErrorClass;
 import io.flotilla.retry.GrowingPause;
 import java.nio.charset.StandardCharsets;
@@ -173,16 +172,18 @@ final class Coordinator {
             .build();
     var unused =
         log.apply(command(session.group(), join.getOwner()).setJoin(join).build())
-            .whenComplete((outcome, fault) -> entered(session, memberId, resumed, fault));
+            .whenComplete((outcome, fault) -> entered(session, join, resumed, fault));
   }
 
   private void entered(
-      Session session, String memberId, boolean resumed, @Nullable Throwable fault) {
+      Session session, JoinMember join, boolean resumed, @Nullable Throwable fault) {
     if (fault != null) {
-      session.end(CoordinatorSet.refusal(fault));
+      GroupImage image = groups().get(session.group());
+      session.end(
+          InstanceFencing.ofJoin(CoordinatorSet.refusal(fault), join, image, sessions.keySet()));
       return;
     }
-    MemberState member = member(session.group(), memberId);
+    MemberState member = member(session.group(), join.getMemberId());
     if (!leads || member == null) {
       session.end(notLeader(number));
     } else if (session.over()) {
@@ -345,14 +346,7 @@ final class Coordinator {
     session.end(
         successor == null
             ? FlotillaException.fenced("the member was removed from the group")
-            : replacedBy(successor));
-  }
-
-  private static FlotillaException replacedBy(MemberState successor) {
-    return new FlotillaException(
-        ErrorReason.ERROR_REASON_INSTANCE_FENCED,
-        "member %s at %s joined with the same instance id \"%s\""
-            .formatted(successor.getMemberId(), successor.getHost(), successor.getInstanceId()));
+            : InstanceFencing.replacedBy(successor));
   }
 
   /** Applies topic changes to the consumer groups. */

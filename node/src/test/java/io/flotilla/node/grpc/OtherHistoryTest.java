@@ -221,6 +221,8 @@ class OtherHistoryTest {
 
       assertFails("HISTORY_LOST", () -> subscriber.poll(SOON));
       assertFails("HISTORY_LOST", member::commit);
+      // Without its stream the member could not leave, and would wait for its session timeout.
+      await().atMost(SOON).until(() -> member.health().state() == ConsumerHealth.State.WORKING);
       member.resume(partition);
       assertThat(poll(member, 2)).containsExactly("new 1", "new 2");
     }
@@ -257,6 +259,25 @@ class OtherHistoryTest {
 
     assertFails("HISTORY_LOST", () -> resume(client, lost));
     assertThat(resume(client, kept)).isEmpty();
+  }
+
+  @Test
+  @Tag("campaign")
+  void aStaticMemberIsNotFencedByItsRestoredPredecessor() throws Exception {
+    var options = GroupOptions.builder().group("billing").topics("orders").instanceId("pod-0");
+    options.from(StartPosition.earliest()).sessionTimeout(Duration.ofSeconds(5));
+    publish("kept");
+    try (GroupConsumer before = client.join(options.build())) {
+      assertThat(poll(before, 1)).containsExactly("kept");
+      before.commit();
+    }
+    takeSnapshot();
+    try (GroupConsumer restarted = client.join(options.build())) {
+      await().atMost(SOON).until(() -> !restarted.memberId().isEmpty());
+      restoreSnapshot();
+      publish("new");
+      assertThat(poll(restarted, 1)).containsExactly("new");
+    }
   }
 
   @Test

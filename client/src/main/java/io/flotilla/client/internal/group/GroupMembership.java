@@ -67,6 +67,7 @@ final class GroupMembership {
   private String token = "";
   private String memberId = "";
   private int failures;
+  private boolean joinUnanswered;
   private boolean closed;
   private boolean left;
 
@@ -261,10 +262,14 @@ final class GroupMembership {
 
   private void reconnect(GroupStream ended, CallError error) {
     failures++;
-    if (error.is(ErrorReason.ERROR_REASON_MEMBER_FENCED)) {
+    // An unanswered join may arrive late, and replace this member. The next join finds that out.
+    boolean maybeByItself =
+        ended.joined && joinUnanswered && error.is(ErrorReason.ERROR_REASON_INSTANCE_FENCED);
+    if (error.is(ErrorReason.ERROR_REASON_MEMBER_FENCED) || maybeByItself) {
       suspend(error.message());
       return;
     }
+    joinUnanswered |= !ended.joined;
     problems.failed(options.group(), ended.route(), error, error.errorClass());
     failed = error.permanent();
     if (failed || (!error.retryable() && !ended.joined)) {

@@ -85,12 +85,17 @@ class StubsDuringOutagesTest extends ClusterFixture {
     cluster.restart(holder);
     publish(stranger(topic, 0), topic, 0, "new 1", "new 2");
 
-    awaitDelivered(member, "kept", "lost", "kept", "new 1", "new 2"); // Nothing was acknowledged.
+    // An acknowledgement of "lost" would also name "new 1". So that comes on the next stream.
+    await().atMost(SOON).until(() -> member.seen().stream().anyMatch(ConsumeResponse::hasGoAway));
+    assertThat(member.reason()).isEqualTo(ErrorReason.ERROR_REASON_STREAM_ENDED);
     assertThat(member.seen())
         .filteredOn(ConsumeResponse::hasLost)
         .extracting(one -> one.getLost().getFailure().getReason())
         .containsExactly(ErrorReason.ERROR_REASON_HISTORY_LOST);
-    member.cancel();
+    Answers<ConsumeRequest, ConsumeResponse> again = new Answers<>();
+    GroupConsumerServiceGrpc.newStub(relay).consume(again).onNext(join.build());
+    awaitDelivered(again, "kept", "new 1", "new 2"); // Nothing was acknowledged.
+    again.cancel();
   }
 
   private static void awaitDelivered(Answers<?, ConsumeResponse> member, String... values) {

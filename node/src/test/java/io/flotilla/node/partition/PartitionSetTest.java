@@ -1,46 +1,17 @@
 package io.flotilla.node.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.flotilla.batch.BatchCodec;
-import io.flotilla.batch.BatchLimits;
-import io.flotilla.node.config.ClusterNode;
-import io.flotilla.node.config.FreePorts;
-import io.flotilla.node.config.PartitionConfig;
-import io.flotilla.node.config.RaftConfig;
 import io.flotilla.node.core.StoreRows;
-import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.core.log.CarriedPartitions;
-import io.flotilla.node.core.log.LogListener;
-import io.flotilla.node.core.log.PartitionRaftGroupMachine;
 import io.flotilla.node.core.metadata.MetadataImage;
-import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
-import io.flotilla.node.core.metadata.TopicInfo;
-import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.ManualTime;
 import io.flotilla.node.model.PartitionId;
-import io.flotilla.node.model.Time;
 import io.flotilla.node.model.TrustedTime;
-import io.flotilla.node.raft.RaftConfigs;
-import io.flotilla.node.raft.RaftHost;
-import io.flotilla.node.security.NodeSecurity;
-import io.flotilla.node.store.Store;
 import io.flotilla.node.store.Table;
-import io.flotilla.node.store.rocks.RocksSettings;
-import io.flotilla.node.store.rocks.RocksStore;
-import io.flotilla.proto.state.v1.AppendBatch;
-import io.flotilla.proto.state.v1.CommitOffset;
-import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
-import io.flotilla.proto.types.v1.Compression;
-import io.flotilla.proto.types.v1.ErrorReason;
-import io.flotilla.proto.types.v1.Event;
-import java.io.IOException;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -49,145 +20,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-/** The partitions of one node over real Raft and a real store; the metadata is written by hand. */
-class PartitionSetTest {
-
-  private static final Duration SOON = Duration.ofSeconds(20);
-  private static final PartitionId ORDERS = new PartitionId(1, 0);
-
-  @TempDir Path folder;
-  private ClusterNode self = new ClusterNode(1, "127.0.0.1", 1, 1);
-  private volatile MetadataImage image = MetadataImage.EMPTY;
-  private Store store;
-  private RaftHost raft;
-  private PartitionSet partitions;
-
-  @BeforeEach
-  void start() throws IOException {
-    if (self.raftPort() == 1) {
-      self = new ClusterNode(1, "127.0.0.1", 1, FreePorts.take());
-    }
-    store = RocksStore.open(folder.resolve("store"), RocksSettings.defaults(), (what, cause) -> {});
-    raft =
-        new RaftHost(
-            RaftConfig.defaults().at(self.host(), self.raftPort()),
-            folder.resolve("raft"),
-            RaftConfigs.identity("1.aa"),
-            RaftConfigs.addresses(List.of(self)),
-            store,
-            group ->
-                new PartitionRaftGroupMachine(
-                    group, store, LogListener.late(() -> partitions), Groups.in(store)),
-            RaftConfigs.QUIET,
-            NodeSecurity.none());
-    partitions =
-        new PartitionSet(
-            raft,
-            store,
-            RaftConfig.defaults(),
-            PartitionConfig.defaults(),
-            BatchLimits.defaults(),
-            Time.SYSTEM,
-            () -> image);
-    raft.start();
-    partitions.start();
-  }
-
-  @AfterEach
-  void close() {
-    partitions.close();
-    raft.close();
-    store.close();
-  }
-
-  private void restart() throws IOException {
-    close();
-    start();
-  }
-
-  /** Topic 1 with one partition in group 1000, or what is left when it was deleted. */
-  private MetadataImage topic(boolean there) {
-    NodeInfo node = new NodeInfo(1, "aa", "127.0.0.1", 1, self.raftPort(), "", "", false, 1, false);
-    TopicInfo orders =
-        new TopicInfo(
-            1, "orders", 1, 0, List.of(1000L), StoredTopicSettings.getDefaultInstance(), List.of());
-    RaftGroupInfo group = new RaftGroupInfo(1000, List.of("1.aa"), List.of(ORDERS), 0, 0);
-    return new MetadataImage(
-        there ? 2 : 3,
-        new TreeMap<>(Map.of(1, node)),
-        there ? new TreeMap<>(Map.of("orders", orders)) : new TreeMap<>(),
-        there ? Map.of(1, orders) : Map.of(),
-        there ? new TreeMap<>(Map.of(1000L, group)) : new TreeMap<>(),
-        2,
-        1001);
-  }
-
-  /** Topics 1 and 2, with one partition each, in group 1000. The group is never removed. */
-  private MetadataImage sharing(long revision, Integer... topicIds) {
-    TreeMap<String, TopicInfo> topics = new TreeMap<>();
-    Map<Integer, TopicInfo> byId = new TreeMap<>();
-    List<PartitionId> carried = new ArrayList<>();
-    for (int id : topicIds) {
-      TopicInfo topic =
-          new TopicInfo(
-              id,
-              "topic-" + id,
-              1,
-              0,
-              List.of(1000L),
-              StoredTopicSettings.getDefaultInstance(),
-              List.of());
-      topics.put(topic.name(), topic);
-      byId.put(id, topic);
-      carried.add(new PartitionId(id, 0));
-    }
-    RaftGroupInfo group = new RaftGroupInfo(1000, List.of("1.aa"), carried, 0, 0);
-    return new MetadataImage(
-        revision, topic(true).nodes(), topics, byId, new TreeMap<>(Map.of(1000L, group)), 3, 1001);
-  }
-
-  private static MetadataImage with(MetadataImage image, RaftGroupInfo onlyGroup) {
-    return new MetadataImage(
-        image.revision(),
-        image.nodes(),
-        image.topics(),
-        image.topicsById(),
-        new TreeMap<>(Map.of(onlyGroup.group(), onlyGroup)),
-        image.nextTopicId(),
-        image.nextGroup());
-  }
-
-  private void publishMetadata(MetadataImage next) {
-    image = next;
-    partitions.metadataChanged();
-  }
-
-  private Partition led() {
-    return led(ORDERS);
-  }
-
-  private Partition led(PartitionId id) {
-    return await()
-        .atMost(SOON)
-        .until(() -> partitions.get(id), partition -> partition != null && partition.leads());
-  }
-
-  private static AppendBatch batch(String value) {
-    Event event =
-        Event.newBuilder()
-            .setValue(com.google.protobuf.ByteString.copyFromUtf8(value))
-            .setTimestampUnixMs(1)
-            .build();
-    return AppendBatch.newBuilder()
-        .setBatch(BatchCodec.encode(List.of(event), Compression.COMPRESSION_NONE))
-        .setFirstSequence(-1)
-        .build();
-  }
+/** Partitions take events, follow the metadata, and leave nothing behind. */
+class PartitionSetTest extends PartitionSetFixture {
 
   @Test
   void whatIsAppendedCanBeReadAndWaitersAreSignalled() throws Exception {
@@ -276,65 +112,6 @@ class PartitionSetTest {
     }
 
     assertThat(orders.status().appliedIndex() - before).isLessThan(500);
-  }
-
-  @Test
-  void tooManyBytesInFlightAreRefusedUntilThereIsRoom() throws Exception {
-    publishMetadata(topic(true));
-    Partition orders = led();
-    AppendBatch large = batch("x".repeat(900_000));
-    List<CompletableFuture<Appended>> all = new ArrayList<>();
-
-    CompletableFuture<Appended> refused = orders.append(large, "");
-    while (!refused.isCompletedExceptionally()) {
-      all.add(refused);
-      refused = orders.append(large, "");
-    }
-    CountDownLatch room = new CountDownLatch(1);
-    orders.awaitRoom(large, "", room::countDown);
-
-    assertThatThrownBy(refused::join)
-        .cause()
-        .isInstanceOfSatisfying(
-            FlotillaException.class,
-            e -> {
-              assertThat(e.reason()).isEqualTo(ErrorReason.ERROR_REASON_THROTTLED);
-              assertThat(e.retryAfter()).isPositive();
-            });
-    assertThat(room.await(20, TimeUnit.SECONDS)).isTrue();
-    assertThat(orders.append(large, "")).succeedsWithin(SOON);
-    all.forEach(one -> assertThat(one).succeedsWithin(SOON));
-  }
-
-  @Test
-  void aUserThatIsRefusedLeavesRoomForTheBatchesOfAnother() {
-    publishMetadata(topic(true));
-    Partition orders = led();
-    AppendBatch large = batch("x".repeat(900_000));
-
-    CompletableFuture<Appended> flood = orders.append(large, "mallory");
-    while (!flood.isCompletedExceptionally()) {
-      flood = orders.append(large, "mallory");
-    }
-
-    assertThat(orders.append(large, "victor")).succeedsWithin(SOON);
-  }
-
-  @Test
-  void aUserWhoseCommitsAreRefusedLeavesRoomForThoseOfAnother() {
-    publishMetadata(topic(true));
-    PartitionOffsets offsets = led().committedOffsets();
-    OffsetCommand.Builder commit =
-        OffsetCommand.newBuilder().setGroup("g".repeat(200)).setCommit(CommitOffset.newBuilder());
-    OffsetCommand ofMallory = commit.setOwner(7).build();
-    OffsetCommand ofVictor = commit.setOwner(9).build();
-
-    CompletableFuture<?> flood = offsets.propose(ofMallory);
-    while (!flood.isCompletedExceptionally()) {
-      flood = offsets.propose(ofMallory);
-    }
-
-    assertThat(offsets.propose(ofVictor)).succeedsWithin(SOON);
   }
 
   @Test

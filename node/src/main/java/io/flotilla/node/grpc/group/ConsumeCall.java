@@ -338,8 +338,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
   }
 
   private void finished() {
-    MemberPartitions mine = partitions;
-    if (mine == null || mine.idle()) {
+    if (partitions == null || partitions.idle()) {
       finishNow();
     }
   }
@@ -393,9 +392,8 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
   private void release() {
     timeout.cancel();
     unregister();
-    MemberPartitions mine = partitions;
-    if (mine != null) {
-      mine.close();
+    if (partitions != null) {
+      partitions.close();
     }
   }
 }

@@ -11,8 +11,8 @@ public sealed interface StartPosition {
 
   /**
    * The end: only events published from now on. If a subscriber finds one of its partitions
-   * offline, it logs a warning, and reads that one from the current {@link AtTime time} when it is
-   * back.
+   * offline, it logs a warning. When the partition is back, it reads the events that were appended
+   * since it subscribed. That compares the client's clock with the leader's.
    */
   record Latest() implements StartPosition {}
 

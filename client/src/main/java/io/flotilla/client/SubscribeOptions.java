@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param resume the next offset of partitions that were read before. Partitions added since then
  *     are read from their first event
  * @param histories see {@link Positions#histories}
+ * @param latestAtUnixMs see {@link Positions#latestAtUnixMs}; it takes precedence over {@code from}
  * @param topicId the id of the topic that the offsets belong to; 0: the topic that has this name
  *     now
  * @param untilEnd stop at each partition's end offset as of the start of the subscription
@@ -31,6 +32,7 @@ public record SubscribeOptions(
     @Nullable StartPosition from,
     Map<Integer, Long> resume,
     Map<Integer, Long> histories,
+    long latestAtUnixMs,
     long topicId,
     boolean untilEnd,
     boolean passOverRemoved,
@@ -58,7 +60,8 @@ public record SubscribeOptions(
       Arguments.range("a partition of resume", entry.getKey(), 0, Integer.MAX_VALUE);
       Arguments.range("an offset of resume", entry.getValue(), 0, Long.MAX_VALUE);
     }
-    if (from == null && resume.isEmpty()) {
+    Arguments.range("latestAtUnixMs", latestAtUnixMs, 0, StartPosition.LAST_TIME.toEpochMilli());
+    if (from == null && resume.isEmpty() && latestAtUnixMs == 0) {
       throw new IllegalArgumentException("set a start position: from(StartPosition.earliest())");
     }
     Arguments.range("maxEvents", maxEvents, 0, Long.MAX_VALUE);
@@ -76,6 +79,7 @@ public record SubscribeOptions(
     private @Nullable StartPosition from;
     private Map<Integer, Long> resume = Map.of();
     private Map<Integer, Long> histories = Map.of();
+    private long latestAtUnixMs;
     private long topicId;
     private boolean untilEnd;
     private boolean passOverRemoved;
@@ -114,6 +118,7 @@ public record SubscribeOptions(
       this.topicId = saved.topicId();
       this.resume = saved.offsets();
       this.histories = saved.histories();
+      this.latestAtUnixMs = saved.latestAtUnixMs();
       return this;
     }
 
@@ -123,6 +128,7 @@ public record SubscribeOptions(
     public Builder resume(Map<Integer, Long> nextOffsets) {
       this.resume = nextOffsets;
       this.histories = Map.of();
+      this.latestAtUnixMs = 0;
       return this;
     }
 
@@ -157,6 +163,7 @@ public record SubscribeOptions(
           from,
           resume,
           histories,
+          latestAtUnixMs,
           topicId,
           untilEnd,
           passOverRemoved,

@@ -36,7 +36,7 @@ class NullsTest {
           Instant.EPOCH,
           Event.of("a"),
           StartPosition.earliest(),
-          new Positions(0, Map.of(), Map.of()),
+          new Positions(0, Map.of(), Map.of(), 0),
           Compression.NONE,
           Assignor.STICKY,
           GroupOptions.NO_LISTENER,

@@ -333,6 +333,11 @@ public final class Partition {
     return reader.firstAtOrAfter(timestampMs, highWatermark.value(), limits);
   }
 
+  /** The end of the log as it was at a time, given its current end. */
+  public long endAt(long timeMs, long end) {
+    return reader.endAt(timeMs, end);
+  }
+
   /** Whether this replica is being rebuilt and is not yet a member of its Raft group. */
   public boolean joining() {
     return replica.isJoining();

@@ -6,12 +6,14 @@ import static org.awaitility.Awaitility.await;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.GroupConsumer;
 import io.flotilla.client.GroupOptions;
+import io.flotilla.client.Positions;
 import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
+import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.Topic;
 import io.flotilla.retry.ErrorCatalogue;
 import io.flotilla.retry.ErrorClass;
@@ -59,12 +61,7 @@ class OfflinePartitionMemberTest extends ClusterFixture {
 
       assertThatACommitHasAResultForEachPartition(topic);
 
-      Subscriber tail =
-          client.subscribe(
-              SubscribeOptions.builder()
-                  .topic(topic.getName())
-                  .from(StartPosition.latest())
-                  .build());
+      Subscriber tail = client.subscribe(latest(topic).build());
       publish(leader(topic, 1), topic, 1, "meanwhile");
       assertThat(tail.poll(SOON)).extracting(ReceivedEvent::valueText).containsExactly("meanwhile");
 
@@ -78,6 +75,45 @@ class OfflinePartitionMemberTest extends ClusterFixture {
               () -> member.poll(Duration.ofMillis(100)).stream().anyMatch(e -> e.partition() == 0));
       await().atMost(SOON).until(() -> member.health().problem().isEmpty());
     }
+  }
+
+  @Test
+  void aSubscriberAtLatestGetsAllThatIsPublishedWhenItsPartitionIsBack() {
+    Topic topic = topic();
+    int away = leader(topic, 0);
+    for (int i = 0; i < 5; i++) {
+      publish(away, topic, 0, "before", "before");
+    }
+    try (FlotillaClient client =
+        FlotillaClient.builder(String.join(",", cluster.servers()))
+            .requestTimeout(Duration.ofSeconds(4))
+            .build()) {
+      cluster.stop(away);
+      Subscriber notStarted = client.subscribe(latest(topic).partitions(0).build());
+      Positions ofNotStarted = notStarted.positions();
+      Subscriber running = client.subscribe(latest(topic).build());
+      Positions ofRunning = running.positions();
+
+      cluster.begin(away).join();
+      var request = PublishRequest.newBuilder().setTopic(topic.getName()).setPartition(0);
+      request.addEvents(event("imported").toBuilder().setTimestampUnixMs(1));
+      var unused = producer(away).withWaitForReady().publish(request.build());
+
+      for (Subscriber each :
+          List.of(
+              running,
+              notStarted,
+              client.subscribe(latest(topic).resume(ofRunning).build()),
+              client.subscribe(latest(topic).resume(ofNotStarted).build()))) {
+        assertThat(each.poll(SOON))
+            .extracting(ReceivedEvent::valueText)
+            .containsExactly("imported");
+      }
+    }
+  }
+
+  private static SubscribeOptions.Builder latest(Topic topic) {
+    return SubscribeOptions.builder().topic(topic.getName()).from(StartPosition.latest());
   }
 
   private static void assertThatACommitHasAResultForEachPartition(Topic topic) {

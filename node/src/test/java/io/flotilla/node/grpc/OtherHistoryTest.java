@@ -94,7 +94,7 @@ class OtherHistoryTest {
       assertFails("WRONG_TOPIC_INCARNATION", () -> resume(other, saved));
       assertFails(
           "HISTORY_LOST",
-          () -> resume(other, new Positions(0, saved.offsets(), saved.histories())));
+          () -> resume(other, new Positions(0, saved.offsets(), saved.histories(), 0)));
       assertThatThrownBy(running.publish("orders", Event.of("for the old cluster"))::join)
           .hasMessageContaining("the call is for cluster");
       assertThat(ClusterFixture.refusal(() -> admin.listTopics(list.build())).reason())

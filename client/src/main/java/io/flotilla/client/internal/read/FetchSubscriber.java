@@ -5,6 +5,7 @@ import io.flotilla.client.Handler;
 import io.flotilla.client.Positions;
 import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.SkippedEvents;
+import io.flotilla.client.StartPosition;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
 import io.flotilla.client.internal.admin.AdminCalls;
@@ -44,6 +45,9 @@ public final class FetchSubscriber extends FetchReader implements Subscriber {
   /** Saves a scan of all partitions for each event. */
   private final ArrayDeque<PartitionReader> unfinished = new ArrayDeque<>();
 
+  /** What the latest position refers to, if the constructor could not resolve it; otherwise 0. */
+  private long latestAtMs;
+
   private long missed;
   private boolean begun; // the subscription is resolved, or has failed permanently
 
@@ -64,13 +68,18 @@ public final class FetchSubscriber extends FetchReader implements Subscriber {
       topology.follow();
     }
     parts.add(this);
-    var unused = begin(admin.timeout()); // The first poll tries again, and reports the error.
+    long nowMs = System.currentTimeMillis();
+    latestAtMs = options.latestAtUnixMs();
+    boolean failed = begin(admin.timeout()) != null; // A poll tries again, and reports the error.
+    if (failed && latestAtMs == 0 && options.from() instanceof StartPosition.Latest) {
+      latestAtMs = nowMs;
+    }
   }
 
   /** Resolves the subscription. Returns the error if that fails. */
   private @Nullable FlotillaClientException begin(Duration within) {
     try {
-      List<PartitionReader> resolved = Subscription.readers(options, admin, within);
+      List<PartitionReader> resolved = Subscription.readers(options, latestAtMs, admin, within);
       synchronized (fetcher) { // here and below: guards all fields that are not final, and readers
         begun = true;
         fetcher.problems().forget(options.topic());
@@ -179,20 +188,24 @@ public final class FetchSubscriber extends FetchReader implements Subscriber {
     Map<Integer, Long> offsets = new TreeMap<>();
     Map<Integer, Long> histories = new TreeMap<>();
     long topicId = options.topicId();
+    long atMs = 0;
     synchronized (fetcher) {
       if (readers.isEmpty()) { // Not started yet: the saved positions still hold.
         offsets.putAll(options.resume());
         histories.putAll(options.histories());
+        atMs = offsets.isEmpty() ? latestAtMs : options.latestAtUnixMs();
       }
       for (PartitionReader reader : readers.values()) {
         topicId = reader.topicId;
         if (reader.handedOut >= 0) {
           offsets.put(reader.partition, progress.position(reader));
           histories.put(reader.partition, reader.history(progress.position(reader)));
+        } else {
+          atMs = reader.latestAtMs;
         }
       }
     }
-    return new Positions(topicId, offsets, histories);
+    return new Positions(topicId, offsets, histories, atMs);
   }
 
   @Override

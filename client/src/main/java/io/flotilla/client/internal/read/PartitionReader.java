@@ -33,6 +33,9 @@ public final class PartitionReader {
   /** A saved position must be checked by the cluster, even if there is nothing to read. */
   boolean unchecked;
 
+  /** With the latest position: the time whose end is meant. */
+  long latestAtMs;
+
   /** The next offset to deliver. */
   long handedOut = -1;
 
@@ -81,11 +84,12 @@ public final class PartitionReader {
 
   /** The position at which a new stream must start. */
   Position position() {
-    return received < 0
-        ? Wire.position(start)
-        : Wire.position(StartPosition.offset(received)).toBuilder()
-            .setHistory(history(received))
-            .build();
+    if (received >= 0) {
+      Position at = Wire.position(StartPosition.offset(received));
+      return at.toBuilder().setHistory(history(received)).build();
+    }
+    Position at = Wire.position(start);
+    return latestAtMs == 0 ? at : at.toBuilder().setTimeUnixMs(latestAtMs).build();
   }
 
   /** The history to pass with an offset of this partition; 0 if it is not known. */

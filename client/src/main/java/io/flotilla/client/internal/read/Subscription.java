@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * The partitions that a subscriber reads, and their start offsets. They are resolved once at the
  * start, in the caller's thread. For the latest position, each leader is queried for the end of its
  * log. So every event that is published after the subscriber was created is delivered. A partition
- * without a leader starts at the current time instead, so that the others need not wait.
+ * without a leader looks up later what its end was at that time, so that the others need not wait.
  */
 final class Subscription {
 
@@ -35,9 +35,13 @@ final class Subscription {
 
   private Subscription() {}
 
-  /** One reader for each partition, at its start position. */
+  /**
+   * One reader for each partition, at its start position.
+   *
+   * @param latestAtMs the earlier time that the latest position refers to; 0: now
+   */
   static List<PartitionReader> readers(
-      SubscribeOptions options, AdminCalls admin, Duration within) {
+      SubscribeOptions options, long latestAtMs, AdminCalls admin, Duration within) {
     Topic topic = admin.describe(options.topic(), within);
     if (options.topicId() != 0 && options.topicId() != topic.getTopicId()) {
       throw CallError.byClient(
@@ -67,10 +71,14 @@ final class Subscription {
     if (options.partitions().isEmpty()) {
       requireSavedPartitions(options, topic);
     }
-    Instant now = Instant.now();
+    long atMs = latestAtMs == 0 ? System.currentTimeMillis() : latestAtMs;
+    boolean fromNow = latestAtMs == 0 && options.from() instanceof StartPosition.Latest;
     Map<Integer, ListedOffset> ends = new HashMap<>();
-    ends(options, topic, partitions, admin, within).forEach(e -> ends.put(e.getPartition(), e));
-    return partitions.stream().map(p -> reader(options, topic, p, ends.get(p), now)).toList();
+    ends(options, fromNow, topic, partitions, admin, within)
+        .forEach(e -> ends.put(e.getPartition(), e));
+    return partitions.stream()
+        .map(p -> reader(options, fromNow, topic, p, ends.get(p), atMs))
+        .toList();
   }
 
   /** A topic never shrinks. So if events were read from a missing partition, they were lost. */
@@ -88,15 +96,15 @@ final class Subscription {
 
   private static List<ListedOffset> ends(
       SubscribeOptions options,
+      boolean fromNow,
       Topic topic,
       List<Integer> partitions,
       AdminCalls admin,
       Duration within) {
     // An offline partition delays the call, so only those whose end is needed are named.
-    boolean fromLatest = options.from() instanceof StartPosition.Latest;
     List<Integer> needed =
         partitions.stream()
-            .filter(p -> options.untilEnd() || (fromLatest && !options.resume().containsKey(p)))
+            .filter(p -> options.untilEnd() || (fromNow && !options.resume().containsKey(p)))
             .toList();
     if (needed.isEmpty()) {
       return List.of();
@@ -115,10 +123,11 @@ final class Subscription {
 
   private static PartitionReader reader(
       SubscribeOptions options,
+      boolean fromNow,
       Topic topic,
       int partition,
       @Nullable ListedOffset latest,
-      Instant now) {
+      long atMs) {
     long end = latest == null ? PartitionReader.NO_END : latest.getOffset();
     long stop = options.untilEnd() ? end : PartitionReader.NO_END;
     boolean fromEarliest = options.from() instanceof StartPosition.Earliest;
@@ -126,18 +135,18 @@ final class Subscription {
       return PartitionReader.ofAdded(topic.getName(), topic.getTopicId(), partition, stop);
     }
     StartPosition start = start(options, partition);
-    if (start instanceof StartPosition.Latest && latest == null) {
+    if (fromNow && start instanceof StartPosition.Latest && latest == null) {
       LOG.warn(
-          "{}-{} has no leader; it will be read from the timestamp {}",
+          "{}-{} has no leader; it will be read from its end at {}",
           topic.getName(),
           partition,
-          now);
-      start = StartPosition.time(now);
-    } else if (start instanceof StartPosition.Latest) {
+          Instant.ofEpochMilli(atMs));
+    } else if (fromNow && start instanceof StartPosition.Latest) {
       start = StartPosition.offset(end);
     }
     PartitionReader reader =
         new PartitionReader(topic.getName(), topic.getTopicId(), partition, start, stop);
+    reader.latestAtMs = start instanceof StartPosition.Latest ? atMs : 0;
     Long resumed = options.resume().get(partition);
     if (resumed != null) {
       reader.histories.saw(resumed, options.histories().getOrDefault(partition, 0L));
@@ -156,6 +165,7 @@ final class Subscription {
     int saved = options.resume().size();
     boolean all =
         options.partitions().isEmpty()
+            && options.latestAtUnixMs() == 0
             && topic.getEarlierPartitionCountsList().contains(saved)
             && options.resume().keySet().stream().allMatch(partition -> partition < saved);
     return all ? saved : topic.getPartitionCount();
@@ -166,7 +176,7 @@ final class Subscription {
     if (resumed != null) {
       return StartPosition.offset(resumed);
     }
-    StartPosition from = options.from();
+    StartPosition from = options.latestAtUnixMs() == 0 ? options.from() : StartPosition.latest();
     if (from == null) {
       throw CallError.byClient(
           ErrorReason.ERROR_REASON_INVALID_ARGUMENT,

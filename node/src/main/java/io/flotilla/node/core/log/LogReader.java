@@ -2,6 +2,7 @@ package io.flotilla.node.core.log;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.batch.BatchLimits;
+import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.CorruptStoreException;
@@ -111,13 +112,31 @@ public final class LogReader {
    * Exact even though timestamps may go backwards. Skips batches that cannot be decoded.
    */
   public @Nullable TimeHit firstAtOrAfter(long timestampMs, long end, BatchLimits limits) {
-    PartitionState state = state();
-    long from = state.getLogStartOffset();
-    if (timestampMs > state.getClockAheadUntilUnixMs()) {
-      // Events below that offset arrived before this time, even if their timestamps are later.
-      from = Math.max(from, state.getClockAheadBelowOffset());
-    }
+    long from = searchStart(timestampMs);
     return new TimeSearch(view, place, limits, from, end).firstAtOrAfter(timestampMs);
+  }
+
+  /** The offset after the batches that were appended before a time. A binary search. */
+  public long endAt(long timeMs, long end) {
+    long low = searchStart(timeMs);
+    long high = end;
+    while (low < high) {
+      long middle = (low + high) >>> 1;
+      List<StoredBatch> next = read(middle, end, 1); // Compaction may have left none.
+      if (next.isEmpty() || next.get(0).getAppendTimeUnixMs() >= timeMs) {
+        high = middle;
+      } else {
+        low = Math.max(middle + 1, BatchOffsets.next(next.get(0)));
+      }
+    }
+    return low;
+  }
+
+  private long searchStart(long timeMs) {
+    PartitionState state = state();
+    // Events below that offset arrived before this time, even if their timestamps are later.
+    long earlier = timeMs > state.getClockAheadUntilUnixMs() ? state.getClockAheadBelowOffset() : 0;
+    return Math.max(state.getLogStartOffset(), earlier);
   }
 
   /**

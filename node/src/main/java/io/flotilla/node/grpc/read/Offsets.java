@@ -94,7 +94,10 @@ final class Offsets {
     Histories histories = local.histories();
     switch (position.getFrom()) {
       case START_FROM_EARLIEST -> answer.setOffset(local.logStartOffset());
-      case START_FROM_LATEST -> answer.setOffset(end);
+      case START_FROM_LATEST -> {
+        long timeMs = position.getTimeUnixMs();
+        answer.setOffset(timeMs == 0 ? end : local.endAt(timeMs, end));
+      }
       case START_FROM_OFFSET -> {
         long offset = position.getOffset();
         if (!histories.contain(offset, position.getHistory())) {

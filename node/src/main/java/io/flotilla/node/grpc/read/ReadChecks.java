@@ -23,8 +23,8 @@ public final class ReadChecks {
 
   public static void position(Position position) {
     switch (position.getFrom()) {
-      case START_FROM_EARLIEST, START_FROM_LATEST, START_FROM_OFFSET -> {}
-      case START_FROM_TIME ->
+      case START_FROM_EARLIEST, START_FROM_OFFSET -> {}
+      case START_FROM_LATEST, START_FROM_TIME ->
           FieldChecks.zeroTo(
               "time_unix_ms", position.getTimeUnixMs(), BatchLimits.TIMESTAMP_MS_MAX);
       case START_FROM_UNSPECIFIED, UNRECOGNIZED ->

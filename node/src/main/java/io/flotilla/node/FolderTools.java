@@ -25,6 +25,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -86,7 +87,7 @@ public final class FolderTools {
 
   /**
    * Passes on each batch of a topic's chosen partitions, with its partition: first those in the
-   * store, then those that are only in the Raft logs.
+   * store, then those that are only in the Raft logs. A damaged log is reported at the end.
    */
   public static void export(
       Path dir, String name, IntPredicate chosen, ObjIntConsumer<StoredBatch> batches) {
@@ -95,7 +96,8 @@ public final class FolderTools {
     }
     try (Store store = RocksStore.openReadOnly(dir.resolve(DataFolder.STORE), SMALL)) {
       RaftLogTails tails = new RaftLogTails(dir.resolve(DataFolder.RAFT), store);
-      TopicInfo topic = topic(dir, tails, name);
+      List<String> damage = new ArrayList<>();
+      TopicInfo topic = topic(dir, tails, name, damage);
       Predicate<PartitionId> wanted =
           id -> topic != null && id.topicId() == topic.topicId() && chosen.test(id.partition());
       Set<PartitionId> found = new TreeSet<>();
@@ -113,7 +115,10 @@ public final class FolderTools {
                     batches.accept(batch, id.partition());
                   }
                 });
-        tails.read(group, (at, command) -> replay.apply(command));
+        tails.read(group, (at, command) -> replay.apply(command)).ifPresent(damage::add);
+      }
+      if (!damage.isEmpty()) {
+        throw new IOException("the last events may be missing: " + String.join("; ", damage));
       }
       if (found.isEmpty()) {
         throw new IllegalStateException(dir + " has no events of this topic or partition");
@@ -124,8 +129,8 @@ public final class FolderTools {
   }
 
   /** The last topic with this name. It may be only in the metadata's Raft log. */
-  private static @Nullable TopicInfo topic(Path dir, RaftLogTails tails, String name)
-      throws IOException {
+  private static @Nullable TopicInfo topic(
+      Path dir, RaftLogTails tails, String name, List<String> damage) throws IOException {
     SortedMap<Long, TopicInfo> byRevision = new TreeMap<>();
     Consumer<MetadataImage> listener =
         image -> {
@@ -137,12 +142,14 @@ public final class FolderTools {
     MetadataMachine machine = new MetadataMachine(tails.store(), listener);
     listener.accept(new MetadataCopyFile(dir).orNewer(machine.image()));
     WriteBatch rows = new OverlayBatch(tails.store());
-    tails.read(
-        RaftGroupIds.METADATA,
-        (at, command) -> {
-          machine.apply(at, command, rows);
-          machine.makeVisible();
-        });
+    tails
+        .read(
+            RaftGroupIds.METADATA,
+            (at, command) -> {
+              machine.apply(at, command, rows);
+              machine.makeVisible();
+            })
+        .ifPresent(damage::add);
     return byRevision.isEmpty() ? null : byRevision.get(byRevision.lastKey());
   }
 

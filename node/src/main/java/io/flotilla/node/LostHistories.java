@@ -179,7 +179,9 @@ final class LostHistories implements AutoCloseable {
         Map<PartitionId, Long> ends = ends(each);
         var replay =
             new LogReplay(rows, (id, batch) -> ends.merge(id, BatchOffsets.next(batch), Math::max));
-        tails.read(each, (at, command) -> replay.apply(command));
+        tails
+            .read(each, (at, command) -> replay.apply(command))
+            .ifPresent(damage -> LOG.warn("{}; an export may lack the last events", damage));
         groups.put(each, ends);
       }
     } catch (IOException e) {

@@ -1,20 +1,26 @@
 package io.flotilla.node.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.node.FolderTools;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An export has the events that the store lacks, because the node has not flushed it since. */
 class ExportTest {
+  private static final int IN_FIRST_ENTRY = 20;
+
   @TempDir Path folder;
 
   @Test
@@ -36,6 +42,45 @@ class ExportTest {
       cluster.kill(1);
 
       assertThat(offsets(data)).containsExactly(0L, 1L, 2L);
+    }
+  }
+
+  @Test
+  void aDamagedRaftLogDoesNotHideTheEventsInTheStore() throws Exception {
+    Path data = folder.resolve("n1");
+    try (LocalCluster cluster =
+        LocalCluster.of(1, folder, GrpcConfig.defaults(), PartitionConfig.defaults())) {
+      cluster.flotilla(0, "topic", "create", "orders", "--partitions=1");
+      var stub = ProducerServiceGrpc.newBlockingStub(cluster.channel(1)).withWaitForReady();
+      StubProducer.open(stub, "").publish("orders", 0, 0);
+      cluster.stop(1);
+    }
+    damageRaftLogs(data);
+    List<Long> offsets = new ArrayList<>();
+
+    assertThatThrownBy(
+            () ->
+                FolderTools.export(
+                    data,
+                    "orders",
+                    each -> true,
+                    (batch, of) -> offsets.add(batch.getBaseOffset())))
+        .hasMessageContaining("is damaged");
+
+    assertThat(offsets).containsExactly(0L);
+  }
+
+  /** Changes one bit in the first entry of each open log file. */
+  static void damageRaftLogs(Path data) throws IOException {
+    try (Stream<Path> files = Files.walk(data.resolve("raft"))) {
+      for (Path log : files.filter(each -> each.toString().contains("log_inprogress")).toList()) {
+        try (RandomAccessFile file = new RandomAccessFile(log.toFile(), "rw")) {
+          file.seek(IN_FIRST_ENTRY);
+          int before = file.read();
+          file.seek(IN_FIRST_ENTRY);
+          file.write(before ^ 1);
+        }
+      }
     }
   }
 

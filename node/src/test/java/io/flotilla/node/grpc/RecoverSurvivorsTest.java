@@ -216,6 +216,27 @@ class RecoverSurvivorsTest {
     }
   }
 
+  @Test
+  void aSurvivorWithDamagedRaftLogsJoinsTheRecoveredMetadata() throws Exception {
+    try (LocalCluster cluster = start(2, 1, 2)) {
+      ExportTest.damageRaftLogs(folder.resolve("n2"));
+
+      recoverOnlyTheMetadata(cluster, 1, 1);
+
+      awaitMetadataOfTwo(cluster);
+    }
+  }
+
+  private static void awaitMetadataOfTwo(LocalCluster cluster) {
+    await()
+        .atMost(SOON)
+        .ignoreExceptions()
+        .until(
+            () ->
+                copies(cluster, 2).stream()
+                    .anyMatch(copy -> copy.getRecoveries() == 1 && copy.getMembersCount() == 2));
+  }
+
   private static void awaitTwoMembers(LocalCluster cluster) {
     await()
         .atMost(SOON)

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
@@ -27,8 +28,9 @@ public record RaftLogTails(Path dir, View store) {
         .onDisk().stream().filter(group -> group != RaftGroupIds.METADATA).toList();
   }
 
-  /** Passes on a group's commands, in order. */
-  public void read(long group, BiConsumer<Applied, ByteString> commands) throws IOException {
+  /** Passes on a group's commands, in order, up to the first damage. Returns where that is. */
+  public Optional<String> read(long group, BiConsumer<Applied, ByteString> commands)
+      throws IOException {
     long applied = applied(group);
     long next = applied + 1;
     for (SegmentFile file : files(group)) {
@@ -45,18 +47,24 @@ public record RaftLogTails(Path dir, View store) {
                       ByteString.copyFrom(command.asReadOnlyByteBuffer()));
                 }
               });
-      if (content.goesOn() || content.last() < file.end()) {
-        throw new IOException(file.path() + " is damaged after entry " + content.last());
+      if (isDamaged(file, content)) {
+        return Optional.of(file.path() + " is damaged after entry " + content.last());
       }
       next = Math.max(next, content.last() + 1);
     }
+    return Optional.empty();
   }
 
-  /** Durably copies the files with such entries into another Raft folder. */
+  private static boolean isDamaged(SegmentFile file, SegmentFile.Content content) {
+    return content.goesOn() || content.last() < file.end();
+  }
+
+  /** Durably copies the files that may have such entries into another Raft folder. */
   public void copyTo(Path other) throws IOException {
     for (long group : new RaftGroupFolders(dir).onDisk()) {
       for (SegmentFile file : files(group)) {
-        if (file.read().last() > applied(group)) {
+        SegmentFile.Content content = file.read();
+        if (content.last() > applied(group) || isDamaged(file, content)) {
           Path copy = other.resolve(dir.relativize(file.path()));
           Path folder = Files.createDirectories(copy.resolveSibling(""));
           DurableFiles.replace(copy, Files.readAllBytes(file.path()));

@@ -19,6 +19,7 @@ import io.flotilla.proto.internal.v1.RaftGroupCopy;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.work.TaskThread;
 import java.util.Comparator;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -31,6 +32,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class Recovery implements AutoCloseable {
 
   private static final int NEWEST_TOPICS_MAX = 100;
+
+  /** A follower that has not responded for longer does not count for its leader's majority. */
+  private static final long SILENCE_MS_MAX = 5_000;
 
   private final RaftHost raft;
   private final MetadataRaftGroup metadata;
@@ -76,12 +80,13 @@ public final class Recovery implements AutoCloseable {
     for (long group : raft.groups()) {
       Replica replica = raft.replica(group);
       CopyState state = replica == null ? null : replica.copy();
-      if (state != null) {
+      if (replica != null && state != null) {
         copies.addCopies(
             RaftGroupCopy.newBuilder()
                 .setRaftGroup(group)
                 .setRecoveries(raft.recoveries(group))
                 .setLed(state.led())
+                .setLeadsMinority(leadsMinority(replica, state.members()))
                 .setStopped(raft.divergence().isStopped(group))
                 .addAllMembers(state.members())
                 .setLastTerm(state.term())
@@ -90,6 +95,15 @@ public final class Recovery implements AutoCloseable {
       }
     }
     return copies.build();
+  }
+
+  /** Ratis checks a leader's majority only when it is idle, so a busy one may never step down. */
+  private static boolean leadsMinority(Replica replica, List<String> members) {
+    long silent =
+        replica.followers().stream()
+            .filter(one -> members.contains(one.peer()) && one.heardMs() > SILENCE_MS_MAX)
+            .count();
+    return silent > 0 && 2 * silent >= members.size();
   }
 
   private static PartitionCopy copy(LogEnd end) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.client.FlotillaClient;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.raft.disk.RaftGroupFolders;
@@ -24,6 +25,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -194,6 +198,36 @@ class RecoverSurvivorsTest {
 
       assertThat(recovered.getMetadataNode()).isOne();
       assertThat(recovered.getPartitionsList()).hasSize(3);
+    }
+  }
+
+  @Test
+  void aBusyLeaderWithoutAMajorityDoesNotPreventARecovery() throws Exception {
+    ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    try (LocalCluster cluster = start(4, 4, 1);
+        FlotillaClient client = FlotillaClient.connect(String.join(",", cluster.servers()))) {
+      int leader = client.admin().describeCluster(false).metadataLeader();
+      var peer = PeerServiceGrpc.newFutureStub(cluster.channel(leader));
+      var command =
+          MetadataCommand.newBuilder().setRecoverRaftGroups(RecoverRaftGroups.getDefaultInstance());
+      var request =
+          ProposeMetadataRequest.newBuilder().setCommand(command.build().toByteString()).build();
+      var unused =
+          timer.scheduleWithFixedDelay(
+              () -> {
+                var ignored = peer.proposeMetadata(request);
+              },
+              0,
+              300,
+              TimeUnit.MILLISECONDS);
+      List<Integer> lost = leader <= 2 ? List.of(3, 4) : List.of(1, 2);
+      lost.forEach(cluster::kill);
+
+      recover(cluster, leader, lost);
+
+      cluster.flotilla(0, "topic", "create", "later", "--partitions=1", "--replicas=1");
+    } finally {
+      timer.shutdownNow();
     }
   }
 

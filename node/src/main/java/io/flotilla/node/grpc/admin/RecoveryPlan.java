@@ -88,7 +88,7 @@ record RecoveryPlan(List<Loss> losses, List<Loss> doubtful) {
             .orElse(newest);
     copies.removeIf(copy -> copy.state().getRecoveries() != current);
     copies.removeIf(copy -> !copy.isMember()); // Non-members may report a stale leader.
-    boolean led = copies.stream().anyMatch(copy -> copy.votes() && copy.state().getLed());
+    boolean led = isLed(copies.stream().filter(Copy::votes).map(Copy::state).toList());
     Copy best =
         copies.stream()
             .max(
@@ -106,6 +106,17 @@ record RecoveryPlan(List<Loss> losses, List<Loss> doubtful) {
           .forEach(member -> lost.add(NodeIdentity.nodeIdOf(member)));
       (led ? doubtful : losses).add(new Loss(group, best, Math.max(newest, recoveries) + 1, lost));
     }
+  }
+
+  /** A leader without a majority does not count, nor do its followers. */
+  private static boolean isLed(List<RaftGroupCopy> copies) {
+    long minorityTerm =
+        copies.stream()
+            .filter(RaftGroupCopy::getLeadsMinority)
+            .mapToLong(RaftGroupCopy::getLastTerm)
+            .max()
+            .orElse(Long.MIN_VALUE);
+    return copies.stream().anyMatch(copy -> copy.getLed() && copy.getLastTerm() > minorityTerm);
   }
 
   /** The Raft groups that can be recovered. */

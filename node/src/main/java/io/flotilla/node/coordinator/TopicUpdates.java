@@ -4,6 +4,7 @@ import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
+import io.flotilla.proto.state.v1.GroupTopic;
 import io.flotilla.proto.state.v1.MemberState;
 import io.flotilla.proto.state.v1.UpdateTopics;
 import java.util.ArrayList;
@@ -32,6 +33,9 @@ final class TopicUpdates {
   private static final long BYTES_MAX = 1 << 20;
 
   private static final long COMMAND_BYTES = 1 << 10;
+
+  /** The size of the topics in one command. It fits the smallest {@code raft.entry-bytes-max}. */
+  private static final long TOPICS_BYTES_MAX = 56 << 10;
 
   private record Pending(long owner, long bytes) {}
 
@@ -74,7 +78,7 @@ final class TopicUpdates {
 
   /** Returns the bytes that it has proposed. */
   private long update(MetadataImage image, GroupImage group, long owner) {
-    UpdateTopics news = subscriptions.changes(image, group);
+    UpdateTopics news = firstPart(subscriptions.changes(image, group));
     boolean none = news.getTopicsCount() == 0 && news.getGoneCount() == 0;
     // Any command removes the members from before a forced recovery.
     if (none && !group.hasMembersBefore(image.generationMin(number))) {
@@ -97,6 +101,20 @@ final class TopicUpdates {
                   }
                 });
     return bytes;
+  }
+
+  /** Leaves the topics that do not fit to later rounds. */
+  private static UpdateTopics firstPart(UpdateTopics all) {
+    UpdateTopics.Builder part = all.toBuilder().clearTopics();
+    long bytes = 0;
+    for (GroupTopic topic : all.getTopicsList()) {
+      bytes += topic.getSerializedSize();
+      if (bytes > TOPICS_BYTES_MAX && part.getTopicsCount() > 0) {
+        break;
+      }
+      part.addTopics(topic);
+    }
+    return part.build();
   }
 
   /** Forgets the commands in flight. */

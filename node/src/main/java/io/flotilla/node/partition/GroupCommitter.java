@@ -198,6 +198,10 @@ public final class GroupCommitter {
   }
 
   private CompletableFuture<AppendOutcome> submit(PartitionCommand wanted) {
+    int bytes = wanted.getSerializedSize() + COMMAND_OVERHEAD;
+    if (bytes > entryBytesMax) { // Its entry would fail, and with it the barriers of others.
+      return CompletableFuture.failedFuture(ProposalException.tooLarge(bytes, entryBytesMax));
+    }
     Pending pending = new Pending(wanted, new CompletableFuture<>());
     synchronized (this) { // guards queues, turns and queuedBytes
       Turn turn = queues.get(wanted.getPartitionId());

@@ -79,11 +79,16 @@ public final class Replica {
    * Proposes an entry. The caller sets the order by calling from one thread at a time. Completes
    * with the outcome, even if leadership was lost and the next leader committed the entry.
    * Otherwise fails with a {@link ProposalException} that says whether it may have been committed.
+   * A command that is too large fails with INVALID_ARGUMENT.
    */
   public CompletableFuture<ByteString> propose(ByteString command) {
     if (!isLeader()) {
       return CompletableFuture.failedFuture(
           new ProposalException(ProposalException.Kind.NOT_LEADER, "this replica does not lead"));
+    }
+    if (command.size() > config.entryBytesMax()) { // Ratis would make this leader step down.
+      return CompletableFuture.failedFuture(
+          ProposalException.tooLarge(command.size(), config.entryBytesMax()));
     }
     Proposal proposal = new Proposal(command);
     var unused =

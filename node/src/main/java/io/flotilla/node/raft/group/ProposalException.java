@@ -37,6 +37,13 @@ public final class ProposalException extends RuntimeException {
     return kind;
   }
 
+  /** The error for a command that fits into no entry. Nothing is proposed. */
+  public static FlotillaException tooLarge(long bytes, int entryBytesMax) {
+    return FlotillaException.invalid(
+        "this change takes %d bytes, but raft.entry-bytes-max is %d: change less at a time"
+            .formatted(bytes, entryBytesMax));
+  }
+
   /** Converts a proposal's failure to the error that the client receives. */
   public static FlotillaException refusal(@Nullable Throwable fault) {
     Throwable cause = fault == null ? null : FlotillaException.unwrap(fault);

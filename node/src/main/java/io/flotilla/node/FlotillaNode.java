@@ -186,7 +186,8 @@ public final class FlotillaNode implements AutoCloseable {
         new MetadataRaftGroup(raft, images, observer, new MetadataFeed(raft, store, images));
     router = new Router(config.id(), raft, partitions, group, channels, proposer, book);
     partitions.leaveWhen(router::isCaughtUp);
-    members = new MemberRepair(raft, images::get, command -> router.propose(command, REPORT_MAX));
+    members =
+        new MemberRepair(raft, images::get, command -> router.propose(command, REPORT_MAX, null));
     Recovery recovery = new Recovery(group, partitions);
     replicas = controller.balancer(new RaftGroupSizes(router, recovery));
     reports =

@@ -16,6 +16,7 @@ import io.flotilla.proto.state.v1.MetadataOutcome;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.retry.GrowingPause;
 import io.flotilla.work.RetryLoop;
+import io.flotilla.work.Slots;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -25,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs idempotent metadata commands on the metadata leader. Retries a command until it succeeds, is
- * rejected or times out. Thread-safe; non-blocking.
+ * rejected or times out. Each user has a share of the commands in progress. Thread-safe;
+ * non-blocking.
  */
 final class MetadataClient {
 
@@ -33,6 +35,12 @@ final class MetadataClient {
   private static final GrowingPause PAUSE = new GrowingPause(50, 150);
   private static final Executor RETRIES = new CompletableFuture<Void>().defaultExecutor();
 
+  /** Each is an entry of the metadata log, for which all later entries wait. */
+  private static final int USERS_COMMANDS_MAX = 32;
+
+  private static final Duration RETRY_AFTER = Duration.ofMillis(200);
+
+  private final Slots usersCommands = new Slots(USERS_COMMANDS_MAX);
   private final Router router;
   private final PeerChannels channels;
 
@@ -42,6 +50,20 @@ final class MetadataClient {
   }
 
   CompletableFuture<MetadataOutcome> propose(
+      MetadataCommand command, Duration timeout, @Nullable Payer payer) {
+    if (payer == null || payer.user().isEmpty()) {
+      return retry(command, timeout, payer);
+    }
+    if (!usersCommands.tryAcquire(payer.user())) {
+      return CompletableFuture.failedFuture(
+          FlotillaException.throttled(
+              "too many changes of users or producer names are in progress", RETRY_AFTER));
+    }
+    return retry(command, timeout, payer)
+        .whenComplete((outcome, fault) -> usersCommands.release(payer.user()));
+  }
+
+  private CompletableFuture<MetadataOutcome> retry(
       MetadataCommand command, Duration timeout, @Nullable Payer payer) {
     long untilNanos = System.nanoTime() + timeout.toNanos();
     return new RetryLoop<Throwable>(

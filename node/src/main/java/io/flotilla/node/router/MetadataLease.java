@@ -148,7 +148,7 @@ public final class MetadataLease {
   private CompletableFuture<Void> catchUp(boolean commit) {
     return commit
         ? router
-            .propose(NO_CHANGE, RENEW_AFTER)
+            .propose(NO_CHANGE, RENEW_AFTER, null)
             .thenCompose(outcome -> reach(outcome.getRevision()))
         : router.catchUp();
   }

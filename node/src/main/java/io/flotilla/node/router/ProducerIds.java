@@ -26,15 +26,13 @@ public final class ProducerIds {
   private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
   private final Router router;
-  private final MetadataClient metadata;
   private final MetadataLease lease;
   private long next; // guarded by this
   private long end; // guarded by this
   private long key; // guarded by this
   private CompletableFuture<Void> refill = DONE; // guarded by this
 
-  ProducerIds(Router router, MetadataClient metadata, MetadataLease lease) {
-    this.metadata = metadata;
+  ProducerIds(Router router, MetadataLease lease) {
     this.router = router;
     this.lease = lease;
   }
@@ -46,7 +44,7 @@ public final class ProducerIds {
     if (open.getInstance() == 0) { // This node's own retries must not fence each other.
       command.getOpenNamedProducerBuilder().setInstance(ThreadLocalRandom.current().nextLong());
     }
-    return metadata
+    return router
         .propose(command.build(), within.compareTo(TIMEOUT) < 0 ? within : TIMEOUT, payer)
         .thenCompose(
             outcome -> {
@@ -86,7 +84,7 @@ public final class ProducerIds {
         MetadataCommand.newBuilder()
             .setAllocateProducerIds(AllocateProducerIds.newBuilder().setCount(BLOCK))
             .build();
-    return router.propose(command, TIMEOUT).thenAccept(this::install);
+    return router.propose(command, TIMEOUT, null).thenAccept(this::install);
   }
 
   private synchronized void install(MetadataOutcome block) { // guards next, end, key

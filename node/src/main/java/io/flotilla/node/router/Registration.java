@@ -107,7 +107,7 @@ public final class Registration implements AutoCloseable {
                 () -> closed,
                 PAUSE,
                 fault -> LOG.warn("this node is not registered yet; retrying: {}", fault + ""))
-            .run(() -> router.propose(command, TRY));
+            .run(() -> router.propose(command, TRY, null));
   }
 
   @Override

@@ -62,7 +62,7 @@ public final class Router {
   private final MetadataProposer proposer;
   private final MetadataClient metadata;
   private final MetadataLease lease = new MetadataLease(this);
-  private final ProducerIds producerIds;
+  private final ProducerIds producerIds = new ProducerIds(this, lease);
   private final AddressBook addresses;
   private final Readiness readiness;
   private final ShutdownDelay departure = new ShutdownDelay(this);
@@ -87,7 +87,6 @@ public final class Router {
     this.proposer = proposer;
     this.addresses = addresses;
     this.metadata = new MetadataClient(this, channels);
-    this.producerIds = new ProducerIds(this, metadata, lease);
     this.readiness = new Readiness(new PlacedReplicas(this, raft), Time.SYSTEM);
   }
 
@@ -384,8 +383,9 @@ public final class Router {
   }
 
   /** Runs a metadata command on the leader. Retries until the timeout or until this node stops. */
-  public CompletableFuture<MetadataOutcome> propose(MetadataCommand command, Duration timeout) {
-    return metadata.propose(command, timeout, null);
+  public CompletableFuture<MetadataOutcome> propose(
+      MetadataCommand command, Duration timeout, @Nullable Payer payer) {
+    return metadata.propose(command, timeout, payer);
   }
 
   /** Opens producers, and checks their ids. */

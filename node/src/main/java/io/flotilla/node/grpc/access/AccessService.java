@@ -145,7 +145,7 @@ public final class AccessService extends AccessServiceGrpc.AccessServiceImplBase
     FeatureLevel.demand(command, router.image().featureLevel());
     CompletableFuture<T> done =
         router
-            .propose(command, scope.left())
+            .propose(command, scope.left(), scope.payer())
             .thenCompose(proposed -> whenSeen(answer, router::catchUp, scope, executor));
     UnaryAnswer.answer(observer, done, scope, executor);
   }

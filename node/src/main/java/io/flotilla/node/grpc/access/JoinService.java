@@ -204,7 +204,8 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
     var response =
         list(scope)
             .thenComposeAsync(
-                known -> router.propose(command(request, known), scope.left()), executor)
+                known -> router.propose(command(request, known), scope.left(), scope.payer()),
+                executor)
             .thenApply(done -> AlterJoinTokensResponse.getDefaultInstance());
     UnaryAnswer.answer(observer, response, scope, executor);
   }
@@ -253,7 +254,7 @@ public final class JoinService extends JoinServiceGrpc.JoinServiceImplBase {
     MetadataCommand command = change.build();
     FeatureLevel.demand(command, router.image().featureLevel());
     return router
-        .propose(command, scope.left())
+        .propose(command, scope.left(), scope.payer())
         .whenCompleteAsync(
             (done, thrown) -> {
               String result =

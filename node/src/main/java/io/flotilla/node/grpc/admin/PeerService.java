@@ -152,7 +152,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
     var answer =
         (request.getClusterId().isEmpty()
                 ? router
-                    .propose(joining(request, self), scope.left())
+                    .propose(joining(request, self), scope.left(), null)
                     .thenApply(outcome -> known.setNodeId(outcome.getNodeId()))
                 : CompletableFuture.completedFuture(known))
             .thenApply(builder -> builder.addAllNodes(reports.all()).build());

@@ -153,7 +153,7 @@ record RecoverCall(
         plan.recoverable());
     Loss metadata = plan.metadata();
     return recoverMetadata(metadata)
-        .thenCompose(recovered -> router.propose(command(plan), scope.left()));
+        .thenCompose(recovered -> router.propose(command(plan), scope.left(), null));
   }
 
   private CompletableFuture<?> recoverMetadata(@Nullable Loss loss) {

@@ -101,7 +101,7 @@ public final class GroupCalls {
     MetadataCommand.Builder command = MetadataCommand.newBuilder();
     command.getCreateTopicsBuilder().addTopicsBuilder().setName(Coordinators.TOPIC);
     return router
-        .propose(command.build(), CREATING_MAX)
+        .propose(command.build(), CREATING_MAX, null)
         .thenAccept(
             outcome -> {
               if (outcome.getTopics(0).getTopicId() == 0) { // A node was drained meanwhile.

@@ -274,7 +274,8 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
   @Override
   public void updateOffsets(
       UpdateOffsetsRequest request, StreamObserver<UpdateOffsetsResponse> observer) {
-    UnaryAnswer.answer(observer, committedOffsets.update(request), CallScope.current(), threads);
+    CallScope scope = CallScope.current();
+    UnaryAnswer.answer(observer, committedOffsets.update(request, scope), scope, threads);
   }
 
   @Override

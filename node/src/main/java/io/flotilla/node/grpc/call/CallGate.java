@@ -113,7 +113,8 @@ public final class CallGate implements ServerInterceptor {
         CallScope.direct(headers),
         deadline,
         alone,
-        CallScope.trace(headers));
+        CallScope.trace(headers),
+        ChargedCall.current());
   }
 
   private Deadline deadline(ServerCall<?, ?> call) {

@@ -3,14 +3,18 @@ package io.flotilla.node.grpc.call;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.Payer;
 import io.flotilla.node.trace.TraceContext;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Metadata;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,13 +26,15 @@ import org.jspecify.annotations.Nullable;
  * @param deadline when the caller stops waiting; far in the future for a stream without a deadline
  * @param alone whether this node has lost contact with the cluster; retries are useless then
  * @param trace the trace that the call belongs to; null if none
+ * @param call pays for {@link #compute}; null if the work belongs to no single call
  */
 public record CallScope(
     Caller caller,
     boolean direct,
     Deadline deadline,
     BooleanSupplier alone,
-    @Nullable TraceContext trace) {
+    @Nullable TraceContext trace,
+    @Nullable ChargedCall call) {
 
   /** {@code direct} or {@code any}; the default is {@code any}. */
   public static final Metadata.Key<String> ROUTE =
@@ -71,7 +77,7 @@ public record CallScope(
   /** A scope for work that a caller's stream needs. */
   public static CallScope of(Caller caller, Duration timeout) {
     Deadline deadline = Deadline.after(timeout.toMillis(), TimeUnit.MILLISECONDS);
-    return new CallScope(caller, false, deadline, () -> false, null);
+    return new CallScope(caller, false, deadline, () -> false, null, null);
   }
 
   /** The remote address of this thread's call, as this node sees it. */
@@ -126,6 +132,25 @@ public record CallScope(
     return caller.standsForMany() ? "" : caller.name();
   }
 
+  /**
+   * Continues a future with work that the caller pays for. Without this, a future that Raft
+   * completes would continue as the node's own work, which has no limit.
+   *
+   * @param otherwise runs the work if this scope has no call
+   */
+  public <A, B> CompletableFuture<B> compute(
+      CompletableFuture<A> after, Function<A, B> work, Executor otherwise) {
+    return after.thenApplyAsync(
+        value -> {
+          if (call != null && call.isDisconnected()) { // Its tasks are no longer delayed.
+            throw new FlotillaException(
+                ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED, "the caller's connection is closed");
+          }
+          return work.apply(value);
+        },
+        call != null ? call : otherwise);
+  }
+
   /** The time left to send a response that still arrives before the deadline. */
   public Duration left() {
     long ms = deadline.timeRemaining(TimeUnit.MILLISECONDS);
@@ -139,7 +164,8 @@ public record CallScope(
         false,
         deadline.minimum(Deadline.after(atMost.toMillis(), TimeUnit.MILLISECONDS)),
         alone,
-        trace);
+        trace,
+        call);
   }
 
   /** Returns the stub with this scope's deadline. The other node must not forward its calls. */

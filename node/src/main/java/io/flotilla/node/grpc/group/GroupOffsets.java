@@ -104,7 +104,7 @@ public final class GroupOffsets {
     return ask(
         byId.keySet(),
         scope,
-        led -> local.update(led, requireNonNull(byId.get(led.id()))).handle(Result::of),
+        led -> local.update(led, requireNonNull(byId.get(led.id())), scope).handle(Result::of),
         (node, ids) -> there(node, ids.stream().map(byId::get).toList(), scope),
         Result::isFinal,
         fault -> Result.of(null, fault),

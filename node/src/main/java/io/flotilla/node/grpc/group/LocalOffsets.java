@@ -2,6 +2,7 @@ package io.flotilla.node.grpc.group;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.node.core.log.TimeHit;
+import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.PeerCalls;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
@@ -51,12 +52,13 @@ public final class LocalOffsets {
     this.time = time;
   }
 
-  CompletableFuture<AppendOutcome> update(Partition partition, GroupOffsets.OffsetUpdate update) {
+  CompletableFuture<AppendOutcome> update(
+      Partition partition, GroupOffsets.OffsetUpdate update, CallScope scope) {
     Position initial = update.initial();
     if (initial == null || !update.command().hasClaim()) {
       return partition.committedOffsets().propose(update.command());
     }
-    return offset(partition, initial)
+    return offset(partition, initial, scope)
         .thenComposeAsync(
             offset ->
                 partition
@@ -68,36 +70,36 @@ public final class LocalOffsets {
             executor);
   }
 
-  private CompletableFuture<Long> offset(Partition partition, Position initial) {
+  private CompletableFuture<Long> offset(Partition partition, Position initial, CallScope scope) {
     return switch (initial.getFrom()) {
       case START_FROM_EARLIEST -> CompletableFuture.completedFuture(partition.logStartOffset());
       case START_FROM_LATEST -> partition.end();
       case START_FROM_OFFSET -> CompletableFuture.completedFuture(initial.getOffset());
       case START_FROM_TIME ->
-          partition
-              .end()
-              .thenApplyAsync(
-                  end -> {
-                    TimeHit hit = partition.firstAtOrAfter(initial.getTimeUnixMs());
-                    return hit == null ? end : hit.offset();
-                  },
-                  executor);
+          scope.compute(
+              partition.end(),
+              end -> {
+                TimeHit hit = partition.firstAtOrAfter(initial.getTimeUnixMs());
+                return hit == null ? end : hit.offset();
+              },
+              executor);
       case START_FROM_UNSPECIFIED, UNRECOGNIZED ->
           throw FlotillaException.invalid("a claim must say where to begin");
     };
   }
 
   /** Handles an update request from another node. */
-  public CompletableFuture<UpdateOffsetsResponse> update(UpdateOffsetsRequest request) {
+  public CompletableFuture<UpdateOffsetsResponse> update(
+      UpdateOffsetsRequest request, CallScope scope) {
     List<CompletableFuture<OffsetResult>> results = new ArrayList<>();
     for (var wire : request.getUpdatesList()) {
-      results.add(update(wire).handle(LocalOffsets::result));
+      results.add(update(wire, scope).handle(LocalOffsets::result));
     }
     return PeerCalls.all(results)
         .thenApply(all -> UpdateOffsetsResponse.newBuilder().addAllResults(all).build());
   }
 
-  private CompletableFuture<AppendOutcome> update(OffsetChange wire) {
+  private CompletableFuture<AppendOutcome> update(OffsetChange wire, CallScope scope) {
     try {
       Partition partition = led(wire.getPartitionId());
       OffsetCommand command = OffsetCommand.parseFrom(wire.getCommand());
@@ -107,7 +109,8 @@ public final class LocalOffsets {
       return update(
           partition,
           new GroupOffsets.OffsetUpdate(
-              partition.id(), command, wire.hasInitial() ? wire.getInitial() : null));
+              partition.id(), command, wire.hasInitial() ? wire.getInitial() : null),
+          scope);
     } catch (InvalidProtocolBufferException e) {
       return CompletableFuture.failedFuture(
           FlotillaException.invalid("command is not an OffsetCommand: " + e.getMessage()));

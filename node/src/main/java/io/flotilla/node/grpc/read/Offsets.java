@@ -79,7 +79,7 @@ final class Offsets {
               Map<PartitionId, CompletableFuture<ListedOffset>> asked =
                   call.onLeaders(
                       missing,
-                      led -> led.end().thenApplyAsync(end -> answer(led, position, end), executor),
+                      led -> scope.compute(led.end(), end -> answer(led, position, end), executor),
                       (node, ids) -> there(node, topic, ids, position, scope));
               return PeerCalls.all(
                   asked.values().stream()

@@ -1,5 +1,6 @@
 package io.flotilla.node.coordinator;
 
+import io.flotilla.node.budget.Budget;
 import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.core.group.ConsumerGroupMachine;
 import io.flotilla.node.core.group.GroupImage;
@@ -255,13 +256,18 @@ public final class CoordinatorSet implements AutoCloseable {
     if (number < 0 || number >= Coordinators.COUNT) {
       return CompletableFuture.failedFuture(Coordinator.notLeader(number));
     }
-    return onThread(
+    Supplier<CompletableFuture<List<GroupSnapshot>>> read =
         () ->
-            queues
-                .get(number)
-                .submit(
-                    request.getOwner(), "", 0, () -> send(number, led -> led.committer().barrier()))
-                .thenApply(done -> GroupSnapshots.of(coordinators.get(number), request)));
+            send(number, led -> led.committer().barrier())
+                .thenApplyAsync(done -> snapshots(number, request), thread);
+    return onThread(() -> queues.get(number).submit(request.getOwner(), "", 0, read));
+  }
+
+  private List<GroupSnapshot> snapshots(int number, ReadGroupsRequest request) {
+    long before = Budget.threadNanos();
+    List<GroupSnapshot> found = GroupSnapshots.of(coordinators.get(number), request);
+    queues.get(number).charge(request.getOwner(), Budget.threadNanos() - before);
+    return found;
   }
 
   private <T> CompletableFuture<T> onThread(Supplier<CompletableFuture<T>> action) {

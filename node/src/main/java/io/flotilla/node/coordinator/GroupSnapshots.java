@@ -3,6 +3,7 @@ package io.flotilla.node.coordinator;
 import io.flotilla.node.core.group.GroupImage;
 import io.flotilla.proto.internal.v1.GroupSnapshot;
 import io.flotilla.proto.internal.v1.ReadGroupsRequest;
+import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.MemberState;
 import java.util.List;
 import java.util.Objects;
@@ -27,18 +28,30 @@ final class GroupSnapshots {
     return (request.getNamesCount() > 0 ? sorted : sorted.limit(request.getLimit()))
         .map(coordinator.groups()::get)
         .filter(Objects::nonNull)
-        .map(image -> snapshot(coordinator, image, request.getMembers()))
+        .map(image -> snapshot(coordinator, image, request))
         .toList();
   }
 
+  /** Leaves out topics, subscriptions and history, which may take megabytes. */
+  private static ConsumerGroupState brief(ConsumerGroupState state) {
+    return ConsumerGroupState.newBuilder()
+        .setName(state.getName())
+        .setBornGeneration(state.getBornGeneration())
+        .setGeneration(state.getGeneration())
+        .setAssignor(state.getAssignor())
+        .setCreatedUnixMs(state.getCreatedUnixMs())
+        .build();
+  }
+
   private static GroupSnapshot snapshot(
-      Coordinator coordinator, GroupImage image, boolean members) {
+      Coordinator coordinator, GroupImage image, ReadGroupsRequest request) {
+    ConsumerGroupState state = request.getBrief() ? brief(image.state()) : image.state();
     GroupSnapshot.Builder snapshot =
         GroupSnapshot.newBuilder()
-            .setState(image.state().toByteString())
+            .setState(state.toByteString())
             .setMemberCount(image.members().size())
             .setRebalancing(image.isRebalancing());
-    if (members) {
+    if (request.getMembers()) {
       for (MemberState member : image.members().values()) {
         snapshot.addMembers(member.toByteString());
         String id = member.getMemberId();

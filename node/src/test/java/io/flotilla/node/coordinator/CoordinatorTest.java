@@ -12,6 +12,7 @@ import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.internal.v1.OpenSessionResponse;
+import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.internal.v1.SessionJoin;
 import io.flotilla.proto.internal.v1.SessionPartition;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
@@ -96,6 +97,15 @@ class CoordinatorTest {
 
     assertThat(proposed).allMatch(command -> command.getOwner() == OWNER);
     assertThat(proposed.stream().map(ConsumerGroupCommand::getCommandCase).distinct()).hasSize(4);
+  }
+
+  @Test
+  void aListOfGroupsLeavesOutTheirSubscriptionsAndHistory() {
+    var list = ReadGroupsRequest.newBuilder().setLimit(10).setBrief(true).build();
+
+    assertThat(GroupSnapshots.of(coordinator, list))
+        .singleElement()
+        .satisfies(group -> assertThat(group.getState().size()).isLessThan(30));
   }
 
   @Test

@@ -25,13 +25,17 @@ import io.flotilla.proto.state.v1.OpenGroup;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 
 /**
- * Sends requests to the leader of a group coordinator, with retries until the deadline.
+ * Sends requests to the leader of a group coordinator, with retries until the deadline. A
+ * description may take megabytes, so a user reads members from a coordinator one call at a time.
  * Thread-safe; non-blocking.
  */
 public final class GroupCalls {
@@ -39,6 +43,9 @@ public final class GroupCalls {
   private static final int REPLICAS = 3;
   private static final Duration CREATING_MAX = Duration.ofSeconds(10);
 
+  private record Reader(long owner, int coordinator) {}
+
+  private final Map<Reader, CompletableFuture<Void>> lastTurns = new ConcurrentHashMap<>();
   private final Router router;
   private final Executor executor;
 
@@ -52,7 +59,8 @@ public final class GroupCalls {
     ConsumerGroupCommand owned = command.toBuilder().setOwner(scope.caller().owner()).build();
     ProposeGroupRequest request =
         ProposeGroupRequest.newBuilder().setCommand(owned.toByteString()).build();
-    return ask(Coordinators.of(command.getGroup()), scope, stub -> stub.proposeGroup(request))
+    return ask(
+            Coordinators.of(command.getGroup()), false, scope, stub -> stub.proposeGroup(request))
         .thenApply(GroupCalls::outcome);
   }
 
@@ -127,13 +135,17 @@ public final class GroupCalls {
     return known;
   }
 
-  /** Reads a consumer group. Fails with GROUP_NOT_FOUND if it does not exist. */
+  /**
+   * Reads a consumer group with its members, or else briefly. Fails with GROUP_NOT_FOUND if it does
+   * not exist.
+   */
   CompletableFuture<GroupSnapshot> read(String group, boolean members, CallScope scope) {
     return read(
             ReadGroupsRequest.newBuilder()
                 .setCoordinator(Coordinators.of(group))
                 .addNames(group)
                 .setMembers(members)
+                .setBrief(!members)
                 .build(),
             scope)
         .thenApply(
@@ -153,11 +165,12 @@ public final class GroupCalls {
   /** Reads the consumer groups of a coordinator, sorted by name. */
   CompletableFuture<List<GroupSnapshot>> read(ReadGroupsRequest request, CallScope scope) {
     ReadGroupsRequest owned = request.toBuilder().setOwner(scope.caller().owner()).build();
+    boolean inTurns = request.getMembers() && owned.getOwner() != 0;
     return coordinatorsExist()
         .thenCompose(
             made ->
                 made
-                    ? ask(request.getCoordinator(), scope, stub -> stub.readGroups(owned))
+                    ? ask(request.getCoordinator(), inTurns, scope, stub -> stub.readGroups(owned))
                         .thenApply(ReadGroupsResponse::getGroupsList)
                     : CompletableFuture.completedFuture(List.of()));
   }
@@ -176,6 +189,7 @@ public final class GroupCalls {
 
   private <T> CompletableFuture<T> ask(
       int coordinator,
+      boolean inTurns,
       CallScope scope,
       Function<CoordinatorServiceFutureStub, ListenableFuture<T>> call) {
     // CoordinatorService serves this node's requests, too, so both cases are a call.
@@ -188,7 +202,24 @@ public final class GroupCalls {
                             router.channel(node, scope.payer())))));
     LeaderCall leader = new LeaderCall(router, false);
     String what = "coordinator " + coordinator;
+    Supplier<CompletableFuture<T>> attempt =
+        () -> leader.on(route(coordinator), what, () -> send.apply(router.nodeId()), send);
     return new Retrying(scope, true, executor)
-        .run(() -> leader.on(route(coordinator), what, () -> send.apply(router.nodeId()), send));
+        .run(inTurns ? () -> inTurn(coordinator, scope, attempt) : attempt);
+  }
+
+  /** Starts an attempt when the user's previous one has ended. */
+  private <T> CompletableFuture<T> inTurn(
+      int coordinator, CallScope scope, Supplier<CompletableFuture<T>> attempt) {
+    Reader reader = new Reader(scope.caller().owner(), coordinator);
+    CompletableFuture<Void> ended = new CompletableFuture<>();
+    CompletableFuture<Void> before = lastTurns.put(reader, ended);
+    return (before == null ? CompletableFuture.<Void>completedFuture(null) : before)
+        .thenComposeAsync(turn -> attempt.get(), executor)
+        .whenComplete(
+            (answer, fault) -> {
+              lastTurns.remove(reader, ended);
+              ended.complete(null);
+            });
   }
 }

@@ -54,6 +54,7 @@ record GroupListing(
     long bytes = Coordinators.COUNT * (count * GROUP_BYTES + prefix.length() + after.length());
     charged.reserve(bytes);
     var read = ReadGroupsRequest.newBuilder().setAfter(after).setPrefix(prefix).setLimit(count);
+    read.setBrief(true);
     List<CompletableFuture<List<GroupSnapshot>>> asked = new ArrayList<>();
     for (int i = 0; i < Coordinators.COUNT; i++) {
       asked.add(calls.read(read.setCoordinator(i).build(), scope));

@@ -42,7 +42,7 @@ final class GroupTopicDelete {
   CompletableFuture<?> run(DeleteGroupRequest request, CallScope scope) {
     FieldChecks.topicId(request.getTopicId());
     TopicInfo topic = router.topic(request.getTopic(), request.getTopicId());
-    CompletableFuture<GroupSnapshot> found = calls.read(request.getGroup(), false, scope);
+    CompletableFuture<GroupSnapshot> found = calls.read(request.getGroup(), true, scope);
     return request.getValidateOnly()
         ? found.thenAccept(snapshot -> demandUnread(snapshot, topic))
         : found.thenCompose(snapshot -> delete(request.getGroup(), topic, scope));

@@ -49,8 +49,9 @@ class CostlyCallsTest {
 
   @BeforeAll
   static void start() throws Exception {
-    Map<String, String> web = Map.of("http.port", "" + HTTP, "http.console.enabled", "false");
-    nodes = SecuredNodes.of(1, folder, id -> web);
+    Map<String, String> settings =
+        Map.of("http.port", "" + HTTP, "http.console.enabled", "false", "grpc.call-threads", "4");
+    nodes = SecuredNodes.of(1, folder, id -> settings);
     root = nodes.admin();
     var rules = List.of(MatrixRow.rule("all topic:*"), MatrixRow.rule("write producer:*"));
     mallory = root.access().createUser("mallory", List.of(), rules);
@@ -64,7 +65,7 @@ class CostlyCallsTest {
 
   @Test
   void aUserPaysForTheBatchesThatItsTimeLookupsDecompress() throws Exception {
-    publishAMillionHeaders("headers");
+    publishAMillionHeaders("headers", 1);
     var from = Position.newBuilder().setFrom(StartFrom.START_FROM_TIME).setTimeUnixMs(1);
     var lookup = ListOffsetsRequest.newBuilder().setTopic("headers").setPosition(from).build();
     var reader = SecuredNodes.with(mallory, ConsumerServiceGrpc.newBlockingStub(nodes.channel(1)));
@@ -77,6 +78,25 @@ class CostlyCallsTest {
 
     assertThat(nodes.cpuSeconds(HTTP, "user") - user)
         .isGreaterThan(nodes.cpuSeconds(HTTP, "unlimited") - node);
+  }
+
+  @Test
+  void aCancelledTimeLookupSkipsItsOtherPartitions() throws Exception {
+    publishAMillionHeaders("cancelled", 40);
+    var from = Position.newBuilder().setFrom(StartFrom.START_FROM_TIME).setTimeUnixMs(1);
+    var all = ListOffsetsRequest.newBuilder().setTopic("cancelled").setPosition(from).build();
+    var reader = SecuredNodes.with(mallory, ConsumerServiceGrpc.newFutureStub(nodes.channel(1)));
+    double before = nodes.cpuSeconds(HTTP, "user");
+    reader.withDeadlineAfter(SOON.multipliedBy(3)).listOffsets(all).get();
+    double start = nodes.cpuSeconds(HTTP, "user");
+    double whole = start - before;
+
+    var call = reader.listOffsets(all);
+    await().atMost(SOON).until(() -> nodes.cpuSeconds(HTTP, "user") > start + whole / 40);
+    call.cancel(true);
+    reader.listOffsets(all.toBuilder().addPartitions(0).build()).get(); // It waits for the others.
+
+    assertThat(nodes.cpuSeconds(HTTP, "user") - start).isLessThan(0.7 * whole);
   }
 
   @Test
@@ -118,8 +138,8 @@ class CostlyCallsTest {
   }
 
   /** They take 2 KB in the log, and 16 MB when they are decompressed. */
-  private static void publishAMillionHeaders(String topic) {
-    root.admin().createTopic(NewTopic.of(topic, 1));
+  private static void publishAMillionHeaders(String topic, int partitions) {
+    root.admin().createTopic(NewTopic.of(topic, partitions));
     Event.Builder event = Event.newBuilder().setTimestampUnixMs(1_000);
     for (int i = 0; i < 100; i++) {
       event.addHeadersBuilder().setKey("x".repeat(12));
@@ -136,8 +156,13 @@ class CostlyCallsTest {
             .publishStream(responses);
     stream.onNext(
         PublishStreamRequest.newBuilder().setOpen(OpenPublish.getDefaultInstance()).build());
-    stream.onNext(batch.build());
+    for (int i = 0; i < partitions; i++) {
+      batch.getBatchBuilder().setBatchId(i).setPartition(i);
+      stream.onNext(batch.build());
+    }
+    await()
+        .atMost(SOON.multipliedBy(3))
+        .until(() -> responses.seen().stream().filter(one -> one.hasAck()).count() == partitions);
     stream.onCompleted();
-    assertThat(responses.awaitEnd()).anyMatch(PublishStreamResponse::hasAck);
   }
 }

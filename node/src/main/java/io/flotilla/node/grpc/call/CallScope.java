@@ -134,7 +134,8 @@ public record CallScope(
 
   /**
    * Continues a future with work that the caller pays for. Without this, a future that Raft
-   * completes would continue as the node's own work, which has no limit.
+   * completes would continue as the node's own work, which has no limit. The work is skipped if the
+   * call has ended.
    *
    * @param otherwise runs the work if this scope has no call
    */
@@ -142,9 +143,9 @@ public record CallScope(
       CompletableFuture<A> after, Function<A, B> work, Executor otherwise) {
     return after.thenApplyAsync(
         value -> {
-          if (call != null && call.isDisconnected()) { // Its tasks are no longer delayed.
+          if (call != null && call.isOver()) {
             throw new FlotillaException(
-                ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED, "the caller's connection is closed");
+                ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED, "the call has ended");
           }
           return work.apply(value);
         },

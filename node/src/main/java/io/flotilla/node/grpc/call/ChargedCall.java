@@ -54,6 +54,7 @@ public final class ChargedCall implements Executor {
   private final AtomicLong handledBytes = new AtomicLong();
   private volatile Account account;
   private volatile boolean loggedIn;
+  private volatile boolean closed;
 
   /** Null before the login, and for the nodes' own calls. */
   private volatile @Nullable Caller caller;
@@ -107,6 +108,7 @@ public final class ChargedCall implements Executor {
 
       @Override
       public void streamClosed(Status status) {
+        closed = true;
         if (!begun) { // For example, the method is unknown.
           unparsed.close();
         }
@@ -245,6 +247,11 @@ public final class ChargedCall implements Executor {
   /** Whether the call's connection is closed. gRPC cancels the call a little later. */
   public boolean isDisconnected() {
     return account.isClosed();
+  }
+
+  /** Whether nobody waits for a response. Known before gRPC's last callback gets its turn. */
+  boolean isOver() {
+    return closed || isDisconnected();
   }
 
   /** Whether the caller holds over half of the pool. The call should then take less at a time. */

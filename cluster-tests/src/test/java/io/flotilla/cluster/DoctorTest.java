@@ -48,7 +48,7 @@ class DoctorTest {
     Script.Result ill = doctor(cluster.server(1));
     assertThat(ill.exitCode()).as(ill.output()).isEqualTo(1);
     assertThat(ill.output())
-        .contains("node 3 at ", "does not answer the others", "#flotillanodedown")
+        .contains("node 3 at ", "does not answer the others", "section FlotillaNodeDown")
         .contains("3 of 3 partitions lack their replica on node 3");
     assertThat(ill.lastLine()).isEqualTo("something is wrong: fail");
     assertThat(doctor(cluster.server(1), "--only", "NodeDown", "-o", "json").output())

@@ -153,7 +153,7 @@ public final class MemberMain {
         case ACKED -> response.getAcked().getResultsList().forEach(this::acked);
         case GO_AWAY -> note("goaway");
         case MISSING -> note("missing");
-        case RESPONSE_NOT_SET -> throw new IllegalStateException("an empty response");
+        case RESPONSE_NOT_SET -> note("heartbeat");
       }
     }
 

@@ -46,10 +46,9 @@ class MutantsTest {
             Mutant.ACK_BEFORE_COMMIT,
             Scenario.ISOLATE_LEADER,
             List.of(Invariant.ACKNOWLEDGED_IS_KEPT)),
-        // A kill is not enough: replaying the log would restore the table.
         Arguments.of(
             Mutant.DUPLICATES_FORGOTTEN,
-            Scenario.ROLLING_RESTART,
+            Scenario.KILL_LEADER,
             List.of(Invariant.AT_MOST_ONCE, Invariant.REPEAT_IS_THE_SAME)),
         Arguments.of(
             Mutant.NO_GENERATION_CHECK,

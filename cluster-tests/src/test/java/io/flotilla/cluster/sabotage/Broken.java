@@ -8,7 +8,6 @@ import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OffsetState;
-import java.lang.reflect.Proxy;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -45,16 +44,6 @@ public final class Broken {
     if (done == null || done.firstOffset() != first) {
       next.set(0);
     }
-  }
-
-  /** A batch that discards its writes. */
-  public static WriteBatch nowhere(WriteBatch batch) {
-    return (WriteBatch)
-        Proxy.newProxyInstance(
-            WriteBatch.class.getClassLoader(),
-            new Class<?>[] {WriteBatch.class},
-            (proxy, method, arguments) ->
-                method.getName().equals("put") ? null : method.invoke(batch, arguments));
   }
 
   /** The same command with the newest generation, so that it is not fenced. */

@@ -9,7 +9,7 @@ public enum Mutant {
   NO_SYNC,
   /** Publishing is acknowledged when it has been proposed, not when it is committed. */
   ACK_BEFORE_COMMIT,
-  /** Which batches a producer has written is forgotten when a node starts. */
+  /** A batch that a producer sends again is stored again. */
   DUPLICATES_FORGOTTEN,
   /** A commit is accepted from a member whose partition went to another. */
   NO_GENERATION_CHECK,

@@ -110,8 +110,8 @@ public final class SabotageAgent {
       case DUPLICATES_FORGOTTEN ->
           weave(
               agent,
-              "io.flotilla.node.core.log.Producers",
-              advice(Weaves.WriteNowhere.class).on(named("put")));
+              "io.flotilla.node.core.log.Sequences",
+              advice(Weaves.NoDuplicates.class).on(named("refusalOrRepeat")));
       case NO_GENERATION_CHECK ->
           weave(
               agent,

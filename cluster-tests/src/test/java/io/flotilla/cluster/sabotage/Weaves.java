@@ -5,6 +5,7 @@ import io.flotilla.node.partition.Appended;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppendBatch;
+import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
@@ -12,6 +13,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import java.util.concurrent.CompletableFuture;
 import net.bytebuddy.asm.Advice;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The code that Byte Buddy copies into a node's methods. It is never called directly. It runs
@@ -93,12 +95,14 @@ final class Weaves {
     }
   }
 
-  static final class WriteNowhere {
-    private WriteNowhere() {}
+  static final class NoDuplicates {
+    private NoDuplicates() {}
 
-    @Advice.OnMethodEnter
-    static void enter(@Advice.Argument(value = 2, readOnly = false) WriteBatch batch) {
-      batch = Broken.nowhere(batch);
+    @Advice.OnMethodExit
+    static void exit(@Advice.Return(readOnly = false) @Nullable AppendOutcome outcome) {
+      if (outcome != null && outcome.getDuplicate()) {
+        outcome = null;
+      }
     }
   }
 

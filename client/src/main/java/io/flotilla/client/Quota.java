@@ -4,9 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A user's rate and stream limits, which apply per node. For each limit, the user's own value
- * applies. Without one, the highest value of the user's roles applies, or else the value for all
- * users. Null: not set. In {@link Access#changeQuota}, null leaves a limit as it is, and 0 removes
- * it.
+ * applies, then the highest of its roles, then that of its longest prefix, then that for all users.
+ * Null: not set. In {@link Access#changeQuota}, null leaves a limit as it is, and 0 removes it.
  *
  * @param publishRate bytes published per second; at least 1,000
  * @param readRate bytes read per second; at least 1,000

@@ -57,6 +57,7 @@ import io.flotilla.node.store.rocks.RocksSettings;
 import io.flotilla.node.trace.Traces;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.words.DisplayFormat;
+import io.flotilla.work.TaskThread;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -72,12 +73,14 @@ public final class FlotillaNode implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FlotillaNode.class);
   private static final Duration HAND_OVER_MAX = Duration.ofSeconds(3);
   private static final Duration REPORT_MAX = Duration.ofSeconds(5);
+  private static final Duration HEALTH_INTERVAL = Duration.ofSeconds(1);
   private static final Duration DRAIN_MAX = Duration.ofSeconds(6);
 
   private final NodeConfig config;
   private final IdentityFile identityFile;
 
   private final ServiceHealth health = new ServiceHealth();
+  private final TaskThread healthCheck = new TaskThread("flotilla-health", "health check failed");
   private final MetadataImages images = new MetadataImages();
   private final DiskGuard diskGuard;
   private final Store store;
@@ -257,6 +260,11 @@ public final class FlotillaNode implements AutoCloseable {
     health.whole();
   }
 
+  private void checkHealth() {
+    health.faults(
+        !reports.recovery().obstacle().isEmpty(), !raft.divergence().diverged().isEmpty());
+  }
+
   private StateMachine open(long group) {
     if (group == RaftGroupIds.METADATA) {
       return metadata.open(store);
@@ -300,6 +308,7 @@ public final class FlotillaNode implements AutoCloseable {
     scrubber.start();
     stage = Stage.REGISTERING;
     registration.await();
+    healthCheck.repeat(Duration.ZERO, HEALTH_INTERVAL, this::checkHealth);
     grpc.ready(true);
     stage = Stage.SERVING;
     LOG.info(
@@ -340,6 +349,7 @@ public final class FlotillaNode implements AutoCloseable {
       closing.step(() -> router.departure().await(config.raft().stopWaitMax(), peers::silence));
     }
     closing.step(registration::close);
+    closing.step(healthCheck::close);
     closing.step(web::closeConsole);
     grpc.ready(false);
     stage = Stage.LEAVING;

@@ -24,7 +24,8 @@ import java.util.concurrent.ConcurrentHashMap;
 /**
  * The status that {@code grpc.health.v1.Health} reports: for each service under its full name, and
  * for the node under the empty name. It is SERVING once the node has the cluster's metadata and
- * accepts calls, until shutdown or a fatal error. Thread-safe.
+ * accepts calls, until shutdown or a fatal error. It is NOT_SERVING while the node rejects clients
+ * because its metadata is of another history. Thread-safe.
  */
 public final class ServiceHealth {
 
@@ -40,7 +41,11 @@ public final class ServiceHealth {
   private final HealthStatusManager health = new HealthStatusManager();
   private final Set<Watched<?, ?>> watched = ConcurrentHashMap.newKeySet();
   private final List<String> names = new ArrayList<>(); // guarded by this
-  private boolean over; // guarded by this
+  private boolean over; // guarded by this, like the fields below
+  private boolean serves;
+  private boolean caughtUp;
+  private boolean rejects;
+  private boolean diverged;
 
   public ServiceHealth() {
     add(HealthStatusManager.SERVICE_NAME_ALL_SERVICES);
@@ -61,18 +66,39 @@ public final class ServiceHealth {
 
   /** Sets whether the node accepts calls. Has no effect after {@link #end}. */
   synchronized void serving(boolean serves) { // guards the order of status updates
-    ServingStatus status = serves && !over ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
-    names.forEach(name -> health.setStatus(name, status));
-    if (!serves) {
-      health.setStatus(READY, status);
-    }
+    this.serves = serves;
+    publish();
   }
 
   /** Reports that the node's replicas have caught up. */
-  public synchronized void whole() { // guards over
+  public synchronized void whole() { // guards the order of status updates
+    caughtUp = true;
+    publish();
+  }
+
+  /**
+   * Reports the faults of a running node.
+   *
+   * @param rejects whether it rejects the calls of clients
+   * @param diverged whether a replica has diverged, so that the node is not ready
+   */
+  public synchronized void faults(boolean rejects, boolean diverged) { // guards the fields
+    this.rejects = rejects;
+    this.diverged = diverged;
+    publish();
+  }
+
+  /** Watchers are notified only of changes. */
+  private void publish() {
     if (!over) {
-      health.setStatus(READY, ServingStatus.SERVING);
+      boolean accepts = serves && !rejects;
+      names.forEach(name -> health.setStatus(name, status(accepts)));
+      health.setStatus(READY, status(accepts && caughtUp && !diverged));
     }
+  }
+
+  private static ServingStatus status(boolean serving) {
+    return serving ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
   }
 
   /** Reports NOT_SERVING permanently, after a fatal error or at shutdown. Idempotent. */

@@ -1,5 +1,6 @@
 package io.flotilla.node.grpc;
 
+import static io.grpc.health.v1.HealthCheckResponse.ServingStatus.NOT_SERVING;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -11,6 +12,8 @@ import io.flotilla.proto.v1.DescribeClusterRequest;
 import io.flotilla.proto.v1.ListTopicsRequest;
 import io.flotilla.proto.v1.OpenProducerRequest;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
+import io.grpc.health.v1.HealthCheckRequest;
+import io.grpc.health.v1.HealthGrpc;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,6 +61,11 @@ class RestoredVotersTest {
               () ->
                   assertThatThrownBy(() -> admin.listTopics(ListTopicsRequest.getDefaultInstance()))
                       .hasMessageContaining("has diverged"));
+      var health = HealthGrpc.newBlockingStub(cluster.channel(OBSERVER));
+      for (String service : List.of("", ServiceHealth.READY)) {
+        var check = HealthCheckRequest.newBuilder().setService(service).build();
+        await().atMost(SOON).until(() -> health.check(check).getStatus() == NOT_SERVING);
+      }
     }
   }
 

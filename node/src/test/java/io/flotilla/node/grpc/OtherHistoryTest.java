@@ -36,6 +36,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -240,7 +241,11 @@ class OtherHistoryTest {
       await().atMost(SOON).until(() -> member.health().state() == ConsumerHealth.State.STALLED);
 
       restoreSnapshot();
-      publish("new");
+      try (Producer producer = client.producer()) {
+        producer
+            .publish("orders", Event.of("new").withTimestamp(Instant.EPOCH.plusSeconds(1)))
+            .join();
+      }
 
       assertThat(poll(member, 1)).containsExactly("new");
     }

@@ -2,7 +2,7 @@ package io.flotilla.client.internal.group;
 
 import io.flotilla.client.ConsumerHealth;
 import io.flotilla.client.GroupOptions;
-import io.flotilla.client.StartPosition;
+import io.flotilla.client.internal.admin.Wire;
 import io.flotilla.client.internal.common.Deadlines;
 import io.flotilla.client.internal.connection.Backoff;
 import io.flotilla.client.internal.connection.CallError;
@@ -11,6 +11,8 @@ import io.flotilla.client.internal.connection.ClusterConnection;
 import io.flotilla.client.internal.read.Fetcher;
 import io.flotilla.client.internal.read.Problems;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.Position;
+import io.flotilla.proto.types.v1.StartFrom;
 import io.flotilla.proto.v1.AssignedPartition;
 import io.flotilla.proto.v1.ConsumeResponse;
 import io.flotilla.proto.v1.Joined;
@@ -18,7 +20,6 @@ import io.flotilla.proto.v1.Lost;
 import io.flotilla.proto.v1.MissingTopic;
 import io.flotilla.proto.v1.TopicPartition;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -63,7 +64,7 @@ final class GroupMembership {
   private long suspendedNanos;
   private boolean failed; // permanently
   private final ArrayDeque<MissingTopic> missing = new ArrayDeque<>(); // for the listener
-  private StartPosition start; // for the next join
+  private Position start; // for the next join
   private String token = "";
   private String memberId = "";
   private int failures;
@@ -76,7 +77,7 @@ final class GroupMembership {
     this.problems = new Problems("join", "consumerGroup=" + options.group());
     this.claims = new Problems("claim", "consumerGroup=" + options.group());
     this.options = options;
-    this.start = options.from();
+    this.start = Wire.position(options.from());
     this.cluster = cluster;
     this.monitor = monitor;
     this.assignment = assignment;
@@ -210,8 +211,9 @@ final class GroupMembership {
     problems.succeeded(options.group());
     token = joined.getSessionToken();
     memberId = joined.getMemberId();
-    if (start instanceof StartPosition.Latest) { // A restore may lose the group's first offsets.
-      start = StartPosition.time(Instant.now());
+    // A restore may lose the group's first offsets. The next join must then begin at the same end.
+    if (start.getFrom() == StartFrom.START_FROM_LATEST && start.getTimeUnixMs() == 0) {
+      start = start.toBuilder().setTimeUnixMs(System.currentTimeMillis()).build();
     }
     if (!joined.getResumed()) {
       assignment.loseAll();

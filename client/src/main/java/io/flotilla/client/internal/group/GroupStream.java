@@ -1,12 +1,11 @@
 package io.flotilla.client.internal.group;
 
 import io.flotilla.client.GroupOptions;
-import io.flotilla.client.StartPosition;
-import io.flotilla.client.internal.admin.Wire;
 import io.flotilla.client.internal.common.Deadlines;
 import io.flotilla.client.internal.connection.CallErrors;
 import io.flotilla.client.internal.connection.Channels;
 import io.flotilla.client.internal.connection.ServerRoute;
+import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.v1.Assignor;
 import io.flotilla.proto.v1.ConsumeRequest;
 import io.flotilla.proto.v1.ConsumeResponse;
@@ -54,12 +53,11 @@ final class GroupStream implements ClientResponseObserver<ConsumeRequest, Consum
     request(ConsumeRequest.newBuilder().setJoin(join).build());
   }
 
-  static JoinGroup join(
-      GroupOptions options, StartPosition from, String token, String formerMemberId) {
+  static JoinGroup join(GroupOptions options, Position from, String token, String formerMemberId) {
     return JoinGroup.newBuilder()
         .setGroup(options.group())
         .addAllTopics(options.topics())
-        .setFrom(Wire.position(from))
+        .setFrom(from)
         .setInstanceId(options.instanceId())
         .setSessionToken(token)
         .setFormerMemberId(options.instanceId().isEmpty() ? "" : formerMemberId)

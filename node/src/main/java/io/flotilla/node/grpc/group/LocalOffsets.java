@@ -73,7 +73,11 @@ public final class LocalOffsets {
   private CompletableFuture<Long> offset(Partition partition, Position initial, CallScope scope) {
     return switch (initial.getFrom()) {
       case START_FROM_EARLIEST -> CompletableFuture.completedFuture(partition.logStartOffset());
-      case START_FROM_LATEST -> partition.end();
+      case START_FROM_LATEST ->
+          initial.getTimeUnixMs() == 0
+              ? partition.end()
+              : scope.compute(
+                  partition.end(), end -> partition.endAt(initial.getTimeUnixMs(), end), executor);
       case START_FROM_OFFSET -> CompletableFuture.completedFuture(initial.getOffset());
       case START_FROM_TIME ->
           scope.compute(

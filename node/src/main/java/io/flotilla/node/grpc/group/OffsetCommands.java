@@ -44,7 +44,7 @@ final class OffsetCommands {
 
   /** Its committed offset may be lost, too. A new start at the end would then skip events. */
   void historyLost(HeldPartition one) {
-    if (from.getFrom() == StartFrom.START_FROM_LATEST) {
+    if (from.getFrom() == StartFrom.START_FROM_LATEST && from.getTimeUnixMs() == 0) {
       lost.add(one.id());
     }
   }

@@ -36,7 +36,7 @@ public record ReceivedEvent(
    * The producer that sent an event, as the cluster knows it.
    *
    * @param producerId its id, 1 or higher
-   * @param epoch increases each time a producer with the same name is opened
+   * @param epoch increases each time a producer with the same name is opened, and after a timeout
    */
   public record Origin(long producerId, int epoch) {}
 

@@ -9,6 +9,7 @@ import io.flotilla.client.internal.connection.Credentials;
 import io.flotilla.client.toy.ToyCluster;
 import io.flotilla.client.toy.ToyCluster.Fault;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.StoredBatch;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -74,6 +75,29 @@ class LeaderChangeTest {
 
     // Batches sent after the rejected repeat would be rejected, too, for a gap in the sequence.
     assertThat(cluster.refusedBatches).hasValue(4);
+  }
+
+  @Test
+  void batchesBehindARejectedOneKeepTheirSession() {
+    cluster.answerDelayMs = 100;
+    cluster.next(ELECTING); // The next two are rejected for a gap in the sequence.
+    List.of(publish(), publish(), publish()).forEach(CompletableFuture::join);
+
+    assertThat(cluster.stored("t", 0))
+        .extracting(StoredBatch::getFirstSequence)
+        .containsExactly(0, 1, 2, 3);
+  }
+
+  @Test
+  void aProducerThatHasExpiredKeepsItsOrder() {
+    await().during(Duration.ofMillis(1_500)).until(() -> producer.stats().bufferedBytes() == 0);
+    cluster.forgetProducers(); // So the partition accepts any sequence.
+    cluster.answerDelayMs = 100;
+    cluster.next(ELECTING);
+
+    assertThat(List.of(publish(), publish(), publish()))
+        .extracting(future -> future.join().offset())
+        .containsExactly(1L, 2L, 3L);
   }
 
   @Test

@@ -193,7 +193,7 @@ class ProducerTest {
   }
 
   @Test
-  void anUnknownOutcomeIsReportedAndLaterEventsUseANewIdentity() {
+  void anUnknownOutcomeIsReportedAndLaterEventsFenceLateCopies() {
     ProducerOptions hasty =
         ProducerOptions.builder().deliveryTimeout(Duration.ofMillis(400)).build();
     try (Producer producer = client.producer(hasty)) {
@@ -204,8 +204,9 @@ class ProducerTest {
       assertThat(get(producer.publish("t", 0, Event.of("c"))).duplicate()).isFalse();
     }
     assertThat(values(0)).containsExactly("a", "b", "c");
-    assertThat(cluster.stored("t", 0).get(2).getProducerId())
-        .isNotEqualTo(cluster.stored("t", 0).get(1).getProducerId());
+    assertThat(cluster.stored("t", 0))
+        .extracting(batch -> batch.getProducerId() + "/" + batch.getProducerEpoch())
+        .containsExactly("1/0", "1/0", "1/1");
   }
 
   @Test

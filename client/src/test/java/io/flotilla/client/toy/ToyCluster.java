@@ -206,6 +206,10 @@ public final class ToyCluster implements AutoCloseable {
     }
   }
 
+  public void forgetProducers() {
+    logs.values().forEach(ofTopic -> ofTopic.forEach(ToyLog::forgetProducers));
+  }
+
   public void damage(String topic, int partition, long offset) {
     change(
         topic,

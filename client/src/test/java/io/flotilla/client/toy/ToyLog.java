@@ -71,6 +71,7 @@ final class ToyLog {
             .setAppendTimeUnixMs(System.currentTimeMillis())
             .setBatch(batch)
             .setProducerId(by.getProducerId())
+            .setProducerEpoch(by.getEpoch())
             .setFirstSequence(first)
             .build());
     end += batch.getEventCount();
@@ -80,6 +81,10 @@ final class ToyLog {
 
   private static Verdict refused(ErrorReason reason) {
     return new Verdict(-1, false, reason);
+  }
+
+  synchronized void forgetProducers() {
+    writers.clear();
   }
 
   synchronized long end() {

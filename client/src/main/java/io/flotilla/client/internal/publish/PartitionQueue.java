@@ -47,7 +47,6 @@ final class PartitionQueue {
 
   private int generationLeast = 1;
   private int failures; // consecutive
-  private boolean acknowledged; // the partition has acknowledged a batch of this session
   private boolean draining; // send nothing until nothing is in flight
   private boolean paused; // send nothing until the timer fires
 
@@ -159,7 +158,9 @@ final class PartitionQueue {
     completions.callbacks.checkBlocked();
     locked(
         () -> {
+          unacked.checkKnown(nowNanos);
           if (unacked.any(batch -> batch.inDoubt() && context.expired(batch, nowNanos))) {
+            context.raiseEpoch(session);
             abandon(completions.timedOut(true, lastError));
           }
           Batch head = unacked.head();
@@ -195,7 +196,7 @@ final class PartitionQueue {
   private void pump() {
     while (!draining
         && !paused
-        && unacked.inFlight() < (acknowledged && failures == 0 ? options.inFlightBatches() : 1)) {
+        && unacked.inFlight() < (unacked.known && failures == 0 ? options.inFlightBatches() : 1)) {
       Batch repeat = unacked.nextRepeat();
       Batch batch = repeat == null ? pending.next(unacked.isEmpty()) : repeat;
       if (batch == null) {
@@ -241,7 +242,6 @@ final class PartitionQueue {
       if (!newest.equals(session)) {
         session = newest;
         connection = null;
-        acknowledged = false;
         unacked.clear();
       }
     }
@@ -333,7 +333,7 @@ final class PartitionQueue {
     if (error.code() == Status.Code.NOT_FOUND
         || error.is(ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION)) {
       context.topology().forget(topic);
-      acknowledged = false; // A new topic of this name does not know the producer.
+      unacked.known = false; // A new topic of this name does not know the producer.
     }
     draining = true;
     if (batch.uncertain || error.outcomeUnknown()) {
@@ -394,7 +394,6 @@ final class PartitionQueue {
     }
     unacked.removeWritten(batch);
     failures = 0;
-    acknowledged = true;
     completions.written(batch, firstOffset, duplicate);
   }
 }

@@ -277,6 +277,17 @@ final class ProducerContext implements AutoCloseable {
     later(this::openProducer, 0);
   }
 
+  /**
+   * Ends a session whose batches have timed out, and may still arrive. A partition that has a batch
+   * of the next epoch rejects them, so the order is kept. The cluster raises the epoch of a name.
+   */
+  synchronized void raiseEpoch(@Nullable PublishSession old) {
+    if (options.name() == null && old != null && old.equals(session)) {
+      var next = old.producer().toBuilder().setEpoch(old.producer().getEpoch() + 1).build();
+      session = new PublishSession(old.generation() + 1, next);
+    }
+  }
+
   private void openProducer() {
     String name = options.name();
     ServerRoute route = topology.anyServer();

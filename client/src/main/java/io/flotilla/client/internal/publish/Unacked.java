@@ -3,6 +3,7 @@ package io.flotilla.client.internal.publish;
 import io.flotilla.client.ProducerOptions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -17,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li><b>Order.</b> The list is in sequence order and holds at most five batches, as many as the
  *       cluster tracks. Until a session's first Ack in this partition only one batch is in flight,
- *       because a partition accepts any first sequence from an unknown producer.
+ *       because a partition accepts any first sequence from an unknown producer. The same holds
+ *       after a second without an Ack, since producers expire.
  *   <li><b>Retriable error</b> (no leader, throttled), or <b>lost</b>: later batches are rejected
  *       with SEQUENCE_GAP or lost too. When all responses are in, all batches are resent with the
  *       same sequences to the current leader, the first one alone. Lost batches are then {@code
@@ -34,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  *       UNKNOWN. Later batches keep their sequences. If it was written, they are accepted. If not,
  *       SEQUENCE_GAP proves that they are not written, and they move to a new session.
  *   <li><b>Timeout</b> with an unknown result: in-flight and uncertain batches fail as UNKNOWN.
- *       Later batches move to a new session, because the next sequence is unknown.
+ *       Later batches move to a new session, because the next sequence is unknown. It has the next
+ *       epoch, so a late copy cannot be appended after them.
  *   <li><b>Unknown producer</b>, as after a restore: uncertain batches fail as UNKNOWN, and the
  *       others move to a new session.
  *   <li><b>A duplicate that was never in doubt</b> means that somebody else uses the session. It is
@@ -46,15 +49,27 @@ final class Unacked {
 
   private static final int NONE = -1;
 
+  /** After this time without an Ack, the partition may have forgotten the producer. */
+  private static final long KNOWN_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private final List<Batch> batches = new ArrayList<>(ProducerOptions.IN_FLIGHT_BATCHES_MAX);
   private int inFlight;
   private int nextSequence;
+  private long writtenNanos;
+
+  /** Whether the partition has recently acknowledged a batch of this session. */
+  boolean known;
 
   /** The first sequence number that is certainly missing. Later ones cannot have been accepted. */
   private int hole = NONE;
 
   /** The last sequence abandoned with an unknown outcome. Nothing is renumbered while it is set. */
   private int doubt = NONE;
+
+  /** Called regularly. */
+  void checkKnown(long nowNanos) {
+    known &= nowNanos - writtenNanos < KNOWN_NANOS;
+  }
 
   boolean isEmpty() {
     return batches.isEmpty();
@@ -110,6 +125,9 @@ final class Unacked {
   /** Removes a batch that was written. This settles all earlier sequence numbers, too. */
   void removeWritten(Batch batch) {
     batches.remove(batch);
+    batches.forEach(later -> later.gap = false); // This batch may have been the missing one.
+    known = true;
+    writtenNanos = System.nanoTime();
     hole = precedes(hole, batch.firstSequence) ? NONE : hole;
     doubt = precedes(doubt, batch.firstSequence) ? NONE : doubt;
   }
@@ -182,6 +200,7 @@ final class Unacked {
     nextSequence = 0;
     hole = NONE;
     doubt = NONE;
+    known = false;
     return all;
   }
 

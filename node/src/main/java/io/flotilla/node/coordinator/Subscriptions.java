@@ -56,6 +56,7 @@ final class Subscriptions {
   /** Whether a known member rejoins with the same topics and settings. */
   static boolean same(MemberState known, JoinMember wanted) {
     return known.getTopicsList().equals(wanted.getTopicsList())
+        && known.getDeniedTopicsList().equals(wanted.getDeniedTopicsList())
         && known.getRack().equals(wanted.getRack())
         && known.getSessionTimeoutMs() == wanted.getSessionTimeoutMs()
         && known.getAssignor() == wanted.getAssignor()

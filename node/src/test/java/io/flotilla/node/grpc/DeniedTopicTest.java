@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.client.AccessRule;
+import io.flotilla.client.Assignor;
 import io.flotilla.client.ConsumerHealth;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.GroupConsumer;
@@ -90,6 +91,31 @@ class DeniedTopicTest {
       awaitPartitions(member, 2);
 
       assertThat(lost).containsExactly(new TopicPartition("log-b", 0));
+    }
+  }
+
+  @Test
+  void aDeniedTopicGoesToAMemberThatMayReadIt() throws Exception {
+    var options = options("mixed").topics("log-*").assignor(Assignor.RANGE);
+    try (FlotillaClient cy = node.client(admin.access().createUser("cy", List.of(), ALLOW));
+        FlotillaClient di = node.client(admin.access().createUser("di", List.of(), ALLOW))) {
+      admin.access().changeRules("cy", DENY, List.of());
+      // The range assignor prefers the member with the lower id.
+      GroupConsumer first = cy.join(options.clientId("a").build());
+      awaitPartitions(first, 1);
+      String id = first.memberId();
+
+      GroupConsumer second = di.join(options.clientId("b").build());
+      awaitPartitions(second, 1);
+      assertThat(second.assignment()).containsExactly(new TopicPartition("log-b", 0));
+
+      admin.access().changeRules("cy", List.of(), DENY);
+      awaitPartitions(first, 2);
+
+      admin.access().changeRules("cy", DENY, List.of());
+      awaitPartitions(first, 1);
+      awaitPartitions(second, 1);
+      assertThat(first.memberId()).isEqualTo(id);
     }
   }
 

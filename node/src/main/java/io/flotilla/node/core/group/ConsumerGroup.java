@@ -165,6 +165,7 @@ final class ConsumerGroup {
         .setSessionToken(join.getSessionToken())
         .setInstanceId(join.getInstanceId())
         .addAllTopics(join.getTopicsList())
+        .addAllDeniedTopics(join.getDeniedTopicsList())
         .setFormerMemberId(join.getFormerMemberId())
         .setRack(join.getRack())
         .setClientId(join.getClientId())

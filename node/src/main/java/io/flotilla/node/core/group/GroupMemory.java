@@ -71,6 +71,7 @@ final class GroupMemory {
   static long growth(ConsumerGroup group, JoinMember join) {
     return ROW_BYTES
         + 2 * join.getTopicsList().stream().mapToLong(name -> ITEM_BYTES + name.length()).sum()
+        + join.getDeniedTopicsList().stream().mapToLong(name -> ITEM_BYTES + name.length()).sum()
         + growth(group, join.getKnownTopicsList());
   }
 
@@ -88,7 +89,11 @@ final class GroupMemory {
   }
 
   private static long bytes(MemberState row) {
-    int items = row.getTopicsCount() + row.getOwnedCount() + row.getTargetCount();
+    int items =
+        row.getTopicsCount()
+            + row.getDeniedTopicsCount()
+            + row.getOwnedCount()
+            + row.getTargetCount();
     return ROW_BYTES + row.getSerializedSize() + ITEM_BYTES * items;
   }
 

@@ -30,7 +30,7 @@ final class Member {
 
   private Member(MemberState row, boolean rewritten) {
     this.rewritten = rewritten;
-    this.wanted = new WantedTopics(row.getTopicsList());
+    this.wanted = new WantedTopics(row.getTopicsList(), row.getDeniedTopicsList());
     for (OwnedPartition one : row.getOwnedList()) {
       owned.put(new PartitionId(one.getTopicId(), one.getPartition()), one.getGeneration());
     }

@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.function.Predicate;
 
 /** Assigns partitions to members. A pure function of its arguments: the same on every replica. */
 interface PartitionAssignor {
@@ -25,6 +26,15 @@ interface PartitionAssignor {
    */
   Map<String, SortedSet<PartitionId>> assign(
       SortedMap<String, Member> members, Collection<GroupTopic> topics);
+
+  /**
+   * Which members may get a topic: its subscribers that may read it. If none may, all of them, so
+   * that they report the denial.
+   */
+  static Predicate<Member> candidates(Collection<Member> members, String topic) {
+    Predicate<Member> permitted = member -> member.wants(topic) && !member.wanted.isDenied(topic);
+    return members.stream().anyMatch(permitted) ? permitted : member -> member.wants(topic);
+  }
 
   static PartitionAssignor of(int number) {
     return switch (number) {

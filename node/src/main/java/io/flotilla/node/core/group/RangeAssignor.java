@@ -24,7 +24,9 @@ final class RangeAssignor implements PartitionAssignor {
     members.keySet().forEach(id -> shares.put(id, new TreeSet<>()));
     for (GroupTopic topic : topics) {
       List<Member> wanting =
-          members.values().stream().filter(member -> member.wants(topic.getName())).toList();
+          members.values().stream()
+              .filter(PartitionAssignor.candidates(members.values(), topic.getName()))
+              .toList();
       int partition = 0;
       for (int i = 0; i < wanting.size(); i++) {
         int more = i < topic.getPartitions() % wanting.size() ? 1 : 0;

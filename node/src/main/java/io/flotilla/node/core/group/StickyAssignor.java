@@ -94,7 +94,8 @@ final class StickyAssignor implements PartitionAssignor {
       byLoad.addAll(loads);
       for (GroupTopic topic : topics) {
         BitSet subscribers = new BitSet();
-        loads.forEach(load -> subscribers.set(load.number, load.member.wants(topic.getName())));
+        var candidates = PartitionAssignor.candidates(members.values(), topic.getName());
+        loads.forEach(load -> subscribers.set(load.number, candidates.test(load.member)));
         if (!subscribers.isEmpty()) {
           topicOf.put(topic.getTopicId(), new Topic(topic, subscribers));
           for (int i = 0; i < topic.getPartitions(); i++) {

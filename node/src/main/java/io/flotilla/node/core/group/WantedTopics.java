@@ -9,8 +9,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A member's names and patterns. The members of a group share the matches, so each pattern is
- * matched against a topic once, however many members have it. Confined to the apply thread.
+ * A member's names and patterns, and those that are denied to it. The members of a group share the
+ * matches, so each pattern is matched against a topic once, however many members have it. Confined
+ * to the apply thread.
  */
 final class WantedTopics {
 
@@ -18,6 +19,12 @@ final class WantedTopics {
   private static final class Matches {
     final Map<String, Integer> positions = new LinkedHashMap<>(); // of the bits, by pattern
     final Map<String, BitSet> byTopic = new HashMap<>();
+
+    /** Adds patterns, and replaces the given bits by theirs. */
+    void add(List<String> patterns, BitSet bits) {
+      bits.clear();
+      patterns.forEach(one -> bits.set(positions.computeIfAbsent(one, any -> positions.size())));
+    }
 
     BitSet of(String topic) {
       BitSet bits = new BitSet();
@@ -27,20 +34,21 @@ final class WantedTopics {
   }
 
   private final List<String> patterns;
+  private final List<String> deniedPatterns;
   private final BitSet own = new BitSet();
+  private final BitSet denied = new BitSet();
   private Matches matches = new Matches();
 
-  WantedTopics(List<String> namesAndPatterns) {
-    patterns = namesAndPatterns;
+  WantedTopics(List<String> namesAndPatterns, List<String> deniedPatterns) {
+    this.patterns = namesAndPatterns;
+    this.deniedPatterns = deniedPatterns;
     addTo(matches);
   }
 
   private void addTo(Matches shared) {
     matches = shared;
-    own.clear();
-    for (String pattern : patterns) {
-      own.set(shared.positions.computeIfAbsent(pattern, any -> shared.positions.size()));
-    }
+    shared.add(patterns, own);
+    shared.add(deniedPatterns, denied);
   }
 
   /** Lets a group's members share matches. Keeps the earlier ones if the patterns are the same. */
@@ -61,5 +69,10 @@ final class WantedTopics {
 
   boolean contains(String topic) {
     return matches.byTopic.computeIfAbsent(topic, matches::of).intersects(own);
+  }
+
+  boolean isDenied(String topic) {
+    return !denied.isEmpty()
+        && matches.byTopic.computeIfAbsent(topic, matches::of).intersects(denied);
   }
 }

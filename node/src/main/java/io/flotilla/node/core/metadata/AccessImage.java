@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -231,6 +232,15 @@ public record AccessImage(
                 rule -> allows(rule, Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, pattern))
             .toList();
     return !covering.isEmpty() && covering.stream().noneMatch(AccessRule::getDeny);
+  }
+
+  /** The names in the rules that deny reading some topics of a pattern. */
+  public static Stream<String> deniedOf(List<AccessState> rights, String pattern) {
+    return rights.stream()
+        .flatMap(row -> row.getRulesList().stream())
+        .filter(AccessRule::getDeny)
+        .filter(rule -> denies(rule, Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, pattern))
+        .map(AccessRule::getName);
   }
 
   private static boolean allows(

@@ -168,7 +168,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
     session = opened;
     var served = new NodeMemberContext(context, opened, scope, charged, serial, this::pump);
     partitions = new MemberPartitions(served, wanted, this::pump, this);
-    opened.open();
+    opened.open(scope.caller());
   }
 
   private void sendMissing(List<String> wanted) {

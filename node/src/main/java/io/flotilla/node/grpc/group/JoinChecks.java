@@ -33,6 +33,7 @@ final class JoinChecks {
   private static final int TIMEOUT_MS_MIN = 100;
   private static final int TEXT_CHARS_MAX = 200;
   private static final int MEMBER_ID_CHARS_MAX = 300;
+  private static final int DENIED_MAX = 100;
   private static final Pattern GROUP = Pattern.compile("[a-zA-Z0-9._-]{1,200}");
 
   private JoinChecks() {}
@@ -79,6 +80,17 @@ final class JoinChecks {
                 topic ->
                     caller.may(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic)
                         || AccessImage.allowsPattern(rights, topic));
+  }
+
+  /** The names in the rules that deny a part of a member's subscriptions. Sorted, and limited. */
+  static List<String> denied(List<String> subscriptions, Caller caller) {
+    return subscriptions.stream()
+        .filter(topic -> !caller.may(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic))
+        .flatMap(topic -> AccessImage.deniedOf(caller.rights(), topic))
+        .distinct()
+        .sorted()
+        .limit(DENIED_MAX)
+        .toList();
   }
 
   private static void position(Position from) {

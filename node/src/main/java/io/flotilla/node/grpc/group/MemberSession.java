@@ -2,6 +2,7 @@ package io.flotilla.node.grpc.group;
 
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
+import io.flotilla.node.grpc.call.Caller;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
@@ -16,6 +17,7 @@ import io.flotilla.proto.internal.v1.SessionJoined;
 import io.flotilla.proto.internal.v1.SessionLeave;
 import io.flotilla.proto.internal.v1.SessionPartition;
 import io.flotilla.proto.internal.v1.SessionRelease;
+import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.retry.ErrorClass;
@@ -41,6 +43,8 @@ final class MemberSession {
   /** How long a request to leave is retried. If it fails, the member's session times out. */
   private static final long LEAVE_MS_MAX = 30_000;
 
+  private static final long RULES_CHECK_MS = 1_000;
+
   /** Receives the session's notifications on the member's node, on the serial executor. */
   interface Listener {
     /** Called on the first join, and after each change of the coordinator's leader. */
@@ -54,7 +58,6 @@ final class MemberSession {
   }
 
   private final String group;
-  private final JoinMember member;
   private final @Nullable Payer payer;
   private final Router router;
   private final GroupCalls calls;
@@ -63,6 +66,9 @@ final class MemberSession {
   private final Map<Long, Long> unreleased = new TreeMap<>(); // partition → its generation
   private @Nullable StreamObserver<OpenSessionRequest> stream;
   private @Nullable Runnable whenLeft; // not null while the member is leaving
+  private JoinMember member;
+  private List<AccessState> rights = List.of(); // when the denied topics were last looked up
+  private CallThreads.Alarm rulesCheck = () -> {};
   private boolean fresh;
   private boolean closed;
   private int failures;
@@ -90,7 +96,34 @@ final class MemberSession {
     this.listener = listener;
   }
 
-  void open() {
+  void open(Caller caller) {
+    followRules(caller);
+    open();
+  }
+
+  /** Resumes the session whenever the rules deny other topics, so that the coordinator knows. */
+  private void followRules(Caller caller) {
+    List<AccessState> now = caller.rights();
+    if (closed || whenLeft != null || now.isEmpty()) {
+      return;
+    }
+    rulesCheck = CallThreads.after(RULES_CHECK_MS, serial, () -> followRules(caller));
+    if (now.equals(rights)) {
+      return;
+    }
+    rights = now;
+    List<String> denied = JoinChecks.denied(member.getTopicsList(), caller);
+    if (!denied.equals(member.getDeniedTopicsList())) {
+      member = member.toBuilder().clearDeniedTopics().addAllDeniedTopics(denied).build();
+      StreamObserver<OpenSessionRequest> open = stream;
+      if (open != null) {
+        open.onCompleted();
+        lost(FlotillaException.notLeader("the member's rules have changed", null));
+      }
+    }
+  }
+
+  private void open() {
     if (closed) {
       return;
     }
@@ -209,6 +242,7 @@ final class MemberSession {
 
   private void end() {
     closed = true;
+    rulesCheck.cancel();
     StreamObserver<OpenSessionRequest> open = stream;
     if (open != null) {
       open.onCompleted();

@@ -12,7 +12,7 @@ public sealed interface StartPosition {
   /**
    * The end: only events published from now on. If a subscriber finds one of its partitions
    * offline, it logs a warning. When the partition is back, it reads the events that were appended
-   * since it subscribed. That compares the client's clock with the leader's.
+   * since it subscribed. If the client's clock is behind, it may also get older events.
    */
   record Latest() implements StartPosition {}
 

@@ -146,6 +146,20 @@ class ConsumerHealthTest extends ConsumerFixture {
   }
 
   @Test
+  void aSubscriberAtLatestCorrectsAClockThatIsAhead() {
+    cluster.clockAheadMs = -3_600_000;
+    cluster.leaderless = 0;
+    try (FlotillaClient hasty =
+        FlotillaClient.builder(cluster.servers()).requestTimeout(Duration.ofSeconds(2)).build()) {
+      hasty.admin().describeTopic("t");
+      long nowMs = System.currentTimeMillis() + cluster.clockAheadMs;
+      Subscriber tail = hasty.subscribe(subscription().from(StartPosition.latest()).build());
+
+      assertThat(tail.positions().latestAtUnixMs()).isBetween(nowMs - 2_000, nowMs + 2_000);
+    }
+  }
+
+  @Test
   void aSubscriberThatCannotStartKeepsItsSavedPositions() {
     cluster.rejectCalls = ErrorReason.ERROR_REASON_PERMISSION_DENIED;
     Subscriber subscriber = client.subscribe(subscription().resume(Map.of(0, 7L)).build());

@@ -125,7 +125,11 @@ final class ToyAdminService extends AdminServiceGrpc.AdminServiceImplBase {
               ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND, "no topic " + request.getTopic()));
       return;
     }
-    observer.onNext(DescribeTopicResponse.newBuilder().setTopic(cluster.described(topic)).build());
+    observer.onNext(
+        DescribeTopicResponse.newBuilder()
+            .setTopic(cluster.described(topic))
+            .setClockUnixMs(System.currentTimeMillis() + cluster.clockAheadMs)
+            .build());
     observer.onCompleted();
   }
 

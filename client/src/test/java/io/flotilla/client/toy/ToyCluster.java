@@ -59,6 +59,9 @@ public final class ToyCluster implements AutoCloseable {
   /** The partition whose batches get no response; -1: none. */
   public volatile int silent = -1;
 
+  /** How far the clock that the nodes report is ahead of the client's. */
+  public volatile long clockAheadMs;
+
   /** While true, fetches get no response. */
   public volatile boolean holdFetches;
 

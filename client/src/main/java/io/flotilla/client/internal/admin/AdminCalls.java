@@ -33,6 +33,7 @@ import io.flotilla.proto.v1.CreateTopicsRequest;
 import io.flotilla.proto.v1.DeleteTopicRequest;
 import io.flotilla.proto.v1.DeleteTopicsRequest;
 import io.flotilla.proto.v1.DescribeTopicRequest;
+import io.flotilla.proto.v1.DescribeTopicResponse;
 import io.flotilla.proto.v1.ListOffsetsRequest;
 import io.flotilla.proto.v1.ListOffsetsResponse;
 import io.flotilla.proto.v1.ListTopicsRequest;
@@ -117,31 +118,30 @@ public final class AdminCalls implements Admin {
   public TopicDescription describeTopic(String topic, boolean includeSizes) {
     Arguments.notNull("topic", topic);
     var request = DescribeTopicRequest.newBuilder().setTopic(topic).setIncludeSizes(includeSizes);
-    return Wire.topic(describe(request.build(), timeout));
+    return Wire.topic(describe(request.build(), timeout).getTopic());
   }
 
   /** Describes a topic and caches the result. */
-  public Topic describe(String name, Duration patience) {
+  public DescribeTopicResponse describe(String name, Duration patience) {
     return describe(DescribeTopicRequest.newBuilder().setTopic(name).build(), patience);
   }
 
   /** Like {@link #describe}, but also creates the topic if auto-creation is enabled. */
   public Topic describeToPublish(String name, Duration patience) {
     return describe(
-        DescribeTopicRequest.newBuilder().setTopic(name).setPublishing(true).build(), patience);
+            DescribeTopicRequest.newBuilder().setTopic(name).setPublishing(true).build(), patience)
+        .getTopic();
   }
 
-  private Topic describe(DescribeTopicRequest request, Duration patience) {
-    Topic topic =
-        unary
-            .call(
-                AdminServiceGrpc::newBlockingStub,
-                stub -> stub.describeTopic(request),
-                UnaryCalls.Repeat.READ,
-                patience)
-            .getTopic();
-    topology.learn(topic);
-    return topic;
+  private DescribeTopicResponse describe(DescribeTopicRequest request, Duration patience) {
+    DescribeTopicResponse response =
+        unary.call(
+            AdminServiceGrpc::newBlockingStub,
+            stub -> stub.describeTopic(request),
+            UnaryCalls.Repeat.READ,
+            patience);
+    topology.learn(response.getTopic());
+    return response;
   }
 
   @Override

@@ -68,18 +68,32 @@ public final class FetchSubscriber extends FetchReader implements Subscriber {
       topology.follow();
     }
     parts.add(this);
-    long nowMs = System.currentTimeMillis();
-    latestAtMs = options.latestAtUnixMs();
-    boolean failed = begin(admin.timeout()) != null; // A poll tries again, and reports the error.
-    if (failed && latestAtMs == 0 && options.from() instanceof StartPosition.Latest) {
-      latestAtMs = nowMs;
+    latestAtMs = isFromNow() ? System.currentTimeMillis() : options.latestAtUnixMs();
+    var unused = begin(admin.timeout(), isFromNow()); // A poll tries again, and reports the error.
+  }
+
+  private boolean isFromNow() {
+    return options.latestAtUnixMs() == 0 && options.from() instanceof StartPosition.Latest;
+  }
+
+  /** A clock that is ahead would skip events. So the earlier of this one and the node's counts. */
+  private long correctLatest(long nodeClockMs) {
+    synchronized (fetcher) {
+      if (isFromNow()) {
+        long elapsedMs = (System.nanoTime() - subscribedNanos) / 1_000_000;
+        latestAtMs = Math.min(latestAtMs, nodeClockMs - elapsedMs);
+      }
+      return latestAtMs;
     }
   }
 
   /** Resolves the subscription. Returns the error if that fails. */
-  private @Nullable FlotillaClientException begin(Duration within) {
+  private @Nullable FlotillaClientException begin(Duration within, boolean isNow) {
     try {
-      List<PartitionReader> resolved = Subscription.readers(options, latestAtMs, admin, within);
+      var described = admin.describe(options.topic(), within);
+      long atMs = correctLatest(described.getClockUnixMs());
+      List<PartitionReader> resolved =
+          Subscription.readers(options, described.getTopic(), atMs, isNow, admin, within);
       synchronized (fetcher) { // here and below: guards all fields that are not final, and readers
         begun = true;
         fetcher.problems().forget(options.topic());
@@ -104,7 +118,7 @@ public final class FetchSubscriber extends FetchReader implements Subscriber {
   @Override
   protected void prepare(long deadline, boolean endless) {
     Duration left = Duration.ofNanos(Math.max(BEGIN.toNanos(), deadline - System.nanoTime()));
-    FlotillaClientException error = begin(endless ? admin.timeout() : left);
+    FlotillaClientException error = begin(endless ? admin.timeout() : left, false);
     if (error == null) {
       return;
     }

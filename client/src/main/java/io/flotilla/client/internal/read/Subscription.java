@@ -38,11 +38,16 @@ final class Subscription {
   /**
    * One reader for each partition, at its start position.
    *
-   * @param latestAtMs the earlier time that the latest position refers to; 0: now
+   * @param atMs the time that the latest position refers to
+   * @param isNow whether that time is now, so that the current end offsets can be used
    */
   static List<PartitionReader> readers(
-      SubscribeOptions options, long latestAtMs, AdminCalls admin, Duration within) {
-    Topic topic = admin.describe(options.topic(), within);
+      SubscribeOptions options,
+      Topic topic,
+      long atMs,
+      boolean isNow,
+      AdminCalls admin,
+      Duration within) {
     if (options.topicId() != 0 && options.topicId() != topic.getTopicId()) {
       throw CallError.byClient(
           ErrorReason.ERROR_REASON_WRONG_TOPIC_INCARNATION,
@@ -71,8 +76,7 @@ final class Subscription {
     if (options.partitions().isEmpty()) {
       requireSavedPartitions(options, topic);
     }
-    long atMs = latestAtMs == 0 ? System.currentTimeMillis() : latestAtMs;
-    boolean fromNow = latestAtMs == 0 && options.from() instanceof StartPosition.Latest;
+    boolean fromNow = isNow && options.from() instanceof StartPosition.Latest;
     Map<Integer, ListedOffset> ends = new HashMap<>();
     ends(options, fromNow, topic, partitions, admin, within)
         .forEach(e -> ends.put(e.getPartition(), e));

@@ -238,7 +238,12 @@ public final class AdminService extends AdminServiceGrpc.AdminServiceImplBase {
             .thenApply(known -> router.topic(request.getTopic(), 0))
             .thenApply(topic -> Descriptions.full(router.image(), topic, defaults))
             .thenCompose(topic -> sizedIf(request.getIncludeSizes(), List.of(topic), scope))
-            .thenApply(one -> DescribeTopicResponse.newBuilder().setTopic(one.get(0)).build());
+            .thenApply(
+                one ->
+                    DescribeTopicResponse.newBuilder()
+                        .setTopic(one.get(0))
+                        .setClockUnixMs(System.currentTimeMillis())
+                        .build());
     UnaryAnswer.answer(observer, response, scope, threads);
   }
 

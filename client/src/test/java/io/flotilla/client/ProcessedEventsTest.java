@@ -179,6 +179,22 @@ class ProcessedEventsTest extends ConsumerFixture {
   }
 
   @Test
+  void offsetsOfAnEarlierAssignmentDoNotMoveTheGroupBack() {
+    publish(0, 10);
+    GroupConsumer consumer = client.join(member().build());
+    assertThat(consumer.poll(LONG, 3)).hasSize(3);
+    Map<TopicPartition, Long> old = consumer.positions();
+    assertThat(consumer.poll(LONG)).hasSize(7);
+    consumer.commit(Map.of(T0, 9L));
+
+    cluster.expel("g", consumer.memberId());
+    assertThat(consumer.poll(LONG)).extracting(ReceivedEvent::offset).containsExactly(9L);
+
+    assertThatThrownBy(() -> consumer.commit(old)).hasMessageContaining("earlier assignment");
+    assertThat(committed(0)).isEqualTo(9);
+  }
+
+  @Test
   void theOwnerCommitsBackwards() {
     publish(0, 100);
     GroupConsumer consumer = client.join(member().build());

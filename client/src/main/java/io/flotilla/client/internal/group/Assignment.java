@@ -194,10 +194,10 @@ final class Assignment {
 
   /**
    * Whether the application has reached the offset only in an earlier assignment. Since then the
-   * group may have been reset, or other events may have got these offsets.
+   * group may have moved on or been reset, or other events may have got these offsets.
    */
   boolean isStale(OwnedPartition one, long offset) {
-    return offset > one.reader.highestOffset() && offset <= former.getOrDefault(one.partition, -1L);
+    return !one.reader.hasPassed(offset) && offset <= former.getOrDefault(one.partition, -1L);
   }
 
   private static TopicPartition name(io.flotilla.proto.v1.TopicPartition wire) {

@@ -171,7 +171,7 @@ final class CommitTracker {
         "not committed "
             + partitions
             + ": no longer assigned to this member, or the offset is from an earlier assignment"
-            + " (to skip events, seek first)");
+            + " (to skip or repeat events, seek first)");
   }
 
   private CompletableFuture<Void> send(Map<OwnedPartition, Long> offsets) {

@@ -51,6 +51,9 @@ public final class PartitionReader {
   /** The highest value of {@code handedOut} before a move. */
   private long movedFrom = -1;
 
+  /** The lowest offset at which reading has started or continued. */
+  private long lowest;
+
   /** Whether reading is paused. */
   private boolean paused;
 
@@ -64,6 +67,7 @@ public final class PartitionReader {
     this.start = start;
     this.end = end;
     if (start instanceof StartPosition.AtOffset at) {
+      lowest = at.offset();
       handedOut = at.offset();
       received = at.offset();
     } else if (end == 0) {
@@ -127,6 +131,11 @@ public final class PartitionReader {
     return Math.max(movedFrom, handedOut);
   }
 
+  /** Whether the offset is between the lowest and the highest {@link #nextOffset} so far. */
+  public boolean hasPassed(long offset) {
+    return offset >= lowest && offset <= highestOffset();
+  }
+
   void pause(boolean pause) {
     paused = pause;
   }
@@ -164,6 +173,7 @@ public final class PartitionReader {
   /** Continues from another offset. No batches may be queued. */
   void moveTo(long offset) {
     movedFrom = highestOffset();
+    lowest = Math.min(lowest, offset);
     handedOut = offset;
     received = offset;
   }

@@ -28,6 +28,9 @@ final class FetchStream implements ClientResponseObserver<FetchStreamRequest, Fe
 
   private static final long PIECE_MAX = 1 << 20;
 
+  /** A node allows this many partitions on one stream. */
+  private static final int FETCHES_MAX = 1_000;
+
   private final ServerRoute route;
   private final Fetcher owner;
 
@@ -39,6 +42,9 @@ final class FetchStream implements ClientResponseObserver<FetchStreamRequest, Fe
 
   /** Credit that the stream gets once the batches of earlier streams have left the queue. */
   long withheld;
+
+  /** How many more partitions the stream can read. */
+  int room = FETCHES_MAX;
 
   FetchStream(ServerRoute route, Fetcher owner, long share) {
     this.route = route;

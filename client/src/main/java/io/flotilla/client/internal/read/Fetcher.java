@@ -17,14 +17,15 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 
 /**
  * Reads partitions, for a subscriber or a group member, over one FetchStream to each node that
- * serves some of them. When a stream is lost, reading resumes on another node at each {@link
- * PartitionReader}'s position. Received batches wait in a {@link FetchQueue}, whose size is limited
- * by the flow-control credit granted to nodes.
+ * serves some of them, or several if it serves over a thousand. When a stream is lost, reading
+ * resumes on another node at each {@link PartitionReader}'s position. Received batches wait in a
+ * {@link FetchQueue}, whose size is limited by the flow-control credit granted to nodes.
  *
  * <p>The monitor of this object guards its fields, the partition readers, and the state of its
  * owner (the subscriber or group member). The owner waits on the monitor, and is notified of each
@@ -51,7 +52,7 @@ public final class Fetcher {
 
   private final Set<PartitionReader> readers = new LinkedHashSet<>();
   private final Map<Integer, PartitionReader> byFetchId = new HashMap<>();
-  private final Map<ServerRoute, FetchStream> streams = new LinkedHashMap<>();
+  private final Set<FetchStream> streams = new LinkedHashSet<>();
   private final FetchQueue queue;
   private long bytesOfLostStreams; // still in the queue
   private int lastFetchId;
@@ -131,7 +132,7 @@ public final class Fetcher {
   public synchronized void stop() {
     stopped = true;
     unsubscribe.run();
-    streams.values().forEach(FetchStream::cancel);
+    streams.forEach(FetchStream::cancel);
     streams.clear();
     readers.forEach(reader -> reader.on = null);
     byFetchId.clear();
@@ -154,7 +155,11 @@ public final class Fetcher {
   }
 
   private void assign(ServerRoute route, List<PartitionReader> some) {
-    FetchStream stream = streams.get(route);
+    FetchStream stream =
+        streams.stream()
+            .filter(open -> open.route().equals(route) && open.room > 0)
+            .findFirst()
+            .orElse(null);
     long credit = 0;
     if (stream == null) {
       long share =
@@ -162,20 +167,24 @@ public final class Fetcher {
       stream = new FetchStream(route, this, share);
       stream.open(cluster.channels());
       // Each queued byte is returned once, so only one stream may wait for it.
-      long awaited = streams.values().stream().mapToLong(open -> open.withheld).sum();
+      long awaited = streams.stream().mapToLong(open -> open.withheld).sum();
       stream.withheld = Math.min(share, bytesOfLostStreams - awaited);
-      streams.put(route, stream);
+      streams.add(stream);
       credit = share - stream.withheld;
     }
     List<FetchPartition> add = new ArrayList<>();
-    for (PartitionReader reader : some) {
+    for (PartitionReader reader : some.subList(0, Math.min(some.size(), stream.room))) {
       add.add(request(reader, stream));
     }
     stream.add(add, credit);
+    if (add.size() < some.size()) {
+      assign(route, some.subList(add.size(), some.size()));
+    }
   }
 
   private FetchPartition request(PartitionReader reader, FetchStream stream) {
     reader.on = stream;
+    stream.room--;
     reader.fetchId = ++lastFetchId;
     byFetchId.put(reader.fetchId, reader);
     return FetchPartition.newBuilder()
@@ -196,6 +205,7 @@ public final class Fetcher {
 
   private void release(PartitionReader reader) {
     byFetchId.remove(reader.fetchId);
+    Objects.requireNonNull(reader.on).room++;
     reader.on = null;
   }
 
@@ -257,7 +267,7 @@ public final class Fetcher {
 
   /** Forgets a stream, and returns the partitions that it was reading. */
   private List<PartitionReader> lost(FetchStream stream) {
-    streams.remove(stream.route());
+    streams.remove(stream);
     List<PartitionReader> some = readers.stream().filter(reader -> reader.on == stream).toList();
     some.forEach(this::release);
     bytesOfLostStreams += queue.bytesOf(stream);
@@ -302,7 +312,7 @@ public final class Fetcher {
       return;
     }
     bytesOfLostStreams -= bytes;
-    for (FetchStream stream : streams.values()) {
+    for (FetchStream stream : streams) {
       long due = Math.min(bytes, stream.withheld);
       if (due > 0) {
         stream.withheld -= due;
@@ -313,6 +323,6 @@ public final class Fetcher {
   }
 
   private boolean isOpen(FetchStream stream) {
-    return streams.get(stream.route()) == stream;
+    return streams.contains(stream);
   }
 }

@@ -19,9 +19,11 @@ import org.jspecify.annotations.Nullable;
  * @param latestAtUnixMs see {@link Positions#latestAtUnixMs}; it takes precedence over {@code from}
  * @param topicId the id of the topic that the offsets belong to; 0: the topic that has this name
  *     now
- * @param untilEnd stop at each partition's end offset as of the start of the subscription
+ * @param untilEnd stop at each partition's end offset as of the start of the subscription. In a
+ *     compacted topic, a key may then be missing if it is published again meanwhile
  * @param passOverRemoved if retention deletes events before they are read, continue at the log
- *     start; {@link Subscriber#missed} counts them. If false, {@code poll} fails in that case
+ *     start; {@link Subscriber#missed} counts them. If false, {@code poll} fails in that case. An
+ *     offset in {@code from} must exist either way
  * @param maxEvents stop after this many events; 0: never
  * @param bufferBytes bytes of batches that are prefetched; default 4 MiB. A larger batch is still
  *     delivered

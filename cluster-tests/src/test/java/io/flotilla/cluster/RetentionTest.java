@@ -43,7 +43,7 @@ class RetentionTest {
     Refusal refusal = Refusal.of(() -> read("sized", 0));
     assertThat(refusal.reason()).isEqualTo(ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE);
     assertThat(refusal.metadata())
-        .isEqualTo(Map.of("log_start", Long.toString(start), "end", "40"));
+        .containsAllEntriesOf(Map.of("log_start", Long.toString(start), "end", "40"));
     assertThat(read("sized", start)).isEqualTo(start);
 
     publish("sized", 20);

@@ -74,7 +74,13 @@ public final class FlotillaException extends RuntimeException {
     return new FlotillaException(
         ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE,
         "offset " + offset + " is not between log start " + logStart + " and end " + end,
-        Map.of("log_start", Long.toString(logStart), "end", Long.toString(end)),
+        Map.of(
+            "offset",
+            Long.toString(offset),
+            "log_start",
+            Long.toString(logStart),
+            "end",
+            Long.toString(end)),
         null,
         null);
   }

@@ -3,8 +3,14 @@ package io.flotilla.node.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.GroupConsumer;
+import io.flotilla.client.GroupOptions;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Positions;
 import io.flotilla.client.Producer;
@@ -12,6 +18,7 @@ import io.flotilla.client.StartPosition;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
 import io.flotilla.client.TopicChange;
+import io.flotilla.client.TopicPartition;
 import io.flotilla.client.TopicSettings;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.config.PartitionConfig;
@@ -34,6 +41,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** Clients skip no event when their topic grows, or is deleted and created again. */
 class ChangedTopicTest {
@@ -163,10 +171,89 @@ class ChangedTopicTest {
   }
 
   @Test
+  void aSubscriberThatResumesTooLatePassesOverRemovedEvents() {
+    create("scans");
+    var options = SubscribeOptions.builder().topic("scans").from(StartPosition.latest());
+    try (Subscriber first = client.subscribe(options.build())) {
+      options.resume(first.positions());
+    }
+    publish("scans", 0, "removed", "kept");
+    client.admin().trimPartition("scans", 0, 1);
+
+    try (Subscriber subscriber = client.subscribe(options.passOverRemoved(true).build())) {
+      assertThat(OtherHistoryTest.poll(subscriber, 1)).containsExactly("kept");
+      assertThat(subscriber.missed()).isOne();
+    }
+  }
+
+  @Test
+  void eventsThatWereRemovedBeforeTheSubscriptionAreNotCounted() {
+    client.admin().createTopic(NewTopic.of("calls", 2));
+    for (int partition = 0; partition < 2; partition++) {
+      publish("calls", partition, "old", "first");
+      client.admin().trimPartition("calls", partition, 1);
+    }
+
+    // The buffer holds one batch, so only one partition responds.
+    var options = SubscribeOptions.builder().topic("calls").from(StartPosition.earliest());
+    options.untilEnd(true).passOverRemoved(true).bufferBytes(1);
+    try (Subscriber subscriber = client.subscribe(options.build())) {
+      await().atMost(SOON).until(() -> !subscriber.positions().offsets().isEmpty());
+      client.admin().trimPartition("calls", 0, 2);
+      client.admin().trimPartition("calls", 1, 2);
+      subscriber.forEach(event -> {});
+      assertThat(subscriber.missed()).isOne();
+    }
+  }
+
+  @Test
+  void aMemberWithoutAListenerWarnsOfRemovedEvents() {
+    create("bills");
+    publish("bills", 0, "removed", "kept");
+    var options = GroupOptions.builder().group("b").topics("bills").from(StartPosition.earliest());
+    Logger logger = (Logger) LoggerFactory.getLogger("io.flotilla.client");
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.start();
+    logger.addAppender(log);
+    logger.setLevel(Level.WARN);
+    try {
+      try (GroupConsumer member = client.join(options.build())) {
+        assertThat(OtherHistoryTest.poll(member, 2)).hasSize(2);
+        client.admin().trimPartition("bills", 0, 1);
+        member.seek(new TopicPartition("bills", 0), 0);
+        assertThat(OtherHistoryTest.poll(member, 1)).containsExactly("kept");
+      }
+      try (GroupConsumer next = client.join(options.build())) { // The committed offset is still 0.
+        assertThat(OtherHistoryTest.poll(next, 1)).containsExactly("kept");
+      }
+    } finally {
+      logger.detachAppender(log);
+      logger.setLevel(null);
+    }
+
+    assertThat(log.list)
+        .filteredOn(line -> line.getFormattedMessage().contains("offsets 0 to 0 of bills-0"))
+        .hasSize(2);
+  }
+
+  @Test
+  void overAThousandPartitionsAreReadThroughALoadBalancer() {
+    create("wide");
+    grow("wide", 1_001);
+    publish("wide", 0, "first");
+    publish("wide", 1_000, "last");
+
+    var options = SubscribeOptions.builder().topic("wide").from(StartPosition.earliest());
+    try (FlotillaClient proxied = proxied();
+        Subscriber subscriber = proxied.subscribe(options.build())) {
+      assertThat(OtherHistoryTest.poll(subscriber, 2)).containsExactlyInAnyOrder("first", "last");
+    }
+  }
+
+  @Test
   void aProducerBehindALoadBalancerLearnsOfAddedPartitions() {
     create("users");
-    try (FlotillaClient proxied =
-            FlotillaClient.builder(cluster.servers().get(0)).routeToLeaders(false).build();
+    try (FlotillaClient proxied = proxied();
         Producer producer = proxied.producer()) {
       producer.publish("users", Event.of("before")).join();
       grow("users", 2);
@@ -175,6 +262,10 @@ class ChangedTopicTest {
           .ignoreExceptions()
           .until(() -> producer.publish("users", 1, Event.of("after")).join().partition() == 1);
     }
+  }
+
+  private static FlotillaClient proxied() {
+    return FlotillaClient.builder(cluster.servers().get(0)).routeToLeaders(false).build();
   }
 
   private static void create(String topic) {

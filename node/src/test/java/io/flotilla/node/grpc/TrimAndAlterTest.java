@@ -94,7 +94,7 @@ class TrimAndAlterTest extends ClusterFixture {
     publish(1, topic, 0, "a");
     FlotillaException beyond = refusal(() -> admin(2).trimPartition(trim(topic, 0, 2).build()));
     assertThat(beyond.reason()).isEqualTo(ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE);
-    assertThat(beyond.metadata()).isEqualTo(Map.of("log_start", "0", "end", "1"));
+    assertThat(beyond.metadata()).isEqualTo(Map.of("offset", "2", "log_start", "0", "end", "1"));
     assertThat(refusal(() -> admin(1).trimPartition(trim(topic, 0, -2).build())).reason())
         .isEqualTo(ErrorReason.ERROR_REASON_INVALID_ARGUMENT);
     assertThat(refusal(() -> admin(1).trimPartition(trim(topic, 7, 0).build())).reason())
@@ -202,7 +202,8 @@ class TrimAndAlterTest extends ClusterFixture {
         .until(() -> answers.seen().stream().anyMatch(FetchStreamResponse::hasFailure));
     Failure failure = answers.seen().get(answers.seen().size() - 1).getFailure();
     assertThat(failure.getReason()).isEqualTo(ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE);
-    assertThat(failure.getMetadataMap()).isEqualTo(Map.of("log_start", "20", "end", "20"));
+    assertThat(failure.getMetadataMap())
+        .containsAllEntriesOf(Map.of("log_start", "20", "end", "20"));
     answers.cancel();
   }
 

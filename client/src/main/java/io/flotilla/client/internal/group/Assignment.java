@@ -1,5 +1,6 @@
 package io.flotilla.client.internal.group;
 
+import io.flotilla.client.GroupOptions;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.client.internal.group.OwnedPartition.Stage;
 import io.flotilla.client.internal.read.Fetcher;
@@ -18,6 +19,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A member's partitions, in two views. The group changes the owned ones at any time. The visible
@@ -26,12 +29,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class Assignment {
 
+  private static final Logger LOG = LoggerFactory.getLogger(Assignment.class);
+
   /** How many former partitions are remembered. The oldest are forgotten first. */
   private static final int FORMER_MAX = 10_000;
 
   private final Fetcher fetcher;
   private final Progress progress;
+  private final String group;
+
+  /** True: a revoked partition without uncommitted events is released immediately. */
   private final boolean noListener;
+
   private final Map<TopicPartition, OwnedPartition> owned = new TreeMap<>();
   private final Map<TopicPartition, OwnedPartition> visible = new TreeMap<>();
 
@@ -43,13 +52,11 @@ final class Assignment {
   /** Whether the listener may have to be called. */
   boolean changed;
 
-  /**
-   * @param noListener true: a revoked partition without uncommitted events is released immediately
-   */
-  Assignment(Fetcher fetcher, Progress progress, boolean noListener) {
+  Assignment(Fetcher fetcher, Progress progress, GroupOptions options) {
     this.fetcher = fetcher;
     this.progress = progress;
-    this.noListener = noListener;
+    this.group = options.group();
+    this.noListener = options.listener().equals(GroupOptions.NO_LISTENER);
   }
 
   void onRemoved(Consumer<OwnedPartition> listener) {
@@ -91,6 +98,9 @@ final class Assignment {
       } else {
         remove(old);
         owned.put(next.partition, next);
+        if (assigned.hasReset()) {
+          reset(next.partition, assigned.getReset().getFromOffset(), assigned.getStartOffset());
+        }
       }
     }
     if (all) {
@@ -109,8 +119,14 @@ final class Assignment {
             .toList());
   }
 
-  /** Records for the listener that deleted events were skipped. */
+  /** Logs that deleted events were skipped, and records it for the listener. */
   void reset(TopicPartition partition, long from, long to) {
+    LOG.warn(
+        "offsets {} to {} of {} were removed before they were read consumerGroup={}",
+        from,
+        to - 1,
+        partition,
+        group);
     OwnedPartition one = Objects.requireNonNull(owned.get(partition));
     long first = one.reset == null ? from : one.reset.getFromOffset();
     one.reset = OffsetReset.newBuilder().setFromOffset(first).setToOffset(to).build();

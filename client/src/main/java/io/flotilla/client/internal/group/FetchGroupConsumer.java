@@ -76,8 +76,7 @@ public final class FetchGroupConsumer extends FetchReader implements GroupConsum
     this.options = options;
     this.timeout = timeout;
     this.parts = parts;
-    this.assignment =
-        new Assignment(fetcher, progress, options.listener().equals(GroupOptions.NO_LISTENER));
+    this.assignment = new Assignment(fetcher, progress, options);
     this.membership = new GroupMembership(options, cluster, fetcher, assignment);
     this.commits =
         new CommitTracker(

@@ -63,7 +63,6 @@ final class OwnedPartition {
     topicId = assigned.getTopicId();
     generation = assigned.getGeneration();
     begins = assigned.getBegins();
-    reset = assigned.hasReset() ? assigned.getReset() : null;
     committed = assigned.getStartOffset();
     reader =
         new PartitionReader(

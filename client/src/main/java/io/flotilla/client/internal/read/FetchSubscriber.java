@@ -45,7 +45,9 @@ public final class FetchSubscriber extends FetchReader implements Subscriber {
   /** Saves a scan of all partitions for each event. */
   private final ArrayDeque<PartitionReader> unfinished = new ArrayDeque<>();
 
-  /** What the latest position refers to, if the constructor could not resolve it; otherwise 0. */
+  private final long subscribedNanos = System.nanoTime();
+
+  /** The time that the latest position refers to; 0 for other positions. */
   private long latestAtMs;
 
   private long missed;
@@ -157,8 +159,15 @@ public final class FetchSubscriber extends FetchReader implements Subscriber {
   }
 
   private boolean skipsRemoved(PartitionReader reader, CallError error) {
-    long removed =
-        options.passOverRemoved() && reader.hasMoved() ? reader.removedOffsets(error) : 0;
+    String start = error.metadata().get("offset");
+    if (reader.received < 0 && start != null) { // No response has named the start offset yet.
+      reader.reached(Long.parseLong(start));
+    }
+    boolean wrongStart =
+        options.from() instanceof StartPosition.AtOffset at
+            && reader.received == at.offset()
+            && !options.resume().containsKey(reader.partition);
+    long removed = options.passOverRemoved() && !wrongStart ? reader.removedOffsets(error) : 0;
     if (removed > 0) {
       missed += removed;
       reader.skip(removed);

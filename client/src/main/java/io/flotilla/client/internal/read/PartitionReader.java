@@ -154,11 +154,6 @@ public final class PartitionReader {
     return received;
   }
 
-  /** Whether the reader has passed its start offset. Always true for other start positions. */
-  boolean hasMoved() {
-    return !(start instanceof StartPosition.AtOffset at) || received > at.offset();
-  }
-
   /** Whether more should be fetched now. */
   boolean wanted() {
     return !complete() && !paused;

@@ -89,7 +89,8 @@ class LogTrimTest {
             FlotillaException.class,
             refusal -> {
               assertThat(refusal.reason()).isEqualTo(ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE);
-              assertThat(refusal.metadata()).isEqualTo(Map.of("log_start", "2", "end", "3"));
+              assertThat(refusal.metadata())
+                  .containsAllEntriesOf(Map.of("log_start", "2", "end", "3"));
             });
     assertThatThrownBy(() -> reader().digest(0, 3, 1000)).isInstanceOf(FlotillaException.class);
   }

@@ -11,6 +11,7 @@ import io.flotilla.node.core.log.RetentionLimits;
 import io.flotilla.node.core.log.TimeHit;
 import io.flotilla.node.metrics.TopicTraffic;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.ProposalException;
@@ -287,13 +288,13 @@ public final class Partition {
    * Reads a range of this replica, checks each batch, and returns a digest. Blocks on disk I/O. The
    * range is capped at the high watermark. Fails with OFFSET_OUT_OF_RANGE below the log start.
    */
-  public LogDigest digest(long from, long to, long maxBytes) {
+  public LogDigest digest(long from, long to, long maxBytes, HeapCharge heap) {
     long end = highWatermark.value();
     long start = highWatermark.logStartOffset();
     if (from < start) {
       throw FlotillaException.outOfRange(from, start, end);
     }
-    return reader.digest(from, Math.min(to, end), maxBytes);
+    return reader.digest(from, Math.min(to, end), maxBytes, heap);
   }
 
   /** A consistent snapshot of this replica's stored state. */
@@ -329,8 +330,8 @@ public final class Partition {
   }
 
   /** The earliest event whose timestamp is not before the given one; null when there is none. */
-  public @Nullable TimeHit firstAtOrAfter(long timestampMs) {
-    return reader.firstAtOrAfter(timestampMs, highWatermark.value(), limits);
+  public @Nullable TimeHit firstAtOrAfter(long timestampMs, HeapCharge heap) {
+    return reader.firstAtOrAfter(timestampMs, highWatermark.value(), limits, heap);
   }
 
   /** The end of the log as it was at a time, given its current end. */

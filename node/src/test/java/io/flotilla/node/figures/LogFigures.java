@@ -8,6 +8,7 @@ import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.group.Groups;
 import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.PartitionRaftGroupMachine;
+import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.WriteBatch;
@@ -126,7 +127,8 @@ public final class LogFigures {
     for (int i = -LOOKUPS / 5; i < LOOKUPS; i++) {
       long wanted = random.nextInt(EVENTS);
       long started = System.nanoTime();
-      boolean hit = reader.firstAtOrAfter(wanted, EVENTS, BatchLimits.defaults()) != null;
+      boolean hit =
+          reader.firstAtOrAfter(wanted, EVENTS, BatchLimits.defaults(), HeapCharge.NONE) != null;
       if (i >= 0) {
         micros.recordValue((System.nanoTime() - started) / 1000);
         found += hit ? 1 : 0;
@@ -171,7 +173,9 @@ public final class LogFigures {
     for (PartitionId each : List.of(P0, P1)) {
       LogReader reader = new LogReader(store, each);
       var state = reader.state();
-      var digest = reader.digest(state.getLogStartOffset(), state.getNextOffset(), Long.MAX_VALUE);
+      var digest =
+          reader.digest(
+              state.getLogStartOffset(), state.getNextOffset(), Long.MAX_VALUE, HeapCharge.NONE);
       say("%s: %,d bytes readable %s", each, digest.bytes(), digest.corrupt());
     }
     drop(folder);

@@ -11,6 +11,7 @@ import io.flotilla.node.core.StoreRows;
 import io.flotilla.node.core.log.LogDigest;
 import io.flotilla.node.core.log.LogPlace;
 import io.flotilla.node.core.log.LogReader;
+import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.model.RaftGroupChunk;
 import io.flotilla.node.raft.Replica;
 import io.flotilla.node.raft.group.RaftGroupIds;
@@ -94,7 +95,9 @@ class RebuildTest {
   }
 
   private static String whatIsCorrupt(RebuildCluster.Node node) {
-    return new LogReader(node.store, ORDERS).digest(0, node.end(), Long.MAX_VALUE).corrupt();
+    return new LogReader(node.store, ORDERS)
+        .digest(0, node.end(), Long.MAX_VALUE, HeapCharge.NONE)
+        .corrupt();
   }
 
   private void assertEqual() {
@@ -104,7 +107,7 @@ class RebuildTest {
     List<Long> times = new ArrayList<>();
     for (RebuildCluster.Node node : cluster.running()) {
       LogReader reader = new LogReader(node.store, ORDERS);
-      digests.add(reader.digest(0, node.end(), Long.MAX_VALUE));
+      digests.add(reader.digest(0, node.end(), Long.MAX_VALUE, HeapCharge.NONE));
       chains.add(reader.state().getChain());
       times.add(StoreRows.of(node.store, Table.TIMES).stream().count());
     }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.flotilla.batch.BatchCompaction;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.CorruptStoreException;
 import io.flotilla.node.store.Keys;
@@ -19,17 +20,20 @@ final class LogDigester {
   private final LogPlace place;
   private final PartitionId partition;
   private final long compactedOffset;
+  private final HeapCharge heap;
   private final MessageDigest sha256 = HashChain.sha256();
   private long reached;
   private int batches;
   private long events;
   private long bytes;
+  private long decompressedBytes;
   private String corrupt = "";
 
   /**
    * @param compactedOffset batches below this offset may be missing because of compaction
    */
-  LogDigester(View view, LogPlace place, long compactedOffset) {
+  LogDigester(View view, LogPlace place, long compactedOffset, HeapCharge heap) {
+    this.heap = heap;
     this.view = view;
     this.place = place;
     this.compactedOffset = compactedOffset;
@@ -39,7 +43,8 @@ final class LogDigester {
   /**
    * @param from the start of the range; the batch that contains this offset is included
    * @param to batches that start here or later are excluded
-   * @param maxBytes limit on stored bytes; at least one batch is read
+   * @param maxBytes approximate limit on the bytes that are read or decompressed; at least one
+   *     batch is read
    */
   LogDigest digest(long from, long to, long maxBytes) {
     if (from >= to) {
@@ -62,7 +67,7 @@ final class LogDigester {
     try (View.Cursor rows = view.scan(Table.EVENTS, Keys.of(id, reached), Keys.of(id, to))) {
       while (room && corrupt.isEmpty() && rows.next()) {
         byte[] row = rows.value();
-        room = batches == 0 || bytes + row.length <= maxBytes;
+        room = batches == 0 || bytes + decompressedBytes + row.length <= maxBytes;
         if (room) {
           add(Keys.number(rows.key(), 1), row);
         }
@@ -81,18 +86,26 @@ final class LogDigester {
       corrupt = "offset " + reached + " is missing: the next batch begins at " + offset;
       return;
     }
+    StoredBatch batch;
     try {
-      StoredBatch batch = BatchRows.checked(partition, offset, row);
-      // Hash a compacted batch's content, since another library version may compress it
-      // differently.
-      sha256.update(
-          batch.getOffsetSpan() == 0 ? row : BatchCompaction.content(batch).toByteArray());
-      batches++;
-      events += batch.getBatch().getEventCount();
-      bytes += row.length;
-      reached = BatchOffsets.next(batch);
+      batch = BatchRows.checked(partition, offset, row);
     } catch (FlotillaException e) {
       corrupt = String.valueOf(e.getMessage());
+      return;
     }
+    sha256.update(batch.getOffsetSpan() == 0 ? row : contentHash(batch));
+    batches++;
+    events += batch.getBatch().getEventCount();
+    bytes += row.length;
+    reached = BatchOffsets.next(batch);
+  }
+
+  /** Another library version may compress a compacted batch differently. */
+  private byte[] contentHash(StoredBatch batch) {
+    long plainBytes = batch.getBatch().getUncompressedBytes();
+    decompressedBytes += plainBytes;
+    return heap.during(
+        2 * plainBytes,
+        () -> HashChain.sha256().digest(BatchCompaction.content(batch).toByteArray()));
   }
 }

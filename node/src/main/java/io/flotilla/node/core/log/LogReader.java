@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.CorruptStoreException;
 import io.flotilla.node.store.Keys;
@@ -95,11 +96,12 @@ public final class LogReader {
    *
    * @param from the start of the range; the batch that contains this offset is included
    * @param to batches that start here or later are excluded; at most the high watermark
-   * @param maxBytes limit on stored bytes; at least one batch is read
+   * @param maxBytes approximate limit on the bytes that are read or decompressed; at least one
+   *     batch is read
    */
-  public LogDigest digest(long from, long to, long maxBytes) {
+  public LogDigest digest(long from, long to, long maxBytes, HeapCharge heap) {
     LogDigest digest =
-        new LogDigester(view, place, state().getCompaction().getIndexedOffset())
+        new LogDigester(view, place, state().getCompaction().getIndexedOffset(), heap)
             .digest(from, to, maxBytes);
     if (!digest.corrupt().isEmpty()) {
       var unused = mayLackBelow(from);
@@ -111,9 +113,10 @@ public final class LogReader {
    * The earliest event below the end whose timestamp is not before a time; null if there is none.
    * Exact even though timestamps may go backwards. Skips batches that cannot be decoded.
    */
-  public @Nullable TimeHit firstAtOrAfter(long timestampMs, long end, BatchLimits limits) {
+  public @Nullable TimeHit firstAtOrAfter(
+      long timestampMs, long end, BatchLimits limits, HeapCharge heap) {
     long from = searchStart(timestampMs);
-    return new TimeSearch(view, place, limits, from, end).firstAtOrAfter(timestampMs);
+    return new TimeSearch(view, place, limits, heap, from, end).firstAtOrAfter(timestampMs);
   }
 
   /** The offset after the batches that were appended before a time. A binary search. */

@@ -8,6 +8,7 @@ import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
@@ -15,6 +16,7 @@ import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,15 +32,18 @@ final class TimeSearch {
   private final View view;
   private final LogPlace place;
   private final BatchLimits limits;
+  private final HeapCharge heap;
   private final long logStart;
   private final long end;
   private long firstKept;
   private long wanted;
 
-  TimeSearch(View view, LogPlace place, BatchLimits limits, long logStart, long end) {
+  TimeSearch(
+      View view, LogPlace place, BatchLimits limits, HeapCharge heap, long logStart, long end) {
     this.view = view;
     this.place = place;
     this.limits = limits;
+    this.heap = heap;
     this.logStart = logStart;
     this.end = end;
   }
@@ -102,25 +107,31 @@ final class TimeSearch {
 
   private @Nullable TimeHit inBatch(byte[] row) {
     StoredBatch stored;
-    List<Event> events;
     try {
       stored = BatchRows.decode(place.partition(), row);
-      EventBatch batch = stored.getBatch();
-      if (Math.min(batch.getMaxTimestampUnixMs(), stored.getAppendTimeUnixMs()) < wanted) {
-        return null;
-      }
-      events = BatchCodec.view(batch, limits);
-    } catch (FlotillaException | BadBatchException passedOver) {
-      // Skip the batch. Its events cannot be delivered individually either, but later ones can.
-      return null;
+    } catch (FlotillaException passedOver) {
+      return null; // Its events cannot be delivered either, but later ones can.
+    }
+    EventBatch batch = stored.getBatch();
+    return Math.min(batch.getMaxTimestampUnixMs(), stored.getAppendTimeUnixMs()) < wanted
+        ? null
+        : heap.during(batch.getUncompressedBytes(), () -> inEvents(stored)).orElse(null);
+  }
+
+  private Optional<TimeHit> inEvents(StoredBatch stored) {
+    List<Event> events;
+    try {
+      events = BatchCodec.view(stored.getBatch(), limits);
+    } catch (BadBatchException passedOver) {
+      return Optional.empty();
     }
     for (int i = BatchOffsets.indexOf(stored, logStart); i < events.size(); i++) {
       long offset = BatchOffsets.of(stored, i);
       long timestampMs = events.get(i).getTimestampUnixMs();
       if (offset < end && Math.min(timestampMs, stored.getAppendTimeUnixMs()) >= wanted) {
-        return new TimeHit(offset, timestampMs);
+        return Optional.of(new TimeHit(offset, timestampMs));
       }
     }
-    return null;
+    return Optional.empty();
   }
 }

@@ -252,7 +252,7 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
   @Override
   public void digestReplica(
       DigestReplicaRequest request, StreamObserver<DigestReplicaResponse> observer) {
-    observer.onNext(digests.here(request));
+    observer.onNext(digests.here(request, CallScope.current()));
     observer.onCompleted();
   }
 
@@ -281,7 +281,8 @@ public final class PeerService extends PeerServiceGrpc.PeerServiceImplBase {
   @Override
   public void readOffsets(
       ReadOffsetsRequest request, StreamObserver<ReadOffsetsResponse> observer) {
-    UnaryAnswer.answer(observer, committedOffsets.read(request), CallScope.current(), threads);
+    CallScope scope = CallScope.current();
+    UnaryAnswer.answer(observer, committedOffsets.read(request, scope), scope, threads);
   }
 
   @Override

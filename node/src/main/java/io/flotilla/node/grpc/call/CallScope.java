@@ -1,6 +1,7 @@
 package io.flotilla.node.grpc.call;
 
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.router.Payer;
 import io.flotilla.node.trace.TraceContext;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -15,6 +16,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +36,8 @@ public record CallScope(
     Deadline deadline,
     BooleanSupplier alone,
     @Nullable TraceContext trace,
-    @Nullable ChargedCall call) {
+    @Nullable ChargedCall call)
+    implements HeapCharge {
 
   /** {@code direct} or {@code any}; the default is {@code any}. */
   public static final Metadata.Key<String> ROUTE =
@@ -51,6 +54,12 @@ public record CallScope(
   static final Context.Key<String> HOST = Context.key("flotilla-host");
 
   static final Context.Key<Long> CONNECTED_NANOS = Context.key("flotilla-connected-nanos");
+
+  /** Up to this size, the number of threads limits the memory of single tasks well enough. */
+  private static final int UNCHARGED_TASK_BYTES_MAX = 1 << 20;
+
+  /** The estimated heap of a request to one partition: its futures, its task and its result. */
+  private static final long PARTITION_BYTES = 512;
 
   private static final Duration FAR = Duration.ofDays(365);
   // A response needs time to travel. One that is sent at the deadline would arrive too late.
@@ -150,6 +159,37 @@ public record CallScope(
           return work.apply(value);
         },
         call != null ? call : otherwise);
+  }
+
+  @Override
+  public <T> T during(long bytes, Supplier<T> work) {
+    if (call == null || bytes <= UNCHARGED_TASK_BYTES_MAX) {
+      return work.get();
+    }
+    call.reserve(bytes);
+    try {
+      return work.get();
+    } finally {
+      call.release(bytes);
+    }
+  }
+
+  /**
+   * Charges requests to many partitions until they have ended. Fails with THROTTLED if there is no
+   * room for them.
+   */
+  public <T> CompletableFuture<T> toPartitions(int count, Supplier<CompletableFuture<T>> requests) {
+    ChargedCall payer = call;
+    if (payer == null) {
+      return requests.get();
+    }
+    long bytes = count * PARTITION_BYTES;
+    try {
+      payer.reserve(bytes);
+    } catch (FlotillaException noRoom) {
+      return CompletableFuture.failedFuture(noRoom);
+    }
+    return requests.get().whenComplete((done, thrown) -> payer.release(bytes));
   }
 
   /** The time left to send a response that still arrives before the deadline. */

@@ -84,10 +84,9 @@ final class GroupDescriber {
    * Describes a group with its members and partitions. Fails with GROUP_NOT_FOUND if it is absent.
    */
   CompletableFuture<ConsumerGroup> describe(String group, CallScope scope) {
-    return calls
-        .read(group, true, scope)
-        .thenCompose(snapshot -> describe(snapshot, scope.asking(READ_MAX)))
-        .thenApply(description -> visible(description, scope.caller()));
+    return scope
+        .compute(calls.read(group, true, scope), snapshot -> snapshot, Runnable::run)
+        .thenCompose(snapshot -> describe(snapshot, scope.asking(READ_MAX)));
   }
 
   private CompletableFuture<ConsumerGroup> describe(GroupSnapshot snapshot, CallScope scope) {
@@ -100,15 +99,20 @@ final class GroupDescriber {
       }
     }
     others.removeAll(discovered);
-    return committedOffsets
-        .readApplied(state, others, false, scope)
-        .thenCombine(
-            committedOffsets.readApplied(state, discovered, true, scope),
-            (some, more) -> {
-              Map<PartitionId, OffsetSnapshot> known = new HashMap<>(some);
-              known.putAll(more);
-              return describe(snapshot, state, known, discovered);
-            });
+    var offsets =
+        committedOffsets
+            .readApplied(state, others, false, scope)
+            .thenCombine(
+                committedOffsets.readApplied(state, discovered, true, scope),
+                (some, more) -> {
+                  Map<PartitionId, OffsetSnapshot> known = new HashMap<>(some);
+                  known.putAll(more);
+                  return known;
+                });
+    return scope.compute(
+        offsets,
+        known -> visible(describe(snapshot, state, known, discovered), scope.caller()),
+        Runnable::run);
   }
 
   /** The members, as far as the caller may see their topics. Asks no partition. */

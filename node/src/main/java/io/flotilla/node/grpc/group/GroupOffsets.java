@@ -137,7 +137,10 @@ public final class GroupOffsets {
         Messages.parse(AppendOutcome.parser(), wire.getOutcome(), "an outcome"), null);
   }
 
-  /** A linearizable read of a group's committed offsets. An unreadable one has an error instead. */
+  /**
+   * A linearizable read of a group's committed offsets. An unreadable one has an error instead.
+   * Fails only with THROTTLED.
+   */
   CompletableFuture<Map<PartitionId, OffsetSnapshot>> read(
       String group, long bornGeneration, Collection<PartitionId> ids, CallScope scope) {
     return read(request(group, bornGeneration).setLinearizable(true).build(), ids, scope);
@@ -160,14 +163,17 @@ public final class GroupOffsets {
 
   private CompletableFuture<Map<PartitionId, OffsetSnapshot>> read(
       ReadOffsetsRequest request, Collection<PartitionId> ids, CallScope scope) {
-    return ask(
-        ids,
-        scope,
-        led -> local.read(led, request),
-        (node, some) -> there(node, some, request, scope),
-        one -> !one.hasFailure() || !ErrorClass.isTransient(one.getFailure().getReason()),
-        LocalOffsets::unreadable,
-        (id, snapshot) -> {});
+    return scope.toPartitions(
+        ids.size(),
+        () ->
+            ask(
+                ids,
+                scope,
+                led -> local.read(led, request, scope),
+                (node, some) -> there(node, some, request, scope),
+                one -> !one.hasFailure() || !ErrorClass.isTransient(one.getFailure().getReason()),
+                LocalOffsets::unreadable,
+                (id, snapshot) -> {}));
   }
 
   private CompletableFuture<List<OffsetSnapshot>> there(

@@ -83,7 +83,7 @@ public final class LocalOffsets {
           scope.compute(
               partition.end(),
               end -> {
-                TimeHit hit = partition.firstAtOrAfter(initial.getTimeUnixMs());
+                TimeHit hit = partition.firstAtOrAfter(initial.getTimeUnixMs(), scope);
                 return hit == null ? end : hit.offset();
               },
               executor);
@@ -149,12 +149,17 @@ public final class LocalOffsets {
   }
 
   /** Handles a read request from another node. */
-  public CompletableFuture<ReadOffsetsResponse> read(ReadOffsetsRequest request) {
+  public CompletableFuture<ReadOffsetsResponse> read(ReadOffsetsRequest request, CallScope scope) {
+    return scope.toPartitions(request.getPartitionIdsCount(), () -> readEach(request, scope));
+  }
+
+  private CompletableFuture<ReadOffsetsResponse> readEach(
+      ReadOffsetsRequest request, CallScope scope) {
     List<CompletableFuture<OffsetSnapshot>> snapshots = new ArrayList<>();
     for (long id : request.getPartitionIdsList()) {
       CompletableFuture<OffsetSnapshot> snapshot;
       try {
-        snapshot = read(led(id), request);
+        snapshot = read(led(id), request, scope);
       } catch (FlotillaException e) {
         snapshot = CompletableFuture.failedFuture(e);
       }
@@ -170,12 +175,13 @@ public final class LocalOffsets {
         .build();
   }
 
-  CompletableFuture<OffsetSnapshot> read(Partition partition, ReadOffsetsRequest request) {
+  CompletableFuture<OffsetSnapshot> read(
+      Partition partition, ReadOffsetsRequest request, CallScope scope) {
     CompletableFuture<Long> end =
         request.getLinearizable()
             ? partition.end()
             : CompletableFuture.completedFuture(partition.highWatermark());
-    return end.thenApplyAsync(at -> snapshot(partition, request, at), executor);
+    return scope.compute(end, at -> snapshot(partition, request, at), executor);
   }
 
   private OffsetSnapshot snapshot(Partition partition, ReadOffsetsRequest request, long end) {

@@ -4,7 +4,6 @@ import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.grpc.admin.TopicsOnDemand;
 import io.flotilla.node.grpc.call.CallScope;
-import io.flotilla.node.grpc.call.ChargedCall;
 import io.flotilla.node.grpc.call.EventTraces;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.FlotillaException;
@@ -52,10 +51,6 @@ final class BatchRouting implements PublishProxy.Owner {
 
   private static final long LEADER_POLL_MS = 5;
 
-  /** Up to this size, the number of threads limits the memory for decompression well enough. */
-  private static final int UNCHARGED_PLAIN_BYTES_MAX = 1 << 20;
-
-  private final ChargedCall charged = ChargedCall.current();
   private final Router router;
   private final TopicsOnDemand onDemand;
   private final BatchLimits limits;
@@ -170,16 +165,13 @@ final class BatchRouting implements PublishProxy.Owner {
   /** The leader decompresses a batch to check it. */
   private void checkContent(TopicInfo topic, PublishBatch batch) {
     int plainBytes = batch.getEncoded().getUncompressedBytes();
-    if (plainBytes <= UNCHARGED_PLAIN_BYTES_MAX || plainBytes > limits.uncompressedBytesMax()) {
-      PublishChecks.content(topic, batch, limits);
-      return;
-    }
-    charged.reserve(plainBytes);
-    try {
-      PublishChecks.content(topic, batch, limits);
-    } finally {
-      charged.release(plainBytes);
-    }
+    var unused =
+        scope.during(
+            plainBytes > limits.uncompressedBytesMax() ? 0 : plainBytes, // The check rejects it.
+            () -> {
+              PublishChecks.content(topic, batch, limits);
+              return batch;
+            });
   }
 
   /** Called when the stream has ended and needs no more responses. */

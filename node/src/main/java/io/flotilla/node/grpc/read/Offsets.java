@@ -67,6 +67,16 @@ final class Offsets {
       Position position,
       CallScope scope,
       Map<Integer, ListedOffset> found) {
+    return scope.toPartitions(
+        partitions.size(), () -> ask(topic, partitions, position, scope, found));
+  }
+
+  private CompletableFuture<Map<Integer, ListedOffset>> ask(
+      TopicInfo topic,
+      Collection<Integer> partitions,
+      Position position,
+      CallScope scope,
+      Map<Integer, ListedOffset> found) {
     LeaderCall call = new LeaderCall(router, scope.direct());
     return new Retrying(scope, true, executor)
         .run(
@@ -79,7 +89,9 @@ final class Offsets {
               Map<PartitionId, CompletableFuture<ListedOffset>> asked =
                   call.onLeaders(
                       missing,
-                      led -> scope.compute(led.end(), end -> answer(led, position, end), executor),
+                      led ->
+                          scope.compute(
+                              led.end(), end -> answer(led, position, end, scope), executor),
                       (node, ids) -> there(node, topic, ids, position, scope));
               return PeerCalls.all(
                   asked.values().stream()
@@ -89,7 +101,8 @@ final class Offsets {
         .thenApply(done -> found);
   }
 
-  private static ListedOffset answer(Partition local, Position position, long end) {
+  private static ListedOffset answer(
+      Partition local, Position position, long end, CallScope scope) {
     ListedOffset.Builder answer = ListedOffset.newBuilder().setPartition(local.id().partition());
     Histories histories = local.histories();
     switch (position.getFrom()) {
@@ -109,7 +122,7 @@ final class Offsets {
         answer.setOffset(offset);
       }
       case START_FROM_TIME -> {
-        TimeHit hit = local.firstAtOrAfter(position.getTimeUnixMs());
+        TimeHit hit = local.firstAtOrAfter(position.getTimeUnixMs(), scope);
         if (hit != null) {
           answer.setOffset(hit.offset()).setTimestampUnixMs(hit.timestampMs());
         }

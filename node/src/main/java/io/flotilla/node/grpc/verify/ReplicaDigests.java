@@ -89,7 +89,7 @@ public final class ReplicaDigests {
   private CompletableFuture<DigestReplicaResponse> ask(
       int node, DigestReplicaRequest request, CallScope scope) {
     if (node == router.nodeId()) {
-      return CompletableFuture.supplyAsync(() -> here(request), executor);
+      return CompletableFuture.supplyAsync(() -> here(request, scope), executor);
     }
     try {
       return PeerCalls.future(
@@ -100,7 +100,7 @@ public final class ReplicaDigests {
   }
 
   /** Computes the digest of the local replica. Blocks on the disk. */
-  public DigestReplicaResponse here(DigestReplicaRequest request) {
+  public DigestReplicaResponse here(DigestReplicaRequest request, CallScope scope) {
     if (request.getBytesMax() < 0 || request.getBytesMax() > BYTES_MAX) {
       throw FlotillaException.invalid("bytes_max must be 0 to " + BYTES_MAX);
     }
@@ -115,7 +115,8 @@ public final class ReplicaDigests {
     long removed = partition.state().getCompaction().getRemovedEvents();
     if (request.getFromOffset() < request.getToOffset()) {
       LogDigest digest =
-          partition.digest(request.getFromOffset(), request.getToOffset(), request.getBytesMax());
+          partition.digest(
+              request.getFromOffset(), request.getToOffset(), request.getBytesMax(), scope);
       answer
           .setReachedOffset(digest.reachedOffset())
           .setBatches(digest.batches())

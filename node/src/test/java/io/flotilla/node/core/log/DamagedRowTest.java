@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.node.core.Seeds;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.CorruptStoreException;
 import io.flotilla.node.store.Keys;
@@ -77,7 +78,7 @@ class DamagedRowTest {
                 FlotillaException.class,
                 e -> assertThat(e.reason()).isEqualTo(ErrorReason.ERROR_REASON_CORRUPT_DATA));
       }
-      assertThat(machine.reader(P0).digest(0, 6, 1000).corrupt()).isNotEmpty();
+      assertThat(machine.reader(P0).digest(0, 6, 1000, HeapCharge.NONE).corrupt()).isNotEmpty();
     }
   }
 

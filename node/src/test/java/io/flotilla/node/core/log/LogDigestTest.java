@@ -8,6 +8,7 @@ import static io.flotilla.node.core.log.Machine.sent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
@@ -63,17 +64,21 @@ class LogDigestTest {
     machine.append(P0, anonymous(events(6)));
     LogReader reader = machine.reader(P0);
 
-    LogDigest all = reader.digest(0, 6, 1 << 20);
+    LogDigest all = reader.digest(0, 6, 1 << 20, HeapCharge.NONE);
     assertThat(all.reachedOffset()).isEqualTo(6);
     assertThat(all.batches()).isEqualTo(3);
     assertThat(all.events()).isEqualTo(6);
     assertThat(all.bytes()).isEqualTo(reader.state().getStoredBytes());
     assertThat(all.corrupt()).isEmpty();
 
-    assertThat(reader.digest(0, 6, 0)).as("at least one batch").matches(d -> d.batches() == 1);
-    assertThat(reader.digest(1, 6, 0).reachedOffset()).as("the one that holds it").isEqualTo(3);
-    assertThat(reader.digest(3, 5, 1 << 20).reachedOffset()).isEqualTo(5);
-    assertThat(reader.digest(6, 6, 1 << 20).batches()).isZero();
+    assertThat(reader.digest(0, 6, 0, HeapCharge.NONE))
+        .as("at least one batch")
+        .matches(d -> d.batches() == 1);
+    assertThat(reader.digest(1, 6, 0, HeapCharge.NONE).reachedOffset())
+        .as("the one that holds it")
+        .isEqualTo(3);
+    assertThat(reader.digest(3, 5, 1 << 20, HeapCharge.NONE).reachedOffset()).isEqualTo(5);
+    assertThat(reader.digest(6, 6, 1 << 20, HeapCharge.NONE).batches()).isZero();
   }
 
   @Test
@@ -90,7 +95,7 @@ class LogDigestTest {
               batch.toBuilder().setBatch(batch.getBatch().toBuilder().setPayload(other)).build());
         });
 
-    LogDigest digest = machine.reader(P0).digest(0, 4, 1 << 20);
+    LogDigest digest = machine.reader(P0).digest(0, 4, 1 << 20, HeapCharge.NONE);
 
     assertThat(digest.reachedOffset()).isEqualTo(2);
     assertThat(digest.batches()).isEqualTo(1);
@@ -103,10 +108,11 @@ class LogDigestTest {
     machine.append(P0, anonymous(events(3, 4)));
     machine.append(P0, anonymous(events(5, 6)));
     tamper(4, row -> new byte[0]);
-    assertThat(machine.reader(P0).digest(0, 6, 1 << 20).corrupt())
+    assertThat(machine.reader(P0).digest(0, 6, 1 << 20, HeapCharge.NONE).corrupt())
         .isEqualTo("no batch holds offset 4");
     tamper(2, row -> new byte[0]);
-    assertThat(machine.reader(P0).digest(2, 6, 1 << 20).corrupt()).contains("offset 2");
+    assertThat(machine.reader(P0).digest(2, 6, 1 << 20, HeapCharge.NONE).corrupt())
+        .contains("offset 2");
   }
 
   /** Changes a row directly in the store. An empty value deletes the row. */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.core.Seeds;
 import io.flotilla.node.core.StoreRows;
+import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Table;
 import io.flotilla.proto.state.v1.AppendBatch;
@@ -205,7 +206,7 @@ class LogPropertiesTest {
         .extracting(StoredBatch::getBatch)
         .containsExactlyElementsOf(kept.values());
     assertThat(rows(machine, partition)).hasSize(kept.size());
-    assertThat(reader.digest(start, end(log), Long.MAX_VALUE))
+    assertThat(reader.digest(start, end(log), Long.MAX_VALUE, HeapCharge.NONE))
         .as("seed " + seed)
         .extracting(LogDigest::corrupt, LogDigest::bytes)
         .containsExactly("", state.getStoredBytes());

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.flotilla.node.core.StoreRows;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.RowBlock;
@@ -69,8 +70,8 @@ class LogStagingTest {
 
     moveIn();
     assertThat(old.reader(P0).state()).isEqualTo(peer.reader(P0).state());
-    assertThat(old.reader(P0).digest(0, 8, 1 << 20))
-        .isEqualTo(peer.reader(P0).digest(0, 8, 1 << 20));
+    assertThat(old.reader(P0).digest(0, 8, 1 << 20, HeapCharge.NONE))
+        .isEqualTo(peer.reader(P0).digest(0, 8, 1 << 20, HeapCharge.NONE));
     assertThat(old.reader(P1).state().getNextOffset()).isEqualTo(2);
     assertThat(StoreRows.of(old.store, Table.EVENTS)).hasSize(2 + 8);
 

@@ -11,6 +11,7 @@ import com.google.protobuf.ByteString;
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.node.core.StoreRows;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.store.Table;
 import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.types.v1.Compression;
@@ -36,7 +37,11 @@ class LogTrimTest {
     return reader().state().getNextOffset() == reader().state().getLogStartOffset()
         ? 0
         : reader()
-            .digest(reader().state().getLogStartOffset(), Long.MAX_VALUE >> 1, 1L << 40)
+            .digest(
+                reader().state().getLogStartOffset(),
+                Long.MAX_VALUE >> 1,
+                1L << 40,
+                HeapCharge.NONE)
             .bytes();
   }
 
@@ -92,7 +97,8 @@ class LogTrimTest {
               assertThat(refusal.metadata())
                   .containsAllEntriesOf(Map.of("log_start", "2", "end", "3"));
             });
-    assertThatThrownBy(() -> reader().digest(0, 3, 1000)).isInstanceOf(FlotillaException.class);
+    assertThatThrownBy(() -> reader().digest(0, 3, 1000, HeapCharge.NONE))
+        .isInstanceOf(FlotillaException.class);
   }
 
   @Test
@@ -139,6 +145,6 @@ class LogTrimTest {
     machine.append(P0, anonymous(events(3)));
     untrimmed.append(P0, anonymous(events(3)));
     assertThat(reader().state().getChain()).isEqualTo(untrimmed.reader(P0).state().getChain());
-    assertThat(reader().digest(1, 3, 1000).corrupt()).isEmpty();
+    assertThat(reader().digest(1, 3, 1000, HeapCharge.NONE).corrupt()).isEmpty();
   }
 }

@@ -10,6 +10,7 @@ import com.google.protobuf.ByteString;
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.core.Seeds;
+import io.flotilla.node.model.HeapCharge;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.EventBatch;
@@ -29,7 +30,9 @@ class TimeLookupTest {
   private final Machine machine = new Machine();
 
   private @Nullable TimeHit find(long timestampMs, long end) {
-    return machine.reader(P0).firstAtOrAfter(timestampMs, end, BatchLimits.defaults());
+    return machine
+        .reader(P0)
+        .firstAtOrAfter(timestampMs, end, BatchLimits.defaults(), HeapCharge.NONE);
   }
 
   /** A batch whose header claims a larger timestamp than its events have. */
@@ -166,7 +169,10 @@ class TimeLookupTest {
       for (int offset = start; offset < model.size() && expected == null; offset++) {
         expected = model.get(offset) >= time ? new TimeHit(offset, model.get(offset)) : null;
       }
-      assertThat(machine.reader(P0).firstAtOrAfter(time, model.size(), BatchLimits.defaults()))
+      assertThat(
+              machine
+                  .reader(P0)
+                  .firstAtOrAfter(time, model.size(), BatchLimits.defaults(), HeapCharge.NONE))
           .as("seed " + seed + " time " + time)
           .isEqualTo(expected);
     }

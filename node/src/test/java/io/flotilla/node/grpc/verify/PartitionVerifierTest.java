@@ -13,6 +13,7 @@ import io.flotilla.node.core.log.LogReader;
 import io.flotilla.node.core.log.PartitionRaftGroupMachine;
 import io.flotilla.node.grpc.verify.ReplicaSource.Response;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.MemoryStore;
@@ -114,7 +115,8 @@ class PartitionVerifierTest {
       LogReader reader = new LogReader(store, P);
       PartitionState state = reader.state();
       long to = Math.min(request.getToOffset(), state.getNextOffset());
-      LogDigest digest = reader.digest(request.getFromOffset(), to, request.getBytesMax());
+      LogDigest digest =
+          reader.digest(request.getFromOffset(), to, request.getBytesMax(), HeapCharge.NONE);
       return DigestReplicaResponse.newBuilder()
           .setLogStartOffset(state.getLogStartOffset())
           .setHighWatermark(state.getNextOffset())

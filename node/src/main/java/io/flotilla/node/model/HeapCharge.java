@@ -1,0 +1,19 @@
+package io.flotilla.node.model;
+
+import java.util.function.Supplier;
+
+/** Pays for a decompressed batch that one task needs. */
+public interface HeapCharge {
+
+  /** Nobody pays. */
+  HeapCharge NONE =
+      new HeapCharge() {
+        @Override
+        public <T> T during(long bytes, Supplier<T> work) {
+          return work.get();
+        }
+      };
+
+  /** Charges the bytes while the work runs. Throws THROTTLED if there is no room for them. */
+  <T> T during(long bytes, Supplier<T> work);
+}

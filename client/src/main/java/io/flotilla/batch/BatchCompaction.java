@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.EventBatch;
+import io.flotilla.proto.types.v1.EventList;
 import io.flotilla.proto.types.v1.StoredBatch;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -33,7 +33,8 @@ public final class BatchCompaction {
     EventBatch batch = stored.getBatch();
     EncodedEvents events =
         new EncodedEvents(BatchCodec.checkedPayload(batch, limits), batch.getEventCount());
-    ByteArrayOutputStream plain = new ByteArrayOutputStream(batch.getUncompressedBytes());
+    byte[] plain = new byte[batch.getUncompressedBytes()];
+    CodedOutputStream out = CodedOutputStream.newInstance(plain);
     List<Integer> deltas = new ArrayList<>();
     long maxTimestamp = 0;
     for (int i = 0; i < events.size(); i++) {
@@ -41,7 +42,7 @@ public final class BatchCompaction {
       if (!removed.test(offset)) {
         deltas.add((int) (offset - stored.getBaseOffset()));
         maxTimestamp = Math.max(maxTimestamp, events.get(i).getTimestampUnixMs());
-        write(events.bytes(i), plain);
+        write(events.bytes(i), out);
       }
     }
     return deltas.isEmpty()
@@ -49,8 +50,8 @@ public final class BatchCompaction {
         : stored.toBuilder()
             .setBatch(
                 BatchCodec.encode(
-                    plain.toByteArray(),
-                    plain.size(),
+                    plain,
+                    out.getTotalBytesWritten(),
                     deltas.size(),
                     maxTimestamp,
                     batch.getCompression()))
@@ -60,13 +61,9 @@ public final class BatchCompaction {
             .build();
   }
 
-  private static void write(ByteString slice, ByteArrayOutputStream plain) {
+  private static void write(ByteString slice, CodedOutputStream out) {
     try {
-      CodedOutputStream out = CodedOutputStream.newInstance(plain, 16);
-      out.writeUInt32NoTag(PayloadCheck.EVENT_TAG);
-      out.writeUInt32NoTag(slice.size());
-      out.flush();
-      slice.writeTo(plain);
+      out.writeBytes(EventList.EVENTS_FIELD_NUMBER, slice);
     } catch (IOException e) {
       throw new UncheckedIOException("unexpected I/O error on a memory buffer", e);
     }

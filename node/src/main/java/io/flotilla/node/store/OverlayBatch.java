@@ -6,12 +6,12 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The write batch of every store. It buffers writes in memory, on top of a view of the store, until
- * the store collects them with {@link #writeTo}. Confined to one thread. Holds no native memory, so
- * a batch that is not closed leaks nothing.
+ * the store collects them with {@link #writeTo}. Confined to one thread. Holds no native memory.
  *
  * <p>Only the final state is kept. A range delete clears the rows written before it, and a row
  * written later overrides the range. So applying all ranges first and then all rows has the same
@@ -57,11 +57,29 @@ public final class OverlayBatch implements WriteBatch {
 
   private final View below;
   private final Map<Table, Changes> tables = new EnumMap<>(Table.class);
+  private final Semaphore largeBatches;
   private long bytes;
+  private boolean large;
   private boolean closed;
 
   public OverlayBatch(View below) {
+    this(below, new Semaphore(1));
+  }
+
+  /**
+   * @param largeBatches has a permit for each batch that {@link #mayGrowLarge} at the same time
+   */
+  public OverlayBatch(View below, Semaphore largeBatches) {
     this.below = below;
+    this.largeBatches = largeBatches;
+  }
+
+  @Override
+  public void mayGrowLarge() {
+    if (!large) {
+      largeBatches.acquireUninterruptibly();
+      large = true;
+    }
   }
 
   @Override
@@ -152,6 +170,10 @@ public final class OverlayBatch implements WriteBatch {
   public void close() {
     closed = true;
     tables.clear();
+    if (large) {
+      large = false;
+      largeBatches.release();
+    }
   }
 
   private Changes changes(Table table) {

@@ -33,7 +33,7 @@ public enum Table {
   PRODUCER_USERS,
   /** Place (8), shortened event key → KeyState: its latest event, as far as it was compacted. */
   KEYS,
-  /** Place (8), first offset of a batch (8) → SupersededEvents, not yet removed from it. */
+  /** Place (8), first offset of a batch (8), first delta (8) → SupersededEvents, still in it. */
   SUPERSEDED,
   /** Place (8), when it may be deleted (8), offset of the tombstone (8) → its shortened key. */
   TOMBSTONES,

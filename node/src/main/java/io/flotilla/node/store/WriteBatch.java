@@ -14,6 +14,12 @@ public interface WriteBatch extends View, AutoCloseable {
   /** Deletes the rows with from ≤ key &lt; to. */
   void deleteRange(Table table, byte[] from, byte[] to);
 
+  /**
+   * Call before work that may take tens of megabytes of heap. Waits while too many other batches of
+   * the store have done so and are still open.
+   */
+  void mayGrowLarge();
+
   /** The approximate bytes in the batch so far. */
   long bytes();
 

@@ -13,6 +13,7 @@ import io.flotilla.proto.state.v1.Compact;
 import io.flotilla.proto.state.v1.CompactionState;
 import io.flotilla.proto.state.v1.PartitionState;
 import io.flotilla.proto.types.v1.Event;
+import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.List;
 
@@ -42,6 +43,9 @@ final class Compaction {
   private static final BatchLimits LIMITS =
       BatchLimits.defaults().withBatchBytesMax(Integer.MAX_VALUE);
 
+  /** The least that an event or a row of a table takes of a step's bytes. */
+  static final int ITEM_BYTES = 64;
+
   private static final int TOMBSTONES_A_STEP = 1_000;
   private static final int KEYS_SWEPT_A_STEP = 2_000;
 
@@ -53,7 +57,8 @@ final class Compaction {
   private final CompactionState.Builder state;
   private final KeyRows keys;
   private final SupersededRows superseded;
-  private long bytesLeft;
+  private final long bytesMax;
+  private long indexCost;
 
   Compaction(LogPlace place, PartitionState log, Compact command, WriteBatch batch) {
     this.place = place;
@@ -64,15 +69,16 @@ final class Compaction {
     this.state = log.getCompaction().toBuilder();
     this.keys = new KeyRows(place, batch);
     this.superseded = new SupersededRows(place, batch, state, LIMITS);
-    this.bytesLeft = Math.min(Math.max(command.getBytesMax(), BYTES_MIN), BYTES_MAX);
+    this.bytesMax = Math.min(Math.max(command.getBytesMax(), BYTES_MIN), BYTES_MAX);
   }
 
   /** Runs the step and writes its rows to the batch. Returns true if more work remains. */
   boolean run(long upTo) {
+    batch.mayGrowLarge();
     boolean indexed = index(upTo);
     boolean expired = indexed && expireTombstones();
     superseded.write();
-    boolean cleaned = expired && superseded.clean(logStartOffset, bytesLeft);
+    boolean cleaned = expired && superseded.clean(logStartOffset, bytesMax - indexCost);
     boolean swept = cleaned && sweep();
     return !swept;
   }
@@ -83,6 +89,11 @@ final class Compaction {
         .setSupersededEvents(state.getSupersededEvents() + superseded.added() - superseded.gone())
         .setRemovedEvents(state.getRemovedEvents() + superseded.removed())
         .build();
+  }
+
+  /** The bytes that the step has taken. Its last batch may have exceeded the command's limit. */
+  long spentBytes() {
+    return indexCost + superseded.cleanCost();
   }
 
   /** Stored bytes that the step freed. */
@@ -105,10 +116,10 @@ final class Compaction {
         if (BatchOffsets.next(stored) > upTo) {
           return true;
         }
-        if (bytesLeft <= 0) {
+        if (indexCost >= bytesMax) {
           return false;
         }
-        bytesLeft -= cost(stored, row);
+        indexCost += cost(stored, row);
         index(stored);
         state
             .setIndexedOffset(BatchOffsets.next(stored))
@@ -118,9 +129,14 @@ final class Compaction {
     return true;
   }
 
-  /** What a batch takes of a step's bytes. A small row may take long to decompress. */
+  /**
+   * What a batch takes of a step's bytes. A small row may take long to decompress, and a small
+   * event becomes up to three rows.
+   */
   static int cost(StoredBatch stored, byte[] row) {
-    return Math.max(row.length, stored.getBatch().getUncompressedBytes());
+    EventBatch events = stored.getBatch();
+    return Math.max(
+        row.length, Math.max(events.getUncompressedBytes(), events.getEventCount() * ITEM_BYTES));
   }
 
   private void index(StoredBatch stored) {

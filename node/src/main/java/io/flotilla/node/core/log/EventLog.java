@@ -22,6 +22,7 @@ import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongConsumer;
 
 /**
  * The write side of one partition's log: detects duplicates, assigns offsets and writes rows.
@@ -136,8 +137,12 @@ final class EventLog {
     }
   }
 
-  /** Runs one compaction step. The outcome reports whether more steps are needed. */
-  AppendOutcome compact(Compact command, WriteBatch batch) {
+  /**
+   * Runs one compaction step. The outcome reports whether more steps are needed.
+   *
+   * @param spent receives the bytes that the step has taken
+   */
+  AppendOutcome compact(Compact command, WriteBatch batch, LongConsumer spent) {
     if (command.getTimeUnixMs() < 0
         || command.getTimeUnixMs() > BatchLimits.TIMESTAMP_MS_MAX
         || command.getTombstonesExpireUnixMs() < command.getTimeUnixMs()) {
@@ -150,6 +155,7 @@ final class EventLog {
             .setCompaction(step.state())
             .setStoredBytes(state.getStoredBytes() - step.bytesFreed())
             .build();
+    spent.accept(step.spentBytes());
     bytesToReclaim += step.bytesFreed();
     reclaimTo = step.state().getIndexedOffset();
     batch.put(Table.PARTITIONS, Keys.of(place.number()), state.toByteArray());

@@ -12,6 +12,7 @@ import io.flotilla.node.store.Table;
 import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AppendOutcome;
+import io.flotilla.proto.state.v1.Compact;
 import io.flotilla.proto.state.v1.CoordinatorCommand;
 import io.flotilla.proto.state.v1.CoordinatorOutcome;
 import io.flotilla.proto.state.v1.PartitionCommand;
@@ -52,6 +53,9 @@ public final class PartitionRaftGroupMachine implements StateMachine {
   /** The key prefixes of dropped partitions, and the size of their events in bytes. */
   private final Map<LogPlace, Long> dropped = new LinkedHashMap<>();
 
+  /** The bytes that the compaction steps of the current entry have taken. */
+  private long compactionBytes;
+
   /**
    * @param openCoordinator opens a coordinator's state machine: now if it has rows, otherwise on
    *     its first command
@@ -78,6 +82,7 @@ public final class PartitionRaftGroupMachine implements StateMachine {
   @Override
   public ByteString apply(Applied at, ByteString command, WriteBatch batch) {
     RaftGroupCommand entry = decode(at, command);
+    compactionBytes = 0;
     RaftGroupOutcome.Builder outcome = RaftGroupOutcome.newBuilder();
     for (PartitionCommand partitionCommand : entry.getCommandsList()) {
       outcome.addOutcomes(apply(at, entry, partitionCommand, batch));
@@ -126,10 +131,7 @@ public final class PartitionRaftGroupMachine implements StateMachine {
         switch (command.getCommandCase()) {
           case APPEND -> log.append(timeMs, entry.getHistory(), command.getAppend(), batch);
           case TRIM -> log.trim(command.getTrim(), batch);
-          case COMPACT -> {
-            compacted.add(partition);
-            yield log.compact(command.getCompact(), batch);
-          }
+          case COMPACT -> compact(partition, log, command.getCompact(), batch);
           case COMMITTED_OFFSET -> log.offsetCommand(timeMs, command.getCommittedOffset(), batch);
           case CONSUMER_GROUP -> {
             log.ensureStateRow(batch);
@@ -146,6 +148,16 @@ public final class PartitionRaftGroupMachine implements StateMachine {
       changed.add(partition);
     }
     return answer;
+  }
+
+  /** The leader cannot know what its steps cost. Those that do not fit are proposed again. */
+  private AppendOutcome compact(
+      PartitionId partition, EventLog log, Compact step, WriteBatch batch) {
+    if (compactionBytes >= Compaction.BYTES_MAX) {
+      return AppendOutcome.newBuilder().setMore(true).build();
+    }
+    compacted.add(partition);
+    return log.compact(step, batch, bytes -> compactionBytes += bytes);
   }
 
   /** Drops a partition whose topic was deleted. */

@@ -12,13 +12,17 @@ import io.flotilla.proto.state.v1.CompactionState;
 import io.flotilla.proto.state.v1.SupersededEvents;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.BitSet;
+import java.util.List;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * Tracks events that are superseded by a newer event with the same key. They are collected by batch
- * in table SUPERSEDED, so that compaction rewrites each batch only once. Confined to the apply
- * thread; used for one command.
+ * in table SUPERSEDED, so that compaction rewrites each batch only once. A step adds its own row
+ * for a batch, so that it writes only what it has found. Confined to the apply thread; used for one
+ * command.
  */
 final class SupersededRows {
 
@@ -27,16 +31,14 @@ final class SupersededRows {
   private final CompactionState.Builder state;
   private final BatchLimits limits;
 
-  /**
-   * The batch's base offset → its superseded events, relative to that. A step may touch 10,000
-   * batches that have 10,000 each, so an event takes only a bit.
-   */
-  private final SortedMap<Long, BitSet> found = new TreeMap<>();
+  /** The batch's base offset → the events that this step has superseded, relative to that. */
+  private final SortedMap<Long, SortedSet<Integer>> found = new TreeMap<>();
 
   private long added;
   private long gone;
   private long removed;
   private long bytesFreed;
+  private long cleanCost;
 
   SupersededRows(
       LogPlace place, WriteBatch batch, CompactionState.Builder state, BatchLimits limits) {
@@ -46,23 +48,22 @@ final class SupersededRows {
     this.limits = limits;
   }
 
+  /** An event is superseded once at most. */
   void add(long baseOffset, long offset) {
-    BitSet deltas = found.computeIfAbsent(baseOffset, this::read);
-    int delta = Math.toIntExact(offset - baseOffset);
-    if (!deltas.get(delta)) {
-      deltas.set(delta);
-      added++;
-    }
+    found
+        .computeIfAbsent(baseOffset, any -> new TreeSet<>())
+        .add(Math.toIntExact(offset - baseOffset));
+    added++;
   }
 
   /** Writes the offsets found in this step to the table. */
   void write() {
     found.forEach(
-        (base, deltas) -> {
-          SupersededEvents.Builder row = SupersededEvents.newBuilder();
-          deltas.stream().forEach(row::addOffsetDeltas);
-          batch.put(Table.SUPERSEDED, Keys.of(place.number(), base), row.build().toByteArray());
-        });
+        (base, deltas) ->
+            batch.put(
+                Table.SUPERSEDED,
+                Keys.of(place.number(), base, deltas.first()),
+                SupersededEvents.newBuilder().addAllOffsetDeltas(deltas).build().toByteArray()));
     found.clear();
   }
 
@@ -74,19 +75,21 @@ final class SupersededRows {
    */
   boolean clean(long logStartOffset, long bytesMax) {
     long id = place.number();
-    long left = bytesMax;
-    boolean any = false;
     try (View.Cursor rows = batch.scan(Table.SUPERSEDED, Keys.of(id), Keys.of(id + 1))) {
-      while (rows.next()) {
-        if (any && left <= 0) {
+      boolean more = rows.next();
+      while (more) {
+        if (cleanCost > 0 && cleanCost >= bytesMax) {
           return false;
         }
-        any = true;
         long base = Keys.number(rows.key(), 1);
-        BitSet deltas = parse(rows.value());
-        left -= compactBatch(base, deltas, logStartOffset);
+        BitSet deltas = new BitSet();
+        for (; more && Keys.number(rows.key(), 1) == base; more = rows.next()) {
+          parse(rows.value()).forEach(deltas::set);
+          batch.delete(Table.SUPERSEDED, rows.key());
+          cleanCost += Compaction.ITEM_BYTES;
+        }
+        cleanCost += compactBatch(base, deltas, logStartOffset);
         gone += deltas.cardinality();
-        batch.delete(Table.SUPERSEDED, rows.key());
       }
     }
     return true;
@@ -119,16 +122,9 @@ final class SupersededRows {
     return Compaction.cost(stored, row);
   }
 
-  private BitSet read(long baseOffset) {
-    byte[] row = batch.get(Table.SUPERSEDED, Keys.of(place.number(), baseOffset));
-    return row == null ? new BitSet() : parse(row);
-  }
-
-  private BitSet parse(byte[] row) {
+  private List<Integer> parse(byte[] row) {
     try {
-      BitSet deltas = new BitSet();
-      SupersededEvents.parseFrom(row).getOffsetDeltasList().forEach(deltas::set);
-      return deltas;
+      return SupersededEvents.parseFrom(row).getOffsetDeltasList();
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException(
           "a row of superseded events of " + place.partition() + " is unreadable", e);
@@ -147,6 +143,11 @@ final class SupersededRows {
 
   long removed() {
     return removed;
+  }
+
+  /** The bytes of the step that {@link #clean} has taken. */
+  long cleanCost() {
+    return cleanCost;
   }
 
   long bytesFreed() {

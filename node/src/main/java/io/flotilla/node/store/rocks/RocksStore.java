@@ -19,6 +19,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -42,6 +43,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class RocksStore implements Store {
 
+  /** Compacting a batch of 16 MiB takes up to a third of this. */
+  private static final long HEAP_PER_LARGE_BATCH = 256 << 20;
+
   private static final Logger LOG = LoggerFactory.getLogger(RocksStore.class);
 
   /** A marker file next to RocksDB's files. It holds the reason why they must not be reopened. */
@@ -52,6 +56,9 @@ public final class RocksStore implements Store {
   private final Map<Table, ColumnFamilyHandle> handles;
   private final ReadOptions read = new ReadOptions().setVerifyChecksums(true);
   private final ReferenceCount uses = new ReferenceCount();
+  private final Semaphore largeBatches =
+      new Semaphore(
+          (int) Math.max(1, Runtime.getRuntime().maxMemory() / HEAP_PER_LARGE_BATCH), true);
   private final AtomicLong bytesSinceFlush = new AtomicLong();
   // Writers share this lock. A rewrite of unchanged rows takes it exclusively.
   private final ReadWriteLock writes = new ReentrantReadWriteLock();
@@ -175,7 +182,7 @@ public final class RocksStore implements Store {
 
   @Override
   public WriteBatch newBatch() {
-    return new OverlayBatch(this);
+    return new OverlayBatch(this, largeBatches);
   }
 
   @Override

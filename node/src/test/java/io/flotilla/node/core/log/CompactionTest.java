@@ -7,11 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.core.StoreRows;
+import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.store.Table;
 import io.flotilla.proto.state.v1.Compact;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.StoredBatch;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -86,6 +88,57 @@ class CompactionTest extends CompactedLog {
     assertThat(apply(step)).isTrue();
     assertThat(apply(step)).isTrue();
     assertThat(machine.reader(P0).state().getCompaction().getRemovedEvents()).isEqualTo(1);
+  }
+
+  @Test
+  void aStepWritesNoEventsThatEarlierStepsHaveSuperseded() {
+    String[] same = new String[10_000];
+    Arrays.fill(same, "same=1");
+    for (String key : List.of("a", "b", "c")) {
+      same[0] = key + "=1";
+      append(same);
+    }
+    append("a=2", "b=2", "c=2");
+    append("large=" + "x".repeat(Compaction.BYTES_MIN), "a=3");
+    append("last=1");
+    Compact step = command(30_006).toBuilder().setBytesMax(Compaction.BYTES_MIN).build();
+    for (int i = 0; i < 3; i++) {
+      assertThat(apply(step)).isTrue();
+    }
+
+    assertThat(apply(step)).isTrue();
+    assertThat(machine.writtenBytes).isLessThan(1_000);
+
+    compact(30_006);
+    assertThat(log()).hasSize(6);
+    assertThat(machine.reader(P0).state().getCompaction().getSupersededEvents()).isZero();
+  }
+
+  @Test
+  void anEntryPostponesItsOtherStepsAfterALargeBatch() {
+    append("a=" + "x".repeat(Compaction.BYTES_MAX));
+    machine.append(P1, batch("a=1", "a=2"));
+    var other = compaction(command(2)).toBuilder().setPartitionId(P1.toLong()).build();
+
+    var both = machine.apply(Machine.command(nowMs, compaction(command(1)), other));
+
+    assertThat(both.getOutcomes(1).getMore()).isTrue();
+    assertThat(machine.reader(P1).state().getCompaction().getRemovedEvents()).isZero();
+    machine.apply(Machine.command(nowMs, other));
+    assertThat(machine.reader(P1).state().getCompaction().getRemovedEvents()).isEqualTo(1);
+  }
+
+  @Test
+  void aDigestCountsTheUncompressedSizeOfCompactedBatches() {
+    for (String key : List.of("a", "b", "c")) {
+      List<Event> events = List.of(event(key + "=1"), event(key + "=" + "x".repeat(1_000_000)));
+      machine.append(
+          P0, Machine.anonymous(BatchCodec.encode(events, Compression.COMPRESSION_ZSTD)));
+    }
+    compact(6);
+
+    assertThat(machine.reader(P0).digest(0, 6, 500_000, HeapCharge.NONE).reachedOffset())
+        .isEqualTo(2);
   }
 
   @Test

@@ -42,6 +42,9 @@ public final class Machine {
   private long index;
   long timeMs = 1_000_000;
 
+  /** The size of the last entry's write. */
+  long writtenBytes;
+
   Machine() {
     this(new MemoryStore());
   }
@@ -93,6 +96,7 @@ public final class Machine {
   RaftGroupOutcome apply(RaftGroupCommand command) {
     try (WriteBatch batch = store.newBatch()) {
       ByteString outcome = machine.apply(new Applied(1, ++index), command.toByteString(), batch);
+      writtenBytes = batch.bytes();
       store.commit(batch);
       machine.makeVisible();
       return RaftGroupOutcome.parseFrom(outcome);

@@ -74,7 +74,7 @@ public class HotPath {
     events = new ArrayList<>();
     for (int i = 0; i < EVENTS; i++) {
       ByteString value = ByteString.copyFrom(payloads.event(i).value());
-      events.add(Event.newBuilder().setValue(value).build());
+      events.add(Event.newBuilder().setValue(value).setTimestampUnixMs(1).build());
     }
     batch = BatchCodec.encode(events, compression);
     RaftGroupCommand.Builder command =
@@ -95,11 +95,11 @@ public class HotPath {
               throw new IllegalStateException(what, why);
             });
     machine =
-          new PartitionRaftGroupMachine(
-              1_000,
-              store,
-              (partition, start, end) -> {},
-              place -> new ConsumerGroupMachine(place.number(), store, names -> {}));
+        new PartitionRaftGroupMachine(
+            1_000,
+            store,
+            (partition, start, end) -> {},
+            place -> new ConsumerGroupMachine(place.number(), store, names -> {}));
     apply();
   }
 

@@ -73,6 +73,9 @@ public final class BatchCodec {
     checkCrc(batch);
     ByteString plain = PayloadCompression.decompress(batch);
     PayloadCheck events = new PayloadCheck(plain, batch.getEventCount(), limits).run();
+    if (!events.allHaveTimestamps()) { // A reader that starts at a time would skip such events.
+      throw BadBatchException.invalid("every event of an encoded batch needs timestamp_unix_ms");
+    }
     if (events.maxTimestampMs() != batch.getMaxTimestampUnixMs()) {
       throw BadBatchException.corrupt(
           "the largest timestamp of the events is "

@@ -15,7 +15,7 @@ import java.io.IOException;
  */
 final class PayloadCheck {
 
-  static final int EVENT_TAG =
+  private static final int EVENT_TAG =
       EventList.EVENTS_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
   private static final int KEY_TAG =
       Event.KEY_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
@@ -33,6 +33,7 @@ final class PayloadCheck {
   private final BatchLimits limits;
   private int events;
   private int firstWithoutKey = -1;
+  private boolean allHaveTimestamps = true;
   private long maxTimestampMs;
 
   PayloadCheck(ByteString payload, int eventCount, BatchLimits limits) {
@@ -45,6 +46,10 @@ final class PayloadCheck {
   /** The index of the first event that has no key; -1 when all have one. */
   int firstWithoutKey() {
     return firstWithoutKey;
+  }
+
+  boolean allHaveTimestamps() {
+    return allHaveTimestamps;
   }
 
   /** The largest timestamp; 0 when no event has any. */
@@ -85,6 +90,7 @@ final class PayloadCheck {
     boolean key = false;
     int headers = 0;
     int headerBytes = 0;
+    long timestampMs = -1; // If the field is repeated, parsers keep the last one.
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       if (tag == KEY_TAG) {
         key = true;
@@ -96,13 +102,14 @@ final class PayloadCheck {
         headerBytes += header();
         EventCheck.headerSize(headerBytes, limits);
       } else if (tag == TIMESTAMP_TAG) {
-        long timestampMs = in.readInt64();
+        timestampMs = in.readInt64();
         EventCheck.timestamp("timestamp_unix_ms", timestampMs);
-        maxTimestampMs = Math.max(maxTimestampMs, timestampMs);
       } else {
         skip(tag);
       }
     }
+    allHaveTimestamps &= timestampMs >= 0;
+    maxTimestampMs = Math.max(maxTimestampMs, timestampMs);
     if (!key && firstWithoutKey < 0) {
       firstWithoutKey = events;
     }

@@ -264,6 +264,23 @@ class BatchCodecTest {
   }
 
   @Test
+  void anEncodedEventNeedsATimestamp() {
+    assertPacked(
+        ErrorReason.ERROR_REASON_INVALID_ARGUMENT,
+        Event.newBuilder(),
+        Compression.COMPRESSION_NONE);
+  }
+
+  /** Otherwise a lookup by time would decompress every such batch of a log, and find nothing. */
+  @Test
+  void aTimestampThatALaterFieldReplacesDoesNotCount() {
+    byte[] twice = {0x0a, 4, 0x20, 30, 0x20, 10};
+    EventBatch batch = BatchCodec.encode(twice, twice.length, 1, 30, Compression.COMPRESSION_NONE);
+    assertThat(BatchCodec.decode(batch, LIMITS).get(0).getTimestampUnixMs()).isEqualTo(10);
+    assertReason(ErrorReason.ERROR_REASON_CORRUPT_BATCH, () -> BatchCodec.check(batch, LIMITS));
+  }
+
+  @Test
   void eventsPublishedUnderAHigherLimitAreStillRead() {
     EventBatch batch =
         BatchCodec.encode(List.of(event("x".repeat(2 << 20), 1)), Compression.COMPRESSION_NONE);

@@ -20,7 +20,7 @@ public final class BatchFuzzer {
 
   public static List<byte[]> seeds() throws Exception {
     ByteString text = ByteString.copyFromUtf8("text");
-    Event.Builder event = Event.newBuilder().setKey(text).setValue(text);
+    Event.Builder event = Event.newBuilder().setKey(text).setValue(text).setTimestampUnixMs(0);
     event.addHeadersBuilder().setKey("name").setValue(text);
     List<Event> events = List.of(event.build(), event.setTimestampUnixMs(7).build());
     return Stream.of(

@@ -25,14 +25,9 @@ import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.PublishStreamRequest;
 import io.flotilla.proto.v1.SubscribeRequest;
 import io.grpc.CallOptions;
-import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
-import io.grpc.ManagedChannelBuilder;
-import io.grpc.Metadata;
 import io.grpc.Status;
-import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.ClientCalls;
-import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
@@ -99,7 +94,7 @@ class ExpensiveCallersTest {
             "data");
     cluster = ClusterFile.read(node.clusterFile());
     publisherToken = owner("orders");
-    publisher = channel(publisherToken).build();
+    publisher = node.channel(publisherToken).build();
     inputs = ExpensiveInput.forAllMethods(publisher);
     assertThat(inputs)
         .map(ExpensiveInput::method)
@@ -153,7 +148,7 @@ class ExpensiveCallersTest {
                 return null;
               });
     }
-    ManagedChannel newLogin = channel(publisherToken).build();
+    ManagedChannel newLogin = node.channel(publisherToken).build();
     try {
       Await.until("they are delayed", SOON, () -> metric("flotilla_budget_callers_delayed") > 0);
 
@@ -170,7 +165,7 @@ class ExpensiveCallersTest {
         new ExpensiveInput(
             FETCH_STREAM, "zeros", ExpensiveInput.gzip(ExpensiveInput.zeros(16_000_000)));
 
-    try (Flood flood = new Flood(channel(user("inflater", List.of())), List.of(bomb), 60)) {
+    try (Flood flood = new Flood(node.channel(user("inflater", List.of())), List.of(bomb), 60)) {
       publishUntil(() -> !flood.results().isEmpty());
 
       assertThat(flood.results().get(bomb)).asString().contains("at most 1048576 bytes");
@@ -202,7 +197,8 @@ class ExpensiveCallersTest {
   @Test
   void stalledReadersOfABatchWithAMillionHeadersAreRejected() throws Exception {
     String token = owner("headers");
-    Event.Builder event = Event.newBuilder().setValue(ByteString.copyFrom(new byte[1_000]));
+    Event.Builder event =
+        Event.newBuilder().setValue(ByteString.copyFrom(new byte[1_000])).setTimestampUnixMs(1);
     for (int i = 0; i < 100; i++) {
       event.addHeadersBuilder().setKey("h");
     }
@@ -213,7 +209,7 @@ class ExpensiveCallersTest {
         .setEncoded(
             BatchCodec.encode(
                 Collections.nCopies(10_000, event.build()), Compression.COMPRESSION_ZSTD));
-    ManagedChannel own = channel(token).build();
+    ManagedChannel own = node.channel(token).build();
     var stream =
         ClientCalls.blockingBidiStreamingCall(
             own,
@@ -241,7 +237,7 @@ class ExpensiveCallersTest {
   private void floodEveryMethod(String token, int calls) {
     List<ExpensiveInput> order = new ArrayList<>(inputs);
     Collections.shuffle(order, random);
-    try (Flood flood = new Flood(channel(token), order, calls)) {
+    try (Flood flood = new Flood(node.channel(token), order, calls)) {
       publishUntil(() -> flood.results().size() == order.size());
       flood
           .results()
@@ -251,7 +247,7 @@ class ExpensiveCallersTest {
                       .as("%s: %s", input, status)
                       .isNotIn(
                           Status.Code.INTERNAL, Status.Code.UNKNOWN, Status.Code.UNIMPLEMENTED));
-      ManagedChannel newLogin = channel(publisherToken).build();
+      ManagedChannel newLogin = node.channel(publisherToken).build();
       publish(newLogin);
       newLogin.shutdownNow();
     }
@@ -260,7 +256,7 @@ class ExpensiveCallersTest {
     while (ratios.size() < ROUNDS || (ratios.size() < 3 * ROUNDS && median(ratios) <= 0.5)) {
       double alone = publishesPerSecond();
       Collections.shuffle(order, random);
-      try (Flood flood = new Flood(channel(token), order, calls)) {
+      try (Flood flood = new Flood(node.channel(token), order, calls)) {
         publishUntil(() -> !flood.results().isEmpty());
         var unused = publishesPerSecond(); // The caller uses the CPU time that it has saved.
         ratios.add(publishesPerSecond() / alone);
@@ -359,7 +355,7 @@ class ExpensiveCallersTest {
   /** Also publishes as that user. It has then used a permission, so its reads are not delayed. */
   private static String ownerOfEvent(String topic, byte[] value) {
     String token = owner(topic);
-    ManagedChannel own = channel(token).build();
+    ManagedChannel own = node.channel(token).build();
     publish(own, topic, value);
     own.shutdownNow();
     return token;
@@ -369,14 +365,5 @@ class ExpensiveCallersTest {
     try (FlotillaClient admin = node.client()) {
       return admin.access().createUser(name, List.of(), rules);
     }
-  }
-
-  private static ManagedChannelBuilder<?> channel(String token) {
-    Metadata headers = new Metadata();
-    headers.put(
-        Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), "Bearer " + token);
-    return Grpc.newChannelBuilder(
-            node.server(), TlsChannelCredentials.newBuilder().trustManager(cluster.trust()).build())
-        .intercept(MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 }

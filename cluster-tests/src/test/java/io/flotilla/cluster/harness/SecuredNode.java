@@ -2,6 +2,11 @@ package io.flotilla.cluster.harness;
 
 import io.flotilla.certs.ClusterFile;
 import io.flotilla.client.FlotillaClient;
+import io.grpc.Grpc;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.Metadata;
+import io.grpc.TlsChannelCredentials;
+import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -74,6 +79,21 @@ public record SecuredNode(String server, Path clusterFile, Path ca, Typed proces
           .trust(ca)
           .token(() -> cluster.adminToken("test", Instant.now()))
           .build();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** A connection for stubs, whose calls have this token. */
+  public ManagedChannelBuilder<?> channel(String token) {
+    Metadata headers = new Metadata();
+    headers.put(
+        Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), "Bearer " + token);
+    try {
+      var tls =
+          TlsChannelCredentials.newBuilder().trustManager(ClusterFile.read(clusterFile).trust());
+      return Grpc.newChannelBuilder(server, tls.build())
+          .intercept(MetadataUtils.newAttachHeadersInterceptor(headers));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -101,7 +101,7 @@ class BadEventsTest {
     var padding = Field.newBuilder().addLengthDelimited(ByteString.copyFrom(new byte[1_000_000]));
     EventBatch plain =
         BatchCodec.encode(
-            List.of(ClusterFixture.event("x")),
+            List.of(ClusterFixture.event("x").toBuilder().setTimestampUnixMs(1).build()),
             io.flotilla.proto.types.v1.Compression.COMPRESSION_NONE);
     var padded = PublishBatch.newBuilder().setTopic("padded").setEncoded(plain);
     padded

@@ -1,6 +1,7 @@
 package io.flotilla.node.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.node.budget.Account;
@@ -10,7 +11,14 @@ import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.StartFrom;
+import io.flotilla.proto.v1.CommitOffsetsRequest;
+import io.flotilla.proto.v1.ConsumeRequest;
+import io.flotilla.proto.v1.ConsumeResponse;
 import io.flotilla.proto.v1.ConsumerServiceGrpc;
+import io.flotilla.proto.v1.DescribeGroupRequest;
+import io.flotilla.proto.v1.GroupAdminServiceGrpc;
+import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
+import io.flotilla.proto.v1.ListOffsetsRequest;
 import io.flotilla.proto.v1.OpenPublish;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.PublishStreamRequest;
@@ -20,6 +28,7 @@ import io.flotilla.proto.v1.SubscribeResponse;
 import io.flotilla.proto.v1.Topic;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -83,6 +92,72 @@ class FullPoolTest extends ClusterFixture {
     assertThat(read.refusal()).isNull();
   }
 
+  @Test
+  void aTimeLookupNeedsRoomForTheBatchThatItDecompresses() {
+    Topic topic = topic();
+    int node = leader(topic, 0);
+    Event large = event("x".repeat(900_000)).toBuilder().setTimestampUnixMs(1).build();
+    var batch = batch(topic, Compression.COMPRESSION_ZSTD).toBuilder();
+    batch
+        .getBatchBuilder()
+        .setEncoded(BatchCodec.encode(List.of(large, large), Compression.COMPRESSION_ZSTD));
+    var stream = open(cluster.channel(node), responses);
+    stream.onNext(batch.build());
+    stream.onCompleted();
+    responses.awaitEnd();
+    var lookup = ListOffsetsRequest.newBuilder().setTopic(topic.getName()).addPartitions(0);
+    lookup.setPosition(from(StartFrom.START_FROM_TIME).toBuilder().setTimeUnixMs(1));
+
+    assertNeedsRoom(node, () -> consumer(node).listOffsets(lookup.build()));
+  }
+
+  @Test
+  void aCallThatAsksManyPartitionsNeedsRoomForEach() {
+    String topic = create(100, 1).getTopic().getName();
+    var groups = GroupAdminServiceGrpc.newBlockingStub(cluster.channel(1));
+    var commit = CommitOffsetsRequest.newBuilder().setGroup("wide");
+    commit.addOffsetsBuilder().setTopic(topic);
+    GroupConsumerServiceGrpc.newBlockingStub(cluster.channel(1)).commitOffsets(commit.build());
+    var ends =
+        ListOffsetsRequest.newBuilder()
+            .setTopic(topic)
+            .setPosition(from(StartFrom.START_FROM_LATEST));
+
+    assertNeedsRoom(1, () -> consumer(1).listOffsets(ends.build()));
+    assertNeedsRoom(
+        1, () -> groups.describeGroup(DescribeGroupRequest.newBuilder().setGroup("wide").build()));
+  }
+
+  private static void assertNeedsRoom(int node, Runnable call) {
+    whileFull(
+        node,
+        () -> assertThat(refusal(call).reason()).isEqualTo(ErrorReason.ERROR_REASON_THROTTLED));
+    call.run();
+  }
+
+  @Test
+  void aMemberIsChargedForEachAssignedPartition() {
+    ConsumeRequest.Builder join = ConsumeRequest.newBuilder();
+    join.getJoinBuilder()
+        .setGroup("charged")
+        .setAssignmentsOnly(true)
+        .setFrom(from(StartFrom.START_FROM_EARLIEST));
+    join.getJoinBuilder().addTopics(create(200, 1).getTopic().getName());
+    Answers<ConsumeRequest, ConsumeResponse> member = new Answers<>();
+
+    GroupConsumerServiceGrpc.newStub(cluster.channel(1)).consume(member).onNext(join.build());
+
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () ->
+                member.seen().stream().mapToInt(one -> one.getAssigned().getPartitionsCount()).sum()
+                    == 200);
+    assertThat(budget(1).held(Pool.HEAP)).isGreaterThan(200_000);
+    member.cancel();
+    await().atMost(Duration.ofMinutes(1)).until(() -> budget(1).held(Pool.HEAP) < 200_000);
+  }
+
   /** The last has room as bytes, but not as objects. */
   @ParameterizedTest
   @CsvSource({"identity, 10, 500000", "gzip, 10, 500000", "identity, 1000, 1"})
@@ -116,9 +191,13 @@ class FullPoolTest extends ClusterFixture {
     assertThat(retried.getAck().getFirstOffset()).isZero();
   }
 
-  private static void whileFull(int node, Runnable action) {
+  private static Budget budget(int node) {
     Object running = FieldSupport.EXTRACTION.fieldValue("nodes", Map.class, cluster).get(node);
-    Budget budget = FieldSupport.EXTRACTION.fieldValue("grpc.budget", Budget.class, running);
+    return FieldSupport.EXTRACTION.fieldValue("grpc.budget", Budget.class, running);
+  }
+
+  private static void whileFull(int node, Runnable action) {
+    Budget budget = budget(node);
     try (Account others = budget.unlimited("others", () -> {});
         var heap = others.hold(Pool.HEAP)) {
       others.markFromNode();

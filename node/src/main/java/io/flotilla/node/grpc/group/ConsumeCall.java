@@ -160,7 +160,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
             wanted.getGroup(),
             member,
             wanted.getSessionToken().isEmpty(),
-            scope.payer(),
+            charged,
             context.router(),
             context.calls(),
             serial,

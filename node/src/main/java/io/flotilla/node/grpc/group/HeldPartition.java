@@ -37,8 +37,9 @@ final class HeldPartition {
   private final SessionPartition assigned;
   private final PartitionId id;
   private final TopicInfo topic;
-  private final ArrayDeque<Long> unacked = new ArrayDeque<>();
   private final Set<Long> unackedHistories = new HashSet<>();
+  private ArrayDeque<Long> unacked = new ArrayDeque<>();
+  private int unackedPeak;
   private @Nullable EventSource source;
   private @Nullable Alarm deadline;
   private long delivered;
@@ -176,10 +177,15 @@ final class HeldPartition {
     if (offset < 0 || (delivers && offset >= delivered)) {
       throw FlotillaException.outOfRange(offset, 0, delivered);
     }
+    unackedPeak = Math.max(unackedPeak, unacked.size());
     int acked = 0;
     while (!unacked.isEmpty() && unacked.peek() <= offset) {
       unacked.remove();
       acked++;
+    }
+    if (unacked.size() < unackedPeak / 2) { // Its array never shrinks, and only events are charged.
+      unacked = new ArrayDeque<>(unacked);
+      unackedPeak = 0;
     }
     if (unacked.isEmpty()) {
       unackedHistories.clear();

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,11 +33,22 @@ final class HeldPartitions {
 
   private static final int BUFFER_BYTES_MIN = 16 << 10;
 
+  /** The estimated heap of an unacknowledged event's offset. */
+  private static final long UNACKED_BYTES = 40;
+
+  private final LongConsumer charge;
   private final Map<PartitionId, HeldPartition> held = new TreeMap<>();
   private final Map<String, HeldPartition.Unacknowledged> dropped = new LinkedHashMap<>();
-  private List<HeldPartition> turns = List.of();
+  private @Nullable List<HeldPartition> turns; // null after a change
   private int turn;
   private long unacked;
+
+  /**
+   * @param charge receives each change of the heap that unacknowledged events take
+   */
+  HeldPartitions(LongConsumer charge) {
+    this.charge = charge;
+  }
 
   Collection<HeldPartition> all() {
     return held.values();
@@ -63,7 +75,7 @@ final class HeldPartitions {
 
   void add(HeldPartition one) {
     held.put(one.id(), one);
-    turns = List.copyOf(held.values());
+    turns = null;
   }
 
   void drop(HeldPartition one) {
@@ -74,14 +86,26 @@ final class HeldPartitions {
         dropped.remove(dropped.keySet().iterator().next());
       }
     }
-    unacked -= one.close();
+    addUnacked(-one.close());
     held.remove(one.id(), one);
-    turns = List.copyOf(held.values());
+    turns = null;
+  }
+
+  private List<HeldPartition> turns() {
+    if (turns == null) {
+      turns = List.copyOf(held.values());
+    }
+    return turns;
+  }
+
+  private void addUnacked(long events) {
+    unacked += events;
+    charge.accept(events * UNACKED_BYTES);
   }
 
   /** Records that this many delivered events were acknowledged. */
   void acked(int events) {
-    unacked -= events;
+    addUnacked(-events);
   }
 
   /** The number of events that were delivered and not yet acknowledged. */
@@ -91,12 +115,12 @@ final class HeldPartitions {
 
   /** The next events of the next partition that has any; null if none has. */
   @Nullable Taken next(int bytesMax, long eventsMax) {
-    for (int i = turns.size(); i > 0 && !turns.isEmpty(); i--) { // Polling may remove a partition.
-      turn = (turn + 1) % turns.size();
-      HeldPartition one = turns.get(turn);
+    for (int i = held.size(); i > 0 && !held.isEmpty(); i--) { // Polling may remove a partition.
+      turn = (turn + 1) % held.size();
+      HeldPartition one = turns().get(turn);
       EventChunk chunk = one.next(bytesMax, eventsMax);
       if (chunk != null) {
-        unacked += chunk.events().size();
+        addUnacked(chunk.events().size());
         boolean ambiguous = isAmbiguous(one, chunk);
         if (ambiguous) {
           drop(one); // Acknowledgements for it are rejected from now on.
@@ -119,13 +143,13 @@ final class HeldPartitions {
   }
 
   boolean mayHaveMore() {
-    return turns.stream().anyMatch(HeldPartition::mayHaveMore);
+    return turns().stream().anyMatch(HeldPartition::mayHaveMore);
   }
 
   void close() {
     held.values().forEach(HeldPartition::close);
     held.clear();
-    turns = List.of();
+    turns = null;
   }
 
   /** The names of the claimed partitions, or of the unclaimed ones. */

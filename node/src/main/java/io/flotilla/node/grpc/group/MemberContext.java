@@ -45,5 +45,8 @@ interface MemberContext {
    */
   void release(long partitionId, long generation);
 
+  /** Charges heap to the member's call, or releases a negative amount. */
+  void charge(long bytes);
+
   Alarm after(long ms, Runnable task);
 }

@@ -49,7 +49,7 @@ final class MemberPartitions {
   private final MemberClaims claims;
   private final MemberCommits commits;
   private final DeniedTopics denied;
-  private final HeldPartitions held = new HeldPartitions();
+  private final HeldPartitions held;
   private final Map<PartitionId, Long> dead = new HashMap<>(); // lost here, with their generation
   private SessionAssignment latest = SessionAssignment.getDefaultInstance();
   private int retries; // since the latest assignment
@@ -65,6 +65,7 @@ final class MemberPartitions {
    */
   MemberPartitions(MemberContext context, JoinGroup join, Runnable pump, MemberListener listener) {
     this.context = context;
+    this.held = new HeldPartitions(context::charge);
     this.join = join;
     this.pump = pump;
     this.listener = listener;

@@ -3,6 +3,7 @@ package io.flotilla.node.grpc.group;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.Caller;
+import io.flotilla.node.grpc.call.ChargedCall;
 import io.flotilla.node.grpc.call.StatusMapper;
 import io.flotilla.node.model.Coordinators;
 import io.flotilla.node.model.FlotillaException;
@@ -45,6 +46,9 @@ final class MemberSession {
 
   private static final long RULES_CHECK_MS = 1_000;
 
+  /** The estimated heap of an assigned partition, without its topic's name and its events. */
+  private static final long PARTITION_BYTES = 1 << 10;
+
   /** Receives the session's notifications on the member's node, on the serial executor. */
   interface Listener {
     /** Called on the first join, and after each change of the coordinator's leader. */
@@ -58,6 +62,7 @@ final class MemberSession {
   }
 
   private final String group;
+  private final ChargedCall charged;
   private final @Nullable Payer payer;
   private final Router router;
   private final GroupCalls calls;
@@ -73,6 +78,7 @@ final class MemberSession {
   private boolean closed;
   private int failures;
   private int streams;
+  private long chargedBytes;
 
   /**
    * @param fresh true for a new membership, false for a resumed one
@@ -81,7 +87,7 @@ final class MemberSession {
       String group,
       JoinMember member,
       boolean fresh,
-      @Nullable Payer payer,
+      ChargedCall charged,
       Router router,
       GroupCalls calls,
       Executor serial,
@@ -89,7 +95,8 @@ final class MemberSession {
     this.group = group;
     this.member = member;
     this.fresh = fresh;
-    this.payer = payer;
+    this.charged = charged;
+    this.payer = charged.caller().payer();
     this.router = router;
     this.calls = calls;
     this.serial = serial;
@@ -258,6 +265,7 @@ final class MemberSession {
       listener.joined(news.getJoined());
     } else if (news.hasAssignment()) {
       SessionAssignment assignment = news.getAssignment();
+      charge(assignment);
       Map<Long, Long> revoking = new TreeMap<>();
       for (SessionPartition partition : assignment.getPartitionsList()) {
         if (partition.getRevoking()) {
@@ -269,10 +277,20 @@ final class MemberSession {
     }
   }
 
+  /** The next assignment may wait beside this one. */
+  private void charge(SessionAssignment assignment) {
+    long bytes =
+        PARTITION_BYTES * assignment.getPartitionsCount() + 2L * assignment.getSerializedSize();
+    charged.add(bytes - chargedBytes);
+    chargedBytes = bytes;
+  }
+
   /** One stream. Messages from a stream that was replaced are ignored. */
   private final class Link implements StreamObserver<OpenSessionResponse> {
 
     private final int number;
+    private final NewestAssignment newest =
+        new NewestAssignment(this::run, MemberSession.this::take);
 
     Link(int number) {
       this.number = number;
@@ -289,7 +307,7 @@ final class MemberSession {
 
     @Override
     public void onNext(OpenSessionResponse news) {
-      run(() -> take(news));
+      newest.offer(news);
     }
 
     @Override

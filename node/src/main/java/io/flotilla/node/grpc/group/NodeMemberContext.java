@@ -121,6 +121,11 @@ record NodeMemberContext(
   }
 
   @Override
+  public void charge(long bytes) {
+    charged.add(bytes);
+  }
+
+  @Override
   public Alarm after(long ms, Runnable task) {
     return CallThreads.after(ms, serial, task);
   }

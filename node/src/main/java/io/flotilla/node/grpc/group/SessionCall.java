@@ -22,6 +22,7 @@ final class SessionCall extends StreamCall<OpenSessionResponse>
     implements StreamObserver<OpenSessionRequest>, MemberLink {
 
   private final CoordinatorSet coordinators;
+  private final NewestAssignment newest = new NewestAssignment(serial, this::pass);
   private CoordinatorSet.@Nullable OpenSession session;
   private @Nullable OpenSessionResponse assignment;
 
@@ -86,24 +87,25 @@ final class SessionCall extends StreamCall<OpenSessionResponse>
 
   @Override
   public void send(OpenSessionResponse news) {
-    serial.execute(
-        () -> {
-          if (news.hasAssignment()) {
-            assignment = news;
-            pump();
-          } else {
-            writer.send(news);
-          }
-        });
+    newest.offer(news);
+  }
+
+  private void pass(OpenSessionResponse news) {
+    if (news.hasAssignment()) {
+      assignment = news;
+      pump();
+    } else {
+      writer.send(news);
+    }
   }
 
   @Override
   protected void pump() {
     writer.drain();
-    OpenSessionResponse newest = assignment;
-    if (newest != null && writer.ready()) {
+    OpenSessionResponse unsent = assignment;
+    if (unsent != null && writer.ready()) {
       assignment = null;
-      writer.send(newest);
+      writer.send(unsent);
     }
   }
 

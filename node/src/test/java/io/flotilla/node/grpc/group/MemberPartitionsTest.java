@@ -310,6 +310,9 @@ class MemberPartitionsTest {
   private final class Node implements MemberContext {
 
     @Override
+    public void charge(long bytes) {}
+
+    @Override
     public boolean mayRead(String topic) {
       return permitted;
     }

@@ -4,6 +4,7 @@ import io.flotilla.client.internal.common.Arguments;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * @param maxEvents stop after this many events; 0: never
  * @param bufferBytes bytes of batches that are prefetched; default 4 MiB. A larger batch is still
  *     delivered
+ * @param beforeDecoding receives the estimated heap of each batch, in bytes, before the polling
+ *     thread decodes it. A compressed batch of a few kilobytes can take 16 MiB. If it throws, the
+ *     poll does too, and the next poll gets the batch again
  */
 public record SubscribeOptions(
     String topic,
@@ -39,7 +43,8 @@ public record SubscribeOptions(
     boolean untilEnd,
     boolean passOverRemoved,
     long maxEvents,
-    long bufferBytes) {
+    long bufferBytes,
+    LongConsumer beforeDecoding) {
 
   /** The maximum prefetch buffer. A server is never granted more credit at one time. */
   public static final long BUFFER_BYTES_MAX = 64L << 20;
@@ -68,6 +73,7 @@ public record SubscribeOptions(
     }
     Arguments.range("maxEvents", maxEvents, 0, Long.MAX_VALUE);
     Arguments.range("bufferBytes", bufferBytes, 1, BUFFER_BYTES_MAX);
+    Arguments.notNull("beforeDecoding", beforeDecoding);
   }
 
   public static Builder builder() {
@@ -87,6 +93,7 @@ public record SubscribeOptions(
     private boolean passOverRemoved;
     private long maxEvents;
     private long bufferBytes = 4L << 20;
+    private LongConsumer beforeDecoding = bytes -> {};
 
     private Builder() {}
 
@@ -158,6 +165,11 @@ public record SubscribeOptions(
       return this;
     }
 
+    public Builder beforeDecoding(LongConsumer listener) {
+      this.beforeDecoding = listener;
+      return this;
+    }
+
     public SubscribeOptions build() {
       return new SubscribeOptions(
           topic,
@@ -170,7 +182,8 @@ public record SubscribeOptions(
           untilEnd,
           passOverRemoved,
           maxEvents,
-          bufferBytes);
+          bufferBytes,
+          beforeDecoding);
     }
   }
 }

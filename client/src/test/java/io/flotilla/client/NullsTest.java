@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -48,6 +49,7 @@ class NullsTest {
           GroupOptions.builder().group("g").topics("t").from(StartPosition.earliest()).build(),
           (PartitionVerification.Progress) (from, reached, end) -> {},
           (Consumer<Object>) each -> {},
+          (LongConsumer) each -> {},
           (Handler<Object, RuntimeException>) each -> {},
           List.of(),
           Map.of(),

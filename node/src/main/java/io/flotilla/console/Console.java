@@ -208,7 +208,7 @@ public final class Console implements HttpHandler, AutoCloseable {
     String path = exchange.getRequestURI().getPath();
     String action = path.startsWith(ACTIONS) ? path.substring(ACTIONS.length()) : "";
     return everybody != null
-        ? new Sessions.Visitor("", everybody, Rights.ALL)
+        ? new Sessions.Visitor("", everybody, options.everybody())
         : sessions.of(exchange, action.substring(0, Math.min(action.length(), ACTION_CHARS_MAX)));
   }
 
@@ -230,7 +230,10 @@ public final class Console implements HttpHandler, AutoCloseable {
           visitor.session().events.stream(Params.of(exchange), visitor.rights()));
       return true;
     } else if (path.equals("/api/event")) {
-      Answers.send(exchange, visitor.session().events.one(Params.of(exchange), visitor.rights()));
+      try (Rights.Heap heap = visitor.rights().heap()) {
+        Answers.send(
+            exchange, visitor.session().events.one(Params.of(exchange), visitor.rights(), heap));
+      }
     } else {
       files.answer(exchange, path.substring(1));
     }

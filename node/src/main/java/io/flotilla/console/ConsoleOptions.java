@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param actions whether the console may change the cluster
  * @param tls set on a secured node, where browsers must log in; null: no login is needed
  * @param logins checks each request if browsers must log in
+ * @param everybody the rights of each request if no login is needed
  */
 public record ConsoleOptions(
     int node,
@@ -24,7 +25,8 @@ public record ConsoleOptions(
     List<String> hosts,
     boolean actions,
     @Nullable NodeTls tls,
-    LoginCheck logins) {
+    LoginCheck logins,
+    Rights everybody) {
 
   /** Decides who may use the console. */
   @FunctionalInterface

@@ -7,6 +7,8 @@ import io.flotilla.console.web.Refusal;
 import io.flotilla.console.web.Rights;
 import io.flotilla.node.budget.Account;
 import io.flotilla.node.budget.Budget;
+import io.flotilla.node.budget.Holding;
+import io.flotilla.node.budget.Pool;
 import io.flotilla.node.config.HttpConfig;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.grpc.GrpcServer;
@@ -54,7 +56,8 @@ final class Consoles {
             names,
             config.security().secured() || allowsActions(http), // If secured, permissions decide.
             tls,
-            logins(grpc.consoleLogins(), grpc.budget())));
+            logins(grpc.consoleLogins(), grpc.budget()),
+            Rights.all(() -> new ChargedHeap(grpc.budget().unlimited("console", () -> {})))));
   }
 
   private static ConsoleOptions.LoginCheck logins(ConsoleLogins logins, Budget budget) {
@@ -65,6 +68,36 @@ final class Consoles {
         throw toHttp(e);
       }
     };
+  }
+
+  /** A request has an account of its own. If that must give way, the next charge fails. */
+  private static final class ChargedHeap implements Rights.Heap {
+
+    private final Account account;
+    private final Holding holding;
+    private long held;
+
+    ChargedHeap(Account account) {
+      this.account = account;
+      this.holding = account.hold(Pool.HEAP);
+    }
+
+    @Override
+    public void require(long bytes) {
+      if (account.isClosed() || (bytes > held && !holding.tryAdd(bytes - held))) {
+        throw new Refusal(
+            Refusal.BUSY,
+            "this node has no memory for these events now: close other searches and live views,"
+                + " or use the command line");
+      }
+      held = Math.max(held, bytes);
+    }
+
+    @Override
+    public void close() {
+      holding.close();
+      account.close();
+    }
   }
 
   private record UserRights(Budget budget, ConsoleLogins logins, Caller caller, String address)
@@ -85,6 +118,11 @@ final class Consoles {
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
+    }
+
+    @Override
+    public Heap heap() {
+      return new ChargedHeap(budget.user(caller.name(), () -> {}));
     }
 
     @Override

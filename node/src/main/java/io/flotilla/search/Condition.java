@@ -31,6 +31,9 @@ public final class Condition {
   private static final Pattern STEP = Pattern.compile("\\.([^.\\[\\]]+)|\\[(\\d+)]");
   private static final String ANYWHERE = "";
 
+  /** The limit for a condition and for a number. Searching and parsing take quadratic time. */
+  private static final int CHARS_MAX = 1_000;
+
   private final String field;
   private final @Nullable JsonPointer path;
   private final String operator;
@@ -47,6 +50,10 @@ public final class Condition {
 
   /** Throws IllegalArgumentException for an invalid condition. */
   public static Condition parse(String text) {
+    if (text.length() > CHARS_MAX) {
+      throw new IllegalArgumentException(
+          "a condition may have at most " + CHARS_MAX + " characters");
+    }
     Matcher matcher = FORM.matcher(text);
     if (!matcher.matches()) {
       if (text.isEmpty() || MISTAKEN.matcher(text).matches()) {
@@ -63,6 +70,10 @@ public final class Condition {
           "\"" + text + "\": " + condition.operator + " needs a number after it");
     }
     return condition;
+  }
+
+  boolean hasPath() {
+    return path != null;
   }
 
   private static JsonPointer pointer(String path) {
@@ -132,7 +143,7 @@ public final class Condition {
 
   private static @Nullable BigDecimal number(String text) {
     try {
-      return new BigDecimal(text);
+      return text.length() > CHARS_MAX ? null : new BigDecimal(text);
     } catch (NumberFormatException none) {
       return null;
     }

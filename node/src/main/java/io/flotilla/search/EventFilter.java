@@ -50,6 +50,10 @@ public final class EventFilter implements Predicate<ReceivedEvent> {
     return key == null && headers.isEmpty() && conditions.isEmpty();
   }
 
+  boolean parsesJson() {
+    return conditions.stream().anyMatch(Condition::hasPath);
+  }
+
   @Override
   public boolean test(ReceivedEvent event) {
     if (key != null && !Arrays.equals(key, event.key())) {

@@ -1,7 +1,6 @@
 package io.flotilla.search;
 
 import io.flotilla.client.FlotillaClient;
-import io.flotilla.client.Header;
 import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
@@ -15,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,9 +68,6 @@ public final class EventSearch {
   /** The most bytes of matches that a backward search holds for sorting. */
   private static final long HELD_BYTES_MAX = 8L << 20;
 
-  /** The estimated heap of an event or a header, without its content. */
-  private static final int OBJECT_BYTES = 128;
-
   static final Comparator<ReceivedEvent> BY_TIME =
       Comparator.comparing(ReceivedEvent::appendTime)
           .thenComparingInt(ReceivedEvent::partition)
@@ -78,6 +75,7 @@ public final class EventSearch {
 
   private final FlotillaClient client;
   private final EventQuery query;
+  private final ReaderMemory memory;
   private final List<OffsetRange> ranges;
   private final Map<Integer, OffsetRange> unread = new TreeMap<>();
 
@@ -92,7 +90,7 @@ public final class EventSearch {
 
   /** A search without a time limit. */
   public EventSearch(FlotillaClient client, EventQuery query) {
-    this(client, query, Map.of(), FOREVER);
+    this(client, query, Map.of(), FOREVER, bytes -> {});
   }
 
   /**
@@ -100,9 +98,15 @@ public final class EventSearch {
    *
    * @param resume the {@link #positions} of an earlier search; may be empty
    * @param within the time limit
+   * @param heap see {@link ReaderMemory}
    */
   public EventSearch(
-      FlotillaClient client, EventQuery query, Map<Integer, Long> resume, Duration within) {
+      FlotillaClient client,
+      EventQuery query,
+      Map<Integer, Long> resume,
+      Duration within,
+      LongConsumer heap) {
+    this.memory = new ReaderMemory(heap);
     this.client = client;
     this.query = query;
     this.timeMax = within.toNanos();
@@ -244,24 +248,14 @@ public final class EventSearch {
             .reversed());
     long wanted = Math.min(matches.size(), query.max() - found);
     int kept = 0;
-    for (long bytes = 0; kept < wanted && bytes < HELD_BYTES_MAX; kept++) {
-      bytes += heapBytes(matches.get(kept));
+    long bytes = 0;
+    for (; kept < wanted && bytes < HELD_BYTES_MAX; kept++) {
+      bytes += ReaderMemory.heapBytes(matches.get(kept));
     }
+    memory.keeping(2 * bytes); // For the window that is being read, and for those before it.
     List<ReceivedEvent> rest = matches.subList(kept, matches.size());
     rest.forEach(event -> dropped.merge(event.partition(), event.offset() + 1, Math::max));
     rest.clear();
-  }
-
-  private static long heapBytes(ReceivedEvent event) {
-    long bytes = OBJECT_BYTES + length(event.key()) + length(event.value());
-    for (Header header : event.headers()) {
-      bytes += OBJECT_BYTES + header.key().length() + length(header.value());
-    }
-    return bytes;
-  }
-
-  private static long length(byte @Nullable [] bytes) {
-    return bytes == null ? 0 : bytes.length;
   }
 
   private void deliver(List<ReceivedEvent> fitting, Receiver receiver) throws IOException {
@@ -306,11 +300,14 @@ public final class EventSearch {
             .resume(begins)
             .untilEnd(true)
             .bufferBytes(BUFFER_BYTES)
+            .beforeDecoding(memory::decoding)
             .build();
     try (Subscriber subscriber = client.subscribe(options)) {
       while (!open.isEmpty() && !subscriber.atEnd()) {
         List<ReceivedEvent> events = new ArrayList<>();
-        for (ReceivedEvent event : subscriber.poll(POLL)) {
+        List<ReceivedEvent> polled = subscriber.poll(POLL);
+        memory.polled(polled, query.filter());
+        for (ReceivedEvent event : polled) {
           long end = open.getOrDefault(event.partition(), 0L);
           if (event.offset() < end) {
             events.add(event);

@@ -43,7 +43,7 @@ public record LastEvents(List<ReceivedEvent> events, Map<Integer, Long> ends) {
       }
       TreeSet<ReceivedEvent> newest = new TreeSet<>(EventSearch.BY_TIME);
       Map<Integer, Integer> found = new HashMap<>();
-      EventSearch search = new EventSearch(client, query, starts, EventSearch.FOREVER);
+      EventSearch search = new EventSearch(client, query, starts, EventSearch.FOREVER, bytes -> {});
       search.run(
           events -> {
             for (ReceivedEvent event : events) {

@@ -53,6 +53,7 @@ class ConsoleTest {
   private int serve(boolean actions, int nobody) throws Exception {
     HttpServer server =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    Rights all = Rights.all(() -> bytes -> {});
     Console console =
         new Console(
             new ConsoleOptions(
@@ -62,7 +63,8 @@ class ConsoleTest {
                 List.of("Node-7.Example"),
                 actions,
                 null,
-                (name, token, address, action) -> Rights.ALL));
+                (name, token, address, action) -> all,
+                all));
     server.createContext("/", console);
     server.setExecutor(threads);
     server.start();
@@ -179,6 +181,8 @@ class ConsoleTest {
   @Test
   void invalidRequestsAreRefusedWithAClearMessage() throws Exception {
     assertThat(post("/api/actions/create-topic", JSON, "[]").body()).contains("JSON object");
+    assertThat(post("/api/actions/publish", JSON, "[" + "{},".repeat(600_000) + "1]").body())
+        .contains("Token count");
     assertThat(post("/api/actions/create-topic", JSON, "{").statusCode()).isEqualTo(400);
     assertThat(post("/api/actions/create-topic", JSON, "{\"name\":\"a\",\"partitions\":0}").body())
         .contains("partitions must be a whole number from 1 to 5000");

@@ -99,6 +99,15 @@ final class EventFilterTest {
   }
 
   @Test
+  void conditionsAndNumbersHaveAThousandCharactersAtMost() {
+    assertThat(holds("value>1", "7".repeat(1_000))).isTrue();
+    assertThat(holds("value>1", "7".repeat(1_001))).isFalse();
+    assertThat(holds("[0]".repeat(332) + "=1", "[]")).isFalse();
+    assertThatThrownBy(() -> Condition.parse(".a".repeat(30_000) + "=1"))
+        .hasMessageContaining("at most 1000");
+  }
+
+  @Test
   void keyAndHeadersMustAllMatch() {
     ReceivedEvent event = event("customer-7", ORDER);
     assertThat(filter("trace", "trace: t-1").test(event)).isTrue();

@@ -13,6 +13,7 @@ import io.flotilla.console.web.Params;
 import io.flotilla.console.web.Refusal;
 import io.flotilla.console.web.Rights;
 import io.flotilla.console.web.Streams;
+import io.flotilla.search.ReaderMemory;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,10 @@ import java.util.function.Supplier;
 public final class Events {
 
   private static final Duration ONE_WITHIN = Duration.ofSeconds(5);
+  private static final long ONE_BUFFER_BYTES = 64 << 10;
+
+  /** An event becomes base64 in a growing buffer, which is then copied and compressed. */
+  private static final int DETAIL_COPIES = 6;
 
   private final Supplier<FlotillaClient> client;
 
@@ -49,11 +54,11 @@ public final class Events {
     permitted.run();
     boolean live = params.flag("live");
     return stream -> {
-      try {
+      try (Rights.Heap heap = rights.heap()) {
         if (live) {
-          new LiveStream(client.get(), request, stream, permitted).run();
+          new LiveStream(client.get(), request, stream, permitted, heap).run();
         } else {
-          new SearchStream(client.get(), request, stream, permitted).run();
+          new SearchStream(client.get(), request, stream, permitted, heap).run();
         }
       } catch (FlotillaClientException | Refusal | IllegalArgumentException e) {
         stream.send("problem", Answers.problem(e));
@@ -62,10 +67,11 @@ public final class Events {
   }
 
   /** The event at an offset, or the next one that still exists. */
-  public Object one(Params params, Rights rights) {
+  public Object one(Params params, Rights rights, Rights.Heap heap) {
     rights.require(OPERATION_READ, RESOURCE_TOPIC, params.required("topic"));
     int partition = params.integer("partition", 0, 0, Integer.MAX_VALUE);
     long offset = params.number("offset", 0, 0, Long.MAX_VALUE);
+    ReaderMemory memory = new ReaderMemory(heap::require);
     SubscribeOptions options =
         SubscribeOptions.builder()
             .topic(params.required("topic"))
@@ -73,12 +79,15 @@ public final class Events {
             .resume(Map.of(partition, offset))
             .untilEnd(true)
             .maxEvents(1)
+            .bufferBytes(ONE_BUFFER_BYTES)
+            .beforeDecoding(memory::decoding)
             .build();
     try (Subscriber subscriber = client.get().subscribe(options)) {
       List<ReceivedEvent> events = subscriber.poll(ONE_WITHIN);
       if (events.isEmpty()) {
         throw Refusal.notFound("there is no event at " + offset + " or after it");
       }
+      memory.keeping(DETAIL_COPIES * ReaderMemory.heapBytes(events));
       return EventDetail.of(events.get(0));
     }
   }

@@ -5,7 +5,9 @@ import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
 import io.flotilla.console.web.EventStream;
+import io.flotilla.console.web.Rights;
 import io.flotilla.search.OffsetRange;
+import io.flotilla.search.ReaderMemory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -42,9 +44,16 @@ final class LiveStream {
   private final FlotillaClient client;
   private final EventRequest request;
   private final EventStream stream;
+  private final ReaderMemory memory;
   private final Runnable permitted; // throws if the caller may no longer read
 
-  LiveStream(FlotillaClient client, EventRequest request, EventStream stream, Runnable permitted) {
+  LiveStream(
+      FlotillaClient client,
+      EventRequest request,
+      EventStream stream,
+      Runnable permitted,
+      Rights.Heap heap) {
+    this.memory = new ReaderMemory(heap::require);
     this.client = client;
     this.request = request;
     this.stream = stream;
@@ -64,6 +73,7 @@ final class LiveStream {
             .resume(begins)
             .passOverRemoved(true)
             .bufferBytes(BUFFER_BYTES)
+            .beforeDecoding(memory::decoding)
             .build();
     try (Subscriber subscriber = client.subscribe(options)) {
       stream.send("flow", new Flow(List.of(), 0, 0, place(begins)));
@@ -79,7 +89,9 @@ final class LiveStream {
     long placeAt = sentAt;
     int quiet = 0;
     while (!stream.closed()) {
-      for (ReceivedEvent event : subscriber.poll(POLL)) {
+      List<ReceivedEvent> polled = subscriber.poll(POLL);
+      memory.polled(polled, request.query().filter());
+      for (ReceivedEvent event : polled) {
         if (request.query().filter().test(event)) {
           seen++;
           newest.addLast(event);
@@ -89,6 +101,7 @@ final class LiveStream {
           }
         }
       }
+      memory.keeping(ReaderMemory.heapBytes(newest));
       if (System.nanoTime() - sentAt >= POLL.toNanos()) {
         quiet = newest.isEmpty() ? quiet + 1 : QUIET_POLLS;
         if (quiet >= QUIET_POLLS) {

@@ -3,6 +3,7 @@ package io.flotilla.console.events;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.ReceivedEvent;
 import io.flotilla.console.web.EventStream;
+import io.flotilla.console.web.Rights;
 import io.flotilla.search.EventSearch;
 import io.flotilla.search.SearchProgress;
 import java.io.IOException;
@@ -39,8 +40,13 @@ final class SearchStream {
   private long progressSentAt = System.nanoTime();
 
   SearchStream(
-      FlotillaClient client, EventRequest request, EventStream stream, Runnable permitted) {
-    this.search = new EventSearch(client, request.query(), request.resume(), TIME_MAX);
+      FlotillaClient client,
+      EventRequest request,
+      EventStream stream,
+      Runnable permitted,
+      Rights.Heap heap) {
+    this.search =
+        new EventSearch(client, request.query(), request.resume(), TIME_MAX, heap::require);
     this.stream = stream;
     this.permitted = permitted;
   }

@@ -1,6 +1,8 @@
 package io.flotilla.console.web;
 
+import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
@@ -15,7 +17,15 @@ import org.jspecify.annotations.Nullable;
 /** Sends complete HTTP responses, all with the security headers. Stateless. */
 public final class Answers {
 
-  public static final ObjectMapper JSON = new ObjectMapper();
+  /** Far more than any action has. Two bytes of JSON can become objects of a hundred bytes. */
+  private static final int TOKENS_MAX = 10_000;
+
+  public static final ObjectMapper JSON =
+      new ObjectMapper(
+          JsonFactory.builder()
+              .streamReadConstraints(
+                  StreamReadConstraints.builder().maxTokenCount(TOKENS_MAX).build())
+              .build());
 
   private static final int GZIP_FROM_BYTES = 1_400;
   private static final int UNREAD_BYTES_MAX = 64 << 20;

@@ -73,7 +73,7 @@ class PagesTest {
   }
 
   private static ClusterView view(ClusterMonitor monitor) throws InterruptedException {
-    return new ClusterView(monitor, Rights.ALL);
+    return new ClusterView(monitor, Rights.all(() -> bytes -> {}));
   }
 
   @Test

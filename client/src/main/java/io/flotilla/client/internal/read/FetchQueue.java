@@ -16,6 +16,7 @@ import java.util.ArrayDeque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +36,13 @@ final class FetchQueue {
 
   /** A larger batch is parsed event by event. Its headers could take 100 MB as objects. */
   private static final int PARSED_BYTES_MAX = 1 << 20;
+
+  /** A header of five bytes becomes objects of about a hundred. */
+  private static final long PARSED_GROWTH = 20;
+
+  private static final long PARSED_EVENT_BYTES_MAX = 10 << 10;
+
+  LongConsumer beforeDecoding = bytes -> {};
 
   private final Fetcher fetcher;
   private final Consumer<SkippedEvents> onSkipped;
@@ -100,8 +108,14 @@ final class FetchQueue {
   private List<Event> open(Entry entry) {
     if (entry != open) {
       EventBatch batch = entry.batch().getBatch();
+      long plain = batch.getUncompressedBytes();
+      long objects =
+          plain > PARSED_BYTES_MAX
+              ? 0
+              : Math.min(plain * PARSED_GROWTH, batch.getEventCount() * PARSED_EVENT_BYTES_MAX);
+      beforeDecoding.accept(batch.getPayload().size() + plain + objects);
       openEvents =
-          batch.getUncompressedBytes() > PARSED_BYTES_MAX
+          plain > PARSED_BYTES_MAX
               ? BatchCodec.view(batch, BatchLimits.defaults())
               : BatchCodec.decode(batch, BatchLimits.defaults());
       open = entry;

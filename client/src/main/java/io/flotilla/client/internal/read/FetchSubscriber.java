@@ -61,6 +61,7 @@ public final class FetchSubscriber extends FetchReader implements Subscriber {
       Set<AutoCloseable> parts) {
     super(new Fetcher(cluster, onSkipped, options.bufferBytes(), "topic=" + options.topic()), true);
     fetcher.owner(this::skipsRemoved);
+    fetcher.beforeDecoding(options.beforeDecoding());
     this.options = options;
     this.admin = admin;
     this.parts = parts;

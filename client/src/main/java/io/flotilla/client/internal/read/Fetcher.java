@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /**
  * Reads partitions, for a subscriber or a group member, over one FetchStream to each node that
@@ -73,6 +74,10 @@ public final class Fetcher {
 
   public synchronized void owner(Owner owner) {
     this.owner = owner;
+  }
+
+  synchronized void beforeDecoding(LongConsumer listener) {
+    queue.beforeDecoding = listener;
   }
 
   Problems problems() {

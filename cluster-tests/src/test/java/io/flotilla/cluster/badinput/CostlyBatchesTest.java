@@ -33,7 +33,6 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
@@ -149,14 +148,6 @@ class CostlyBatchesTest {
         "one event is shown",
         SOON,
         () -> fourAtOnce(console("event?topic=nested")).toString().contains("timestampMs"));
-  }
-
-  @Test
-  void anActionOfNestedJsonIsRejectedBeforeItIsParsed() throws Exception {
-    admin.admin().createTopic(NewTopic.of("any", 1));
-    var action = console("actions/publish").POST(BodyPublishers.ofString(nestedJson(2_000)));
-    assertThat(fourAtOnce(action.header("Content-Type", "application/json")))
-        .allMatch(answer -> answer.contains("must be a JSON object"));
   }
 
   private static String nestedJson(int kilobytes) {

@@ -347,10 +347,11 @@ final class MovePlan {
         group, group.nodeIds().stream().map(node -> node == from ? to.id() : node).toList());
   }
 
-  /** Plans a move, unless one of the affected nodes is busy. */
+  /** Plans a move, unless it adds work for a busy node. */
   private boolean move(RaftGroupInfo group, List<Integer> next) {
     List<Integer> placed = group.wantedNodes();
-    if (changed(placed, next).stream().anyMatch(this::isBusy)) {
+    Set<Integer> working = changed(group.nodeIds(), next);
+    if (changed(placed, next).stream().filter(working::contains).anyMatch(this::isBusy)) {
       return false;
     }
     take(placed, next);

@@ -274,6 +274,10 @@ class MovePlanTest {
     assertThat(plan().moves()).singleElement().matches(m -> m.getTargetList().contains("1.a"));
     states.put(1, DRAINED);
     assertThat(plan().moves()).singleElement().matches(m -> m.getTargetList().contains("5.a"));
+    for (int i = 1; i < MovePlan.MOVES_A_NODE_MAX; i++) {
+      put(1000 + i, 1, peers(List.of(1, 2, 3)), peers(List.of(4, 2, 3)));
+    }
+    assertThat(plan().moves()).as("also if it was busy").hasSize(MovePlan.MOVES_A_NODE_MAX);
   }
 
   @Test

@@ -147,6 +147,10 @@ final class MovePlan {
             obstacles.put(
                 group.group(), "its replica on node " + node + " cannot move to any node: " + why));
     boolean changes = !next.equals(placed);
+    if (changes && mayHaveOneMember(group)) {
+      move(group, next); // Its leader then reports the members.
+      return;
+    }
     List<Integer> down = group.nodeIds().stream().filter(node -> !state(node).answers()).toList();
     if ((changes || group.moves()) && 2 * down.size() >= group.nodeIds().size()) {
       obstacles.put(
@@ -160,6 +164,11 @@ final class MovePlan {
     } else if (changes) {
       move(group, next);
     }
+  }
+
+  /** After a forced recovery, the metadata still lists the members that were given up. */
+  private boolean mayHaveOneMember(RaftGroupInfo group) {
+    return group.recoveries() > 0 && group.membersIndex() == 0 && !group.moves();
   }
 
   /** An unresponsive member that stays, and so blocks the move; 0 if there is none. */

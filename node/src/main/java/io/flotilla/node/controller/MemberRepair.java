@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * another incarnation, replaces its old peer in the group. After a recovery from a single copy, the
  * other members are added again. When replicas move to other nodes, the new members are added one
  * at a time. The check runs periodically, so leader changes and failed attempts do no harm. Makes
- * one change per group at a time. Runs on its own thread.
+ * one change per group at a time. A leader without a majority steps down. Runs on its own thread.
  */
 public final class MemberRepair implements AutoCloseable {
 
@@ -76,6 +76,7 @@ public final class MemberRepair implements AutoCloseable {
       underWay.remove(group); // Raft aborts the changes that this node began as leader.
       return;
     }
+    replica.stepDownWithoutMajority();
     MetadataImage now = image.get();
     RaftGroupInfo info = now.group(group);
     if (underWay.containsKey(group) || (info == null && group != RaftGroupIds.METADATA)) {

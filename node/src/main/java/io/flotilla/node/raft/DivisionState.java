@@ -1,6 +1,6 @@
 package io.flotilla.node.raft;
 
-import io.flotilla.node.raft.group.CopyState;
+import io.flotilla.node.model.CopyState;
 import io.flotilla.node.raft.group.OpenRaftGroups;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.group.RaftMemberState;
@@ -50,11 +50,11 @@ final class DivisionState {
     TermIndex applied = division.getStateMachine().getLastAppliedTermIndex();
     TermIndex logged = division.getRaftLog().getLastEntryTermIndex();
     TermIndex last = logged == null || logged.compareTo(applied) < 0 ? applied : logged;
+    RaftConfiguration members = division.getRaftConf();
     return new CopyState(
         info.getLeaderId() != null,
-        division.getRaftConf().getCurrentPeers().stream()
-            .map(peer -> peer.getId().toString())
-            .toList(),
+        members.getCurrentPeers().stream().map(peer -> peer.getId().toString()).toList(),
+        members.getPreviousPeers().stream().map(peer -> peer.getId().toString()).toList(),
         last.getTerm(),
         last.getIndex());
   }

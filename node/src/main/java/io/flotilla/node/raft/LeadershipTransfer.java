@@ -59,13 +59,16 @@ final class LeadershipTransfer {
               running = null;
               boolean done = fault == null && reply.isSuccess();
               if (!done && reply != null && isStuck(reply.getException())) {
-                LOG.warn(
-                    "leader steps down after a failed transfer raftGroup={}",
-                    RaftGroupIds.fromRatis(id));
-                var unused = transfer(null);
+                stepDown("a transfer has failed");
               }
               return done;
             });
+  }
+
+  /** Makes the local leader a follower. Does not block. */
+  void stepDown(String why) {
+    LOG.warn("leader steps down raftGroup={}: {}", RaftGroupIds.fromRatis(id), why);
+    var unused = transfer(null);
   }
 
   /**

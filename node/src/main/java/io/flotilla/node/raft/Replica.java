@@ -2,7 +2,7 @@ package io.flotilla.node.raft;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.node.config.RaftConfig;
-import io.flotilla.node.raft.group.CopyState;
+import io.flotilla.node.model.CopyState;
 import io.flotilla.node.raft.group.Follower;
 import io.flotilla.node.raft.group.ProposalException;
 import io.flotilla.node.raft.group.RaftGroupIds;
@@ -48,6 +48,7 @@ public final class Replica {
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
   private static final long PURGE_TIMEOUT_MS = 60_000;
   private static final long BEHIND_ENTRIES_MAX = 16;
+  private static final int SILENT_TIMEOUTS_MAX = 4;
 
   private final RaftServer server;
   private final RaftGroupId id;
@@ -336,6 +337,20 @@ public final class Replica {
         .orElse(CompletableFuture.completedFuture(false))
         .completeOnTimeout(false, 2 * LeadershipTransfer.TIMEOUT_MS, TimeUnit.MILLISECONDS)
         .thenApply(done -> !isLeader());
+  }
+
+  /** Ratis checks a leader's majority only when it is idle, so a busy one would never step down. */
+  public void stepDownWithoutMajority() {
+    long silentMsMax = SILENT_TIMEOUTS_MAX * config.electionTimeoutMax().toMillis();
+    List<String> silent =
+        followers().stream()
+            .filter(one -> one.heardMs() > silentMsMax)
+            .map(Follower::peer)
+            .toList();
+    CopyState copy = silent.isEmpty() ? null : copy();
+    if (copy != null && !copy.isMajority(peer -> !silent.contains(peer))) {
+      transfer.stepDown("no response from " + silent);
+    }
   }
 
   /** Makes Ratis take the adapter's snapshot, which writes nothing, and purge the log up to it. */

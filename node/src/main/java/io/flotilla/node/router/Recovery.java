@@ -3,13 +3,13 @@ package io.flotilla.node.router;
 import com.google.protobuf.ByteString;
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.CopyState;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Sender;
 import io.flotilla.node.partition.LogEnd;
 import io.flotilla.node.partition.PartitionSet;
 import io.flotilla.node.raft.RaftHost;
 import io.flotilla.node.raft.Replica;
-import io.flotilla.node.raft.group.CopyState;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.raft.history.LeaderTerms;
 import io.flotilla.proto.internal.v1.DescribeRaftGroupsResponse;
@@ -19,7 +19,6 @@ import io.flotilla.proto.internal.v1.RaftGroupCopy;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.work.TaskThread;
 import java.util.Comparator;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -32,9 +31,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class Recovery implements AutoCloseable {
 
   private static final int NEWEST_TOPICS_MAX = 100;
-
-  /** A follower that has not responded for longer does not count for its leader's majority. */
-  private static final long SILENCE_MS_MAX = 5_000;
 
   private final RaftHost raft;
   private final MetadataRaftGroup metadata;
@@ -72,6 +68,7 @@ public final class Recovery implements AutoCloseable {
     DescribeRaftGroupsResponse.Builder copies =
         DescribeRaftGroupsResponse.newBuilder()
             .setPeer(raft.peerId())
+            .setRevision(obstacle().isEmpty() ? image.revision() : 0)
             .setNextTopicId(image.nextTopicId());
     image.topics().values().stream()
         .sorted(Comparator.comparingInt(TopicInfo::topicId).reversed())
@@ -80,30 +77,21 @@ public final class Recovery implements AutoCloseable {
     for (long group : raft.groups()) {
       Replica replica = raft.replica(group);
       CopyState state = replica == null ? null : replica.copy();
-      if (replica != null && state != null) {
+      if (state != null) {
         copies.addCopies(
             RaftGroupCopy.newBuilder()
                 .setRaftGroup(group)
                 .setRecoveries(raft.recoveries(group))
                 .setLed(state.led())
-                .setLeadsMinority(leadsMinority(replica, state.members()))
                 .setStopped(raft.divergence().isStopped(group))
                 .addAllMembers(state.members())
+                .addAllPreviousMembers(state.previous())
                 .setLastTerm(state.term())
                 .setLastIndex(state.index())
                 .addAllPartitions(partitions.ends(group).stream().map(Recovery::copy).toList()));
       }
     }
     return copies.build();
-  }
-
-  /** Ratis checks a leader's majority only when it is idle, so a busy one may never step down. */
-  private static boolean leadsMinority(Replica replica, List<String> members) {
-    long silent =
-        replica.followers().stream()
-            .filter(one -> members.contains(one.peer()) && one.heardMs() > SILENCE_MS_MAX)
-            .count();
-    return silent > 0 && 2 * silent >= members.size();
   }
 
   private static PartitionCopy copy(LogEnd end) {

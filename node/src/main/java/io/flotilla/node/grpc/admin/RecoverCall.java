@@ -9,6 +9,7 @@ import io.flotilla.node.grpc.admin.RecoveryPlan.Loss;
 import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.PeerCalls;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.node.router.Recovery;
@@ -20,6 +21,7 @@ import io.flotilla.proto.internal.v1.RecoverMetadataRequest;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.RaftGroupRecovery;
 import io.flotilla.proto.state.v1.RecoverRaftGroups;
+import io.flotilla.proto.v1.ClusterServiceGrpc;
 import io.flotilla.proto.v1.RecoverClusterRequest;
 import io.flotilla.proto.v1.RecoverClusterResponse;
 import io.flotilla.proto.v1.RecoveredPartition;
@@ -38,7 +40,7 @@ import org.slf4j.LoggerFactory;
 /**
  * One RecoverCluster call: queries all nodes for the state of their replicas, and checks that the
  * caller has named exactly the lost nodes. The metadata is recovered first, because the recovery of
- * the other Raft groups is a metadata command.
+ * the other Raft groups is a metadata command. A node with old metadata forwards the call.
  */
 record RecoverCall(
     Router router,
@@ -56,7 +58,17 @@ record RecoverCall(
   private static final Duration SURVEY_PAUSE = Duration.ofMillis(200);
 
   private record Survey(
-      MetadataImage image, List<DescribeRaftGroupsResponse> reported, RecoveryPlan plan) {}
+      MetadataImage image, List<DescribeRaftGroupsResponse> reported, RecoveryPlan plan) {
+
+    /** The node with the newest metadata, which may know more nodes and groups; 0 if this one. */
+    int nodeWithNewerMetadata() {
+      return reported.stream()
+          .filter(node -> node.getRevision() > image.revision())
+          .max(Comparator.comparingLong(DescribeRaftGroupsResponse::getRevision))
+          .map(node -> NodeIdentity.nodeIdOf(node.getPeer()))
+          .orElse(0);
+    }
+  }
 
   CompletableFuture<RecoverClusterResponse> run() {
     return survey(scope.asking(DOUBT_MAX))
@@ -64,6 +76,11 @@ record RecoverCall(
             survey -> {
               MetadataImage image = survey.image();
               RecoveryPlan plan = survey.plan();
+              int newest = survey.nodeWithNewerMetadata();
+              if (newest != 0 && plan.metadata() != null && !scope.direct()) {
+                var stub = ClusterServiceGrpc.newFutureStub(router.channel(newest, null));
+                return PeerCalls.future(scope.toPeer(stub).recoverCluster(request));
+              }
               if (plan.lacksVoter() && image.isObserver(router.nodeId())) {
                 throw FlotillaException.invalid(
                     "the metadata cannot be recovered without a voter: start one of the nodes "

@@ -2,6 +2,7 @@ package io.flotilla.node.grpc.admin;
 
 import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.RaftGroupInfo;
+import io.flotilla.node.model.CopyState;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.proto.internal.v1.DescribeRaftGroupsResponse;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,11 @@ import org.jspecify.annotations.Nullable;
  *     has not passed yet, or the missing nodes are running.
  */
 record RecoveryPlan(List<Loss> losses, List<Loss> doubtful) {
+
+  private static final Comparator<Copy> BY_LOG =
+      Comparator.comparing(Copy::votes)
+          .thenComparingLong(copy -> copy.state().getLastTerm())
+          .thenComparingLong(copy -> copy.state().getLastIndex());
 
   /**
    * A Raft group that lost its majority.
@@ -51,7 +58,16 @@ record RecoveryPlan(List<Loss> losses, List<Loss> doubtful) {
      * Whether the replica has data and is a member. A node with a new disk only waits to be added.
      */
     private boolean isMember() {
-      return state.getLastIndex() >= 0 && state.getMembersList().contains(peer);
+      return state.getLastIndex() >= 0 && log().isMember(peer);
+    }
+
+    private CopyState log() {
+      return new CopyState(
+          state.getLed(),
+          state.getMembersList(),
+          state.getPreviousMembersList(),
+          state.getLastTerm(),
+          state.getLastIndex());
     }
   }
 
@@ -88,35 +104,39 @@ record RecoveryPlan(List<Loss> losses, List<Loss> doubtful) {
             .orElse(newest);
     copies.removeIf(copy -> copy.state().getRecoveries() != current);
     copies.removeIf(copy -> !copy.isMember()); // Non-members may report a stale leader.
-    boolean led = isLed(copies.stream().filter(Copy::votes).map(Copy::state).toList());
-    Copy best =
-        copies.stream()
-            .max(
-                Comparator.comparing(Copy::votes)
-                    .thenComparingLong(copy -> copy.state().getLastTerm())
-                    .thenComparingLong(copy -> copy.state().getLastIndex()))
-            .orElse(null);
+    boolean led = copies.stream().anyMatch(copy -> copy.votes() && copy.state().getLed());
+    Copy best = copies.stream().max(BY_LOG).orElse(null);
     copies.removeIf(copy -> !copy.votes() && !copy.equals(best));
-    List<String> members = best == null ? placed : best.state().getMembersList();
-    List<String> here = copies.stream().map(Copy::peer).filter(members::contains).toList();
-    if (2 * here.size() <= members.size()) {
-      SortedSet<Integer> lost = new TreeSet<>();
-      members.stream()
-          .filter(member -> !here.contains(member))
-          .forEach(member -> lost.add(NodeIdentity.nodeIdOf(member)));
+    if (!canElect(copies)) {
+      Stream<String> members =
+          best == null
+              ? placed.stream()
+              : Stream.concat(best.log().members().stream(), best.log().previous().stream());
+      SortedSet<Integer> lost =
+          members
+              .filter(member -> copies.stream().noneMatch(copy -> copy.peer().equals(member)))
+              .map(NodeIdentity::nodeIdOf)
+              .collect(Collectors.toCollection(TreeSet::new));
       (led ? doubtful : losses).add(new Loss(group, best, Math.max(newest, recoveries) + 1, lost));
     }
   }
 
-  /** A leader without a majority does not count, nor do its followers. */
-  private static boolean isLed(List<RaftGroupCopy> copies) {
-    long minorityTerm =
+  /** A member that is leaving is no candidate, and it rejects candidates with a shorter log. */
+  private static boolean canElect(List<Copy> copies) {
+    Copy candidate =
         copies.stream()
-            .filter(RaftGroupCopy::getLeadsMinority)
-            .mapToLong(RaftGroupCopy::getLastTerm)
-            .max()
-            .orElse(Long.MIN_VALUE);
-    return copies.stream().anyMatch(copy -> copy.getLed() && copy.getLastTerm() > minorityTerm);
+            .filter(copy -> copy.log().members().contains(copy.peer()))
+            .max(BY_LOG)
+            .orElse(null);
+    if (candidate == null) {
+      return false;
+    }
+    List<String> voters =
+        copies.stream()
+            .filter(copy -> BY_LOG.compare(copy, candidate) <= 0)
+            .map(Copy::peer)
+            .toList();
+    return candidate.log().isMajority(voters::contains);
   }
 
   /** The Raft groups that can be recovered. */

@@ -170,6 +170,7 @@ final class RecoverCommand extends ClusterAction {
     lines.add("");
     if (answer.metadataNode() != null) {
       lines.add("the metadata; node " + answer.metadataNode() + " has the copy that is kept");
+      lines.add("Changes that this copy lacks are undone: added partitions, revoked rights.");
     }
     if (!answer.forgottenTopics().isEmpty()) {
       lines.add("That copy may lack these topics. Then they are DELETED, so copy them first:");

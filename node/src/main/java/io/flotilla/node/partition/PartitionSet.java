@@ -283,8 +283,9 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     due.set(false);
     boolean caughtUp = knowsAll.getAsBoolean(); // Read before the image, so the image is complete.
     MetadataImage image = wanted.get();
-    if (closed || image.revision() == 0) {
-      return; // No metadata received yet, or this set is closed.
+    // During a replay of recovered metadata, this node would found groups that it has left.
+    if (closed || image.revision() == 0 || image.recoveries() < raft.identity().recoveries()) {
+      return;
     }
     if (image.deletedSince(before)) {
       closeGone(image);

@@ -1,6 +1,7 @@
 package io.flotilla.node.router;
 
 import io.flotilla.node.config.ClusterNode;
+import io.flotilla.node.core.metadata.MetadataImage;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.NodeIdentity;
@@ -9,7 +10,9 @@ import io.flotilla.proto.state.v1.RegisterNode;
 import io.flotilla.retry.GrowingPause;
 import io.flotilla.work.RetryLoop;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,6 +29,7 @@ public final class Registration implements AutoCloseable {
   private final Router router;
   private final RegisterNode self;
   private final CountDownLatch known = new CountDownLatch(1);
+  private final AtomicInteger recoveries = new AtomicInteger();
   private volatile boolean closed;
 
   public Registration(
@@ -55,7 +59,17 @@ public final class Registration implements AutoCloseable {
     known.await();
     forget.run();
     router.readiness().start();
+    recoveries.set(router.image().recoveries());
+    router.onImage(this::compareAfterRecovery);
     compare();
+  }
+
+  /** The recovered metadata may be older than this node's last registration. */
+  private void compareAfterRecovery() {
+    int now = router.image().recoveries();
+    if (recoveries.getAndSet(now) < now) {
+      var unused = CompletableFuture.runAsync(this::compare);
+    }
   }
 
   private void check() {
@@ -101,13 +115,21 @@ public final class Registration implements AutoCloseable {
   }
 
   private void register() {
-    MetadataCommand command = MetadataCommand.newBuilder().setRegisterNode(self).build();
     var unused =
         RetryLoop.until(
                 () -> closed,
                 PAUSE,
                 fault -> LOG.warn("this node is not registered yet; retrying: {}", fault + ""))
-            .run(() -> router.propose(command, TRY, null));
+            .run(() -> router.propose(command(), TRY, null));
+  }
+
+  /** A node that the recovered metadata lacks joins again, with its id. */
+  private MetadataCommand command() {
+    MetadataImage image = router.image();
+    boolean joins = image.recoveries() > 0 && image.node(self.getNodeId()) == null;
+    return MetadataCommand.newBuilder()
+        .setRegisterNode(self.toBuilder().setJoinsAbove(joins ? self.getNodeId() : 0))
+        .build();
   }
 
   @Override

@@ -142,8 +142,10 @@ public final class ReportExchange implements AutoCloseable {
     if (member) {
       recovery.compareIfOnlyVoter(hello);
     }
-    // An observer that lost its copy of the metadata may know none of the voters.
-    boolean unknowable = member && router.image().revision() == 0;
+    // An observer that lost its copy of the metadata may know none of the voters. Recovered
+    // metadata may lack a node, which must still hear of the recovery.
+    boolean unknowable =
+        member && (router.image().revision() == 0 || caller.recoveries() < identity.recoveries());
     if (hello.getNodeId() != 0
         && !unknowable
         && !router.image().removed().contains(caller.peerId())) {

@@ -37,9 +37,14 @@ final class RaftGroupMoves {
     this.cluster = cluster;
     this.topic = topic;
     for (int node = 1; node <= cluster.servers().size(); node++) {
-      HelloResponse hello = peer(node).hello(HelloRequest.getDefaultInstance());
-      names.put(node, hello.getNodeId() + "." + hello.getIncarnation());
+      learn(node);
     }
+  }
+
+  /** Lets replicas move to a node that has joined. */
+  void learn(int node) {
+    HelloResponse hello = peer(node).hello(HelloRequest.getDefaultInstance());
+    names.put(node, hello.getNodeId() + "." + hello.getIncarnation());
   }
 
   PeerServiceGrpc.PeerServiceBlockingStub peer(int node) {

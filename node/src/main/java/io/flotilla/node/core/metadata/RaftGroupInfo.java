@@ -18,7 +18,7 @@ import java.util.List;
  * @param recoveries how often it was recovered from a single replica, which became its only founder
  * @param exclusive it carries partitions of one topic only, and is removed with that topic
  * @param target the members that it should have; empty = the current ones
- * @param membersIndex the Raft index of the last reported membership change; 0 = none
+ * @param membersIndex the Raft index of the last reported membership change; 0 = none, -1 = unknown
  */
 public record RaftGroupInfo(
     long group,

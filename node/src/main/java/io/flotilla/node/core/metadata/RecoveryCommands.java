@@ -124,6 +124,19 @@ record RecoveryCommands(MetadataState state) {
         batch);
     addRecoveryTime(timeMs, batch);
     state.retireProducerSerials(batch);
+    List.copyOf(state.groups().values()).forEach(group -> doubtMembers(group, batch));
+  }
+
+  /**
+   * The group may have moved in the lost part of the metadata. A target makes its leader report the
+   * members. A founder that has left must not bootstrap the log a second time.
+   */
+  private void doubtMembers(RaftGroupInfo group, WriteBatch batch) {
+    if (group.recoveries() == 0 && group.membersIndex() == 0 && group.leaderNode() != 0) {
+      state.putMoved(group, group.peers(), group.wanted(), -1, batch);
+    } else {
+      state.putTarget(group, group.wanted(), batch);
+    }
   }
 
   /**

@@ -2,6 +2,7 @@ package io.flotilla.node.core.metadata;
 
 import static io.flotilla.node.core.metadata.Metadata.drain;
 import static io.flotilla.node.core.metadata.Metadata.has;
+import static io.flotilla.node.core.metadata.Metadata.leads;
 import static io.flotilla.node.core.metadata.Metadata.move;
 import static io.flotilla.node.core.metadata.Metadata.newTopic;
 import static io.flotilla.node.core.metadata.Metadata.recover;
@@ -101,6 +102,16 @@ class RaftGroupMovesTest {
     metadata.done(recover(GROUP, "4.d", 1));
     assertThat(group().peers()).containsExactly("4.d", "1.a", "2.b");
     assertThat(group().founders()).containsExactly("4.d");
+  }
+
+  @Test
+  void recoveredMetadataLearnsTheMembersOfAGroupFromItsLeader() {
+    metadata.done(leads(1, GROUP, 1));
+    metadata.done(register(1, "a").setRecoveries(1));
+    metadata.reopen();
+    assertThat(group().founders()).isEmpty();
+    metadata.done(has(GROUP, 7, "4.d", "2.b", "3.c"));
+    assertThat(group().peers()).containsExactly("4.d", "2.b", "3.c");
   }
 
   @Test

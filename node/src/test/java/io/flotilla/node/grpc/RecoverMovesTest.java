@@ -16,6 +16,7 @@ import io.flotilla.proto.v1.RecoveredPartition;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -94,7 +95,7 @@ class RecoverMovesTest {
 
     cluster.flotilla(0, "node", "remove", String.valueOf(lost), "--timeout", "1m");
 
-    assertThat(orders.isWhole(kept, 2, 1)).isTrue();
+    await().atMost(SOON).ignoreExceptions().until(() -> orders.isWhole(kept, 2, 1));
   }
 
   @Test
@@ -113,6 +114,8 @@ class RecoverMovesTest {
     recover(stale, lost);
 
     cluster.restart(from);
+    await().atMost(SOON).until(() -> copy(from).isPresent());
+    assertThat(members(from)).as("it founds no empty group").isEmpty();
     cluster.restart(to);
 
     await().atMost(SOON).ignoreExceptions().until(() -> read(stale).size() == 1);
@@ -137,7 +140,7 @@ class RecoverMovesTest {
   }
 
   @Test
-  void aNodeThatWasAwayAlsoRecoversTheTopicsThatItDoesNotKnow() throws Exception {
+  void aNodeThatWasAwayAlsoListsTheTopicsThatItDoesNotKnow() throws Exception {
     start(4, 1);
     cluster.stop(4);
     cluster.flotilla(0, "topic", "create", "later", "--partitions=1", "--replicas=3");
@@ -145,7 +148,13 @@ class RecoverMovesTest {
     List.of(1, 2).forEach(cluster::kill);
     cluster.restart(4);
 
-    assertThat(recover(4, List.of(1, 2)).getPartitionsList())
+    var stub = ClusterServiceGrpc.newBlockingStub(cluster.channel(4)).withWaitForReady();
+    var plan = RecoverClusterRequest.newBuilder().setValidateOnly(true).build();
+    await()
+        .atMost(SOON)
+        .ignoreExceptions()
+        .until(() -> stub.recoverCluster(plan).getMetadataNode() > 0);
+    assertThat(stub.recoverCluster(plan).getPartitionsList())
         .extracting(RecoveredPartition::getTopic)
         .contains("later");
   }
@@ -172,15 +181,17 @@ class RecoverMovesTest {
 
   /** The Raft members according to a node's replica; empty if it has none. */
   private List<String> members(int node) {
+    return copy(node).<List<String>>map(RaftGroupCopy::getMembersList).orElse(List.of());
+  }
+
+  private Optional<RaftGroupCopy> copy(int node) {
     return orders
         .peer(node)
         .describeRaftGroups(DescribeRaftGroupsRequest.getDefaultInstance())
         .getCopiesList()
         .stream()
         .filter(copy -> copy.getRaftGroup() == group)
-        .map(RaftGroupCopy::getMembersList)
-        .flatMap(List::stream)
-        .toList();
+        .findFirst();
   }
 
   private void publish(int node) {

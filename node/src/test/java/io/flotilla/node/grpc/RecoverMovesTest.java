@@ -92,6 +92,14 @@ class RecoverMovesTest {
     int lost = replicas(1).get(1);
     cluster.kill(lost);
     recover(kept, List.of(lost));
+    try (FlotillaClient client = FlotillaClient.connect(cluster.servers().get(kept - 1))) {
+      await() // A node that has just stopped still counts for a majority.
+          .atMost(SOON)
+          .ignoreExceptions()
+          .until(
+              () -> client.admin().describeCluster(true).nodes().get(lost - 1).silent(),
+              silent -> silent == null || silent.toSeconds() > 10); // Null: it never responded.
+    }
 
     cluster.flotilla(0, "node", "remove", String.valueOf(lost), "--timeout", "1m");
 

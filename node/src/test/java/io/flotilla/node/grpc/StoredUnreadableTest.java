@@ -4,9 +4,11 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.client.ConsumerHealth.State;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.GroupConsumer;
 import io.flotilla.client.GroupOptions;
+import io.flotilla.client.Producer;
 import io.flotilla.client.SkippedEvents;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.SubscribeOptions;
@@ -47,6 +49,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
 import java.util.zip.CRC32C;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
@@ -55,6 +58,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A node has accepted and stored a batch that cannot be decoded. No reader gets stuck at it. */
 class StoredUnreadableTest {
 
+  private static final Duration SOON = Duration.ofSeconds(20);
   private static final ByteString GARBAGE = ByteString.copyFromUtf8("no frame at all");
 
   @TempDir Path folder;
@@ -76,6 +80,32 @@ class StoredUnreadableTest {
     }
   }
 
+  /** Its new join names the time of its first one. A search for that time would fail. */
+  @Test
+  void aMemberThatBeganAtTheEndIsNotStoppedByOlderRowsThatAreCorrupt() throws Exception {
+    var options = GroupOptions.builder().group("g").topics("t").from(StartPosition.latest());
+    try (LocalCluster cluster =
+            LocalCluster.of(1, folder, GrpcConfig.defaults(), PartitionConfig.defaults());
+        FlotillaClient client = FlotillaClient.connect(cluster.servers().get(0))) {
+      PartitionId partition = new PartitionId(publishFive(cluster.channel(1)), 0);
+      GroupConsumer member = client.join(options.maxPollInterval(Duration.ofSeconds(1)).build());
+      Awaitility.await()
+          .atMost(SOON)
+          .until(
+              () -> OtherHistoryTest.poll(member, 0).isEmpty() && !member.assignment().isEmpty());
+      Awaitility.await().atMost(SOON).until(() -> member.health().state() == State.STALLED);
+      cluster.stop(1);
+      rewrite(partition, 3, row -> GARBAGE.toByteArray());
+      cluster.restart(1);
+
+      try (Producer producer = client.producer()) {
+        producer.publish("t", io.flotilla.client.Event.of("new")).join();
+      }
+
+      assertThat(OtherHistoryTest.poll(member, 1)).containsExactly("new");
+    }
+  }
+
   private static int publishFive(ManagedChannel channel) {
     var topic =
         AdminServiceGrpc.newBlockingStub(channel)
@@ -92,6 +122,28 @@ class StoredUnreadableTest {
 
   /** Puts garbage with the right checksum into the place of a batch. */
   private void spoil(PartitionId partition, long offset, Compression compression) {
+    EventBatch.Builder bad =
+        EventBatch.newBuilder()
+            .setCompression(compression)
+            .setEventCount(1)
+            .setUncompressedBytes(GARBAGE.size())
+            .setPayload(GARBAGE);
+    ByteBuffer header = ByteBuffer.allocate(20);
+    header.putInt(compression.getNumber()).putInt(1).putInt(GARBAGE.size()).putLong(0).flip();
+    CRC32C crc = new CRC32C();
+    crc.update(header);
+    crc.update(GARBAGE.toByteArray());
+    bad.setCrc32C((int) crc.getValue());
+    rewrite(
+        partition,
+        offset,
+        row -> {
+          StoredBatch stored = BatchRows.decode(partition, row);
+          return BatchRows.encode(partition, stored.toBuilder().setBatch(bad).build());
+        });
+  }
+
+  private void rewrite(PartitionId partition, long offset, UnaryOperator<byte[]> how) {
     Path store = folder.resolve("n1").resolve("store");
     try (RocksStore rows =
             RocksStore.open(
@@ -102,24 +154,7 @@ class StoredUnreadableTest {
                 });
         WriteBatch change = rows.newBatch()) {
       byte[] key = Keys.of(LogPlace.of(change, partition).number(), offset);
-      StoredBatch stored =
-          BatchRows.decode(partition, requireNonNull(change.get(Table.EVENTS, key)));
-      EventBatch.Builder bad =
-          EventBatch.newBuilder()
-              .setCompression(compression)
-              .setEventCount(1)
-              .setUncompressedBytes(GARBAGE.size())
-              .setPayload(GARBAGE);
-      ByteBuffer header = ByteBuffer.allocate(20);
-      header.putInt(compression.getNumber()).putInt(1).putInt(GARBAGE.size()).putLong(0).flip();
-      CRC32C crc = new CRC32C();
-      crc.update(header);
-      crc.update(GARBAGE.toByteArray());
-      change.put(
-          Table.EVENTS,
-          key,
-          BatchRows.encode(
-              partition, stored.toBuilder().setBatch(bad.setCrc32C((int) crc.getValue())).build()));
+      change.put(Table.EVENTS, key, how.apply(requireNonNull(change.get(Table.EVENTS, key))));
       rows.commit(change);
       rows.flush();
     }
@@ -185,7 +220,7 @@ class StoredUnreadableTest {
         GroupConsumer consumer = client.join(options)) {
       told.set(consumer);
       Awaitility.await()
-          .atMost(Duration.ofSeconds(20))
+          .atMost(SOON)
           .until(
               () -> {
                 consumer.poll(Duration.ofMillis(200)).forEach(one -> values.add(one.valueText()));

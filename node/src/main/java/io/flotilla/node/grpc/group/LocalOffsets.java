@@ -23,6 +23,7 @@ import io.flotilla.proto.state.v1.ClaimOffset;
 import io.flotilla.proto.state.v1.OffsetCommand;
 import io.flotilla.proto.state.v1.OffsetState;
 import io.flotilla.proto.types.v1.Position;
+import io.flotilla.proto.types.v1.StartFrom;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -58,7 +59,7 @@ public final class LocalOffsets {
     if (initial == null || !update.command().hasClaim()) {
       return partition.committedOffsets().propose(update.command());
     }
-    return offset(partition, initial, scope)
+    return offset(partition, update.command(), initial, scope)
         .thenComposeAsync(
             offset ->
                 partition
@@ -70,26 +71,34 @@ public final class LocalOffsets {
             executor);
   }
 
-  private CompletableFuture<Long> offset(Partition partition, Position initial, CallScope scope) {
+  private CompletableFuture<Long> offset(
+      Partition partition, OffsetCommand claim, Position initial, CallScope scope) {
+    if (initial.getFrom() == StartFrom.START_FROM_LATEST && initial.getTimeUnixMs() == 0) {
+      return partition.end();
+    }
     return switch (initial.getFrom()) {
       case START_FROM_EARLIEST -> CompletableFuture.completedFuture(partition.logStartOffset());
-      case START_FROM_LATEST ->
-          initial.getTimeUnixMs() == 0
-              ? partition.end()
-              : scope.compute(
-                  partition.end(), end -> partition.endAt(initial.getTimeUnixMs(), end), executor);
       case START_FROM_OFFSET -> CompletableFuture.completedFuture(initial.getOffset());
-      case START_FROM_TIME ->
+      case START_FROM_LATEST, START_FROM_TIME ->
           scope.compute(
-              partition.end(),
-              end -> {
-                TimeHit hit = partition.firstAtOrAfter(initial.getTimeUnixMs(), scope);
-                return hit == null ? end : hit.offset();
-              },
-              executor);
+              partition.end(), end -> search(partition, claim, initial, end, scope), executor);
       case START_FROM_UNSPECIFIED, UNRECOGNIZED ->
           throw FlotillaException.invalid("a claim must say where to begin");
     };
+  }
+
+  /** Reads old batches, which may be slow or corrupt, only if there is no committed offset. */
+  private static long search(
+      Partition partition, OffsetCommand claim, Position initial, long end, CallScope scope) {
+    OffsetState committed = partition.committedOffsets().get(claim.getGroup());
+    if (committed != null && committed.getGeneration() >= claim.getBornGeneration()) {
+      return committed.getOffset();
+    }
+    if (initial.getFrom() == StartFrom.START_FROM_LATEST) {
+      return partition.endAt(initial.getTimeUnixMs(), end);
+    }
+    TimeHit hit = partition.firstAtOrAfter(initial.getTimeUnixMs(), scope);
+    return hit == null ? end : hit.offset();
   }
 
   /** Handles an update request from another node. */

@@ -14,6 +14,7 @@ import io.flotilla.node.store.View;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.HistoryList;
 import io.flotilla.proto.state.v1.PartitionState;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.StoredBatch;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -125,7 +126,7 @@ public final class LogReader {
     long high = end;
     while (low < high) {
       long middle = (low + high) >>> 1;
-      List<StoredBatch> next = read(middle, end, 1); // Compaction may have left none.
+      List<StoredBatch> next = nextReadable(middle, end); // Compaction may have left none.
       if (next.isEmpty() || next.get(0).getAppendTimeUnixMs() >= timeMs) {
         high = middle;
       } else {
@@ -133,6 +134,19 @@ public final class LogReader {
       }
     }
     return low;
+  }
+
+  /** One batch at the offset or after it, if any. Passes corrupt rows in growing steps. */
+  private List<StoredBatch> nextReadable(long from, long end) {
+    for (long step = 0; ; step = 2 * step + 1) {
+      try {
+        return read(from + step, end, 1);
+      } catch (FlotillaException e) {
+        if (e.reason() != ErrorReason.ERROR_REASON_CORRUPT_DATA) {
+          throw e;
+        }
+      }
+    }
   }
 
   private long searchStart(long timeMs) {

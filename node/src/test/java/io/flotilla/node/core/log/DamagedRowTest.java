@@ -82,6 +82,19 @@ class DamagedRowTest {
     }
   }
 
+  @Test
+  void theEndAtATimeIsFoundPastOlderRowsThatAreCorrupt() {
+    for (int sequence = 0; sequence < 30; sequence += 3) {
+      machine.timeMs = 1_000_000L + sequence;
+      machine.append(P0, sent(9, 0, sequence, 3));
+    }
+    put(P0, 15, row(P0, 0));
+
+    assertThat(machine.reader(P0).endAt(1_000_024, 30)).isEqualTo(24);
+    assertThat(machine.reader(P0).endAt(1_000_006, 30)).isEqualTo(6);
+    assertThat(machine.reader(P0).endAt(1_000_018, 30)).as("its time is unknown").isEqualTo(15);
+  }
+
   /** As when damage hides rows from the store. Only compaction may leave a hole. */
   @Test
   void aMissingRowIsRefusedAndEarlierRowsAreRead() {

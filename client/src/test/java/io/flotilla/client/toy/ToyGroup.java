@@ -115,6 +115,7 @@ final class ToyGroup {
                 Joined.newBuilder()
                     .setMemberId(member.id)
                     .setSessionToken(member.id)
+                    .setClockUnixMs(System.currentTimeMillis() + cluster.clockAheadMs)
                     .setResumed(resumed)));
     Member in = member;
     tellAll(in);

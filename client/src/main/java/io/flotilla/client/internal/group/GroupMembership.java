@@ -213,7 +213,8 @@ final class GroupMembership {
     memberId = joined.getMemberId();
     // A restore may lose the group's first offsets. The next join must then begin at the same end.
     if (start.getFrom() == StartFrom.START_FROM_LATEST && start.getTimeUnixMs() == 0) {
-      start = start.toBuilder().setTimeUnixMs(System.currentTimeMillis()).build();
+      long nowMs = Math.min(System.currentTimeMillis(), joined.getClockUnixMs());
+      start = start.toBuilder().setTimeUnixMs(nowMs).build();
     }
     if (!joined.getResumed()) {
       assignment.loseAll();

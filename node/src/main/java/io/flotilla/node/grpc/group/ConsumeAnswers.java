@@ -50,7 +50,8 @@ final class ConsumeAnswers {
                 .setMemberId(as.getMemberId())
                 .setSessionToken(as.getSessionToken())
                 .setSessionTimeoutMs(as.getSessionTimeoutMs())
-                .setResumed(as.getResumed()))
+                .setResumed(as.getResumed())
+                .setClockUnixMs(System.currentTimeMillis()))
         .build();
   }
 

@@ -121,6 +121,11 @@ final class MovePlan {
   }
 
   private void repair(RaftGroupInfo group) {
+    List<Integer> down = group.nodeIds().stream().filter(node -> !state(node).answers()).toList();
+    if (group.partitions().isEmpty() && down.stream().anyMatch(node -> state(node).drained())) {
+      surplus.add(group.group()); // It may never have a majority for a move.
+      return;
+    }
     List<Integer> placed = group.wantedNodes();
     List<Integer> next = new ArrayList<>(placed);
     Map<Integer, String> stuck = new HashMap<>();
@@ -151,7 +156,6 @@ final class MovePlan {
       move(group, next); // Its leader then reports the members.
       return;
     }
-    List<Integer> down = group.nodeIds().stream().filter(node -> !state(node).answers()).toList();
     if ((changes || group.moves()) && 2 * down.size() >= group.nodeIds().size()) {
       obstacles.put(
           group.group(), "too few of its replicas answer; it needs one of the nodes " + down);

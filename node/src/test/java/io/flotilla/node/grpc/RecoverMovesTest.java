@@ -107,6 +107,18 @@ class RecoverMovesTest {
   }
 
   @Test
+  void aLostNodeCanBeRemovedOnceTheTopicsThatOnlyItHadAreDeleted() throws Exception {
+    start(3, 1);
+    int lost = replicas(1).get(0);
+    cluster.kill(lost);
+
+    try (FlotillaClient client = FlotillaClient.connect(cluster.servers().get(lost % 3))) {
+      client.admin().deleteTopic(TOPIC);
+      await().atMost(SOON).until(() -> client.admin().drainNodes(List.of(lost), false).isDone());
+    }
+  }
+
+  @Test
   void aReplicaKeepsItsEventsWhenTheRecoveredMetadataLacksItsMove() throws Exception {
     start(3, 1);
     int from = replicas(1).get(0);

@@ -264,6 +264,13 @@ class OtherHistoryTest {
 
     assertFails("HISTORY_LOST", () -> resume(client, lost));
     assertThat(resume(client, kept)).isEmpty();
+    await().atMost(SOON).until(() -> !newSubscriberExpects(1));
+  }
+
+  private boolean newSubscriberExpects(int partition) {
+    try (Subscriber subscriber = client.subscribe(orders().build())) {
+      return subscriber.positions().offsets().containsKey(partition);
+    }
   }
 
   @Test

@@ -114,14 +114,18 @@ public final class Topology implements AutoCloseable {
 
   /**
    * A new watch lists all topics. If the cluster was recovered or restored meanwhile, cached topics
-   * may be missing, or have lower ids.
+   * may be missing, or have lower ids or fewer partitions.
    */
   private void discardOtherHistory(List<Topic> all) {
-    Map<String, Long> ids = new HashMap<>();
-    all.forEach(topic -> ids.put(topic.getName(), topic.getTopicId()));
-    topics
-        .entrySet()
-        .removeIf(known -> known.getValue().topicId() != ids.getOrDefault(known.getKey(), 0L));
+    Map<String, Topic> listed = new HashMap<>();
+    all.forEach(topic -> listed.put(topic.getName(), topic));
+    topics.forEach(
+        (name, known) -> {
+          Topic now = listed.getOrDefault(name, Topic.getDefaultInstance());
+          if (now.getTopicId() != known.topicId() || now.getPartitionCount() < known.partitions()) {
+            topics.remove(name, known);
+          }
+        });
   }
 
   /** Merges two descriptions of a topic: the leaders with the higher terms, and all partitions. */

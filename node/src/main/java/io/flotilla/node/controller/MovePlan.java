@@ -36,8 +36,7 @@ import java.util.stream.Collectors;
  *       terminates, and small changes move nothing.
  * </ol>
  *
- * <p>Each node takes part in a few moves at a time. Each plan is computed from the current metadata
- * and node states, so it cannot be out of date. Not thread-safe.
+ * <p>Each node takes part in a few moves at a time. Plans use only current state. Not thread-safe.
  */
 final class MovePlan {
 
@@ -122,7 +121,8 @@ final class MovePlan {
 
   private void repair(RaftGroupInfo group) {
     List<Integer> down = group.nodeIds().stream().filter(node -> !state(node).answers()).toList();
-    if (group.partitions().isEmpty() && down.stream().anyMatch(node -> state(node).drained())) {
+    boolean doubtful = group.lostLeader() || down.stream().anyMatch(node -> state(node).drained());
+    if (doubtful && group.partitions().isEmpty()) {
       surplus.add(group.group()); // It may never have a majority for a move.
       return;
     }

@@ -112,7 +112,7 @@ final class Placement {
       RaftGroupChoice choice = RaftGroupChoice.newBuilder().setRaftGroup(group.group()).build();
       Carrier carrier = new Carrier(choice, nodes, group.partitions().size());
       carriers.put(group.group(), carrier);
-      if (!group.exclusive()) {
+      if (!group.exclusive() && !group.lostLeader()) {
         shared.add(carrier);
       }
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.NewTopic;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.proto.internal.v1.DescribeRaftGroupsRequest;
@@ -116,6 +117,23 @@ class RecoverMovesTest {
       client.admin().deleteTopic(TOPIC);
       await().atMost(SOON).until(() -> client.admin().drainNodes(List.of(lost), false).isDone());
     }
+  }
+
+  @Test
+  void aTopicCanBeCreatedAgainAfterItsOnlyDiskWasReplaced() throws Exception {
+    start(3, 1);
+    int lost = replicas(1).get(0);
+    cluster.kill(lost);
+    cluster.wipe(lost);
+    cluster.restart(lost);
+
+    try (FlotillaClient client = FlotillaClient.connect(cluster.servers().get(lost - 1))) {
+      client.admin().deleteTopic(TOPIC);
+      client.admin().createTopic(NewTopic.of(TOPIC, 1).withReplicationFactor(1));
+    }
+
+    publish(lost % 3 + 1);
+    assertThat(read(lost)).hasSize(1);
   }
 
   @Test

@@ -255,7 +255,7 @@ final class MetadataState {
     if (!group.founders().equals(group.peers())) {
       row.addAllFounders(group.founders());
     }
-    if (group.leaderNode() != 0) {
+    if (group.leaderNode() != 0 || group.lostLeader()) {
       row.setLeader(
           RaftGroupLeader.newBuilder()
               .setRaftGroup(group.group())

@@ -11,7 +11,8 @@ import java.util.List;
  * @param founders its initial members. Only they may bootstrap its log; all others join and receive
  *     it. Empty once replicas have moved to other nodes, because an initial member may have left
  *     and rejoined
- * @param leaderNode the last node that reported itself as leader; 0 = none yet. Only a hint
+ * @param leaderNode the last node that reported itself as leader; 0 = none yet, or {@link
+ *     #lostLeader}. Only a hint
  * @param leaderTerm the Raft term of that report
  * @param leaderWanted a transfer to the preferred leader was requested, and that node has not yet
  *     reported itself as leader
@@ -79,6 +80,14 @@ public record RaftGroupInfo(
   /** The node ids of {@link #wanted}. The first is to be the preferred leader. */
   public List<Integer> wantedNodes() {
     return wanted().stream().map(RaftGroupInfo::nodeId).toList();
+  }
+
+  /**
+   * Whether its last leader's disk was replaced, and no leader has reported since. No copy may be
+   * left.
+   */
+  public boolean lostLeader() {
+    return leaderNode == 0 && leaderTerm > 0;
   }
 
   /** Whether the peer has a replica, or is about to get one. */

@@ -132,7 +132,7 @@ record RecoveryCommands(MetadataState state) {
    * members. A founder that has left must not bootstrap the log a second time.
    */
   private void doubtMembers(RaftGroupInfo group, WriteBatch batch) {
-    if (group.recoveries() == 0 && group.membersIndex() == 0 && group.leaderNode() != 0) {
+    if (group.recoveries() == 0 && group.membersIndex() == 0 && group.leaderTerm() != 0) {
       state.putMoved(group, group.peers(), group.wanted(), -1, batch);
     } else {
       state.putTarget(group, group.wanted(), batch);

@@ -167,6 +167,13 @@ class MetadataMachineTest {
     assertThat(group(1000L).founders()).containsExactly("1.a", "2.b", "3.c");
     assertThat(group(1000L).leaderNode()).isEqualTo(2);
     assertThat(metadata.image().node(2)).extracting(NodeInfo::peerId).isEqualTo("2.x");
+
+    done(register(2, "y"));
+    done(register(2, "z"));
+    metadata.reopen();
+    assertThat(group(1000L).lostLeader()).isTrue();
+    done(leads(3, 1000, 8));
+    assertThat(group(1000L).lostLeader()).isFalse();
   }
 
   @Test

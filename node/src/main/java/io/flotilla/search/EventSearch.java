@@ -299,6 +299,7 @@ public final class EventSearch {
             .partitions(List.copyOf(begins.keySet()))
             .resume(begins)
             .untilEnd(true)
+            .passOverRemoved(true)
             .bufferBytes(BUFFER_BYTES)
             .beforeDecoding(memory::decoding)
             .build();

@@ -30,6 +30,9 @@ import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.GroupConsumerServiceGrpc;
 import io.flotilla.proto.v1.SubscribeRequest;
 import io.flotilla.proto.v1.SubscribeResponse;
+import io.flotilla.search.EventFilter;
+import io.flotilla.search.EventQuery;
+import io.flotilla.search.EventSearch;
 import io.grpc.stub.StreamObserver;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -204,6 +207,22 @@ class ChangedTopicTest {
       subscriber.forEach(event -> {});
       assertThat(subscriber.missed()).isOne();
     }
+  }
+
+  @Test
+  void aSearchPassesOverEventsThatAreRemovedMeanwhile() throws Exception {
+    create("logs");
+    publish("logs", 0, "removed", "kept");
+    var all = new EventFilter(null, List.of(), List.of());
+    var query =
+        new EventQuery("logs", List.of(), StartPosition.earliest(), StartPosition.latest(), all, 9);
+    EventSearch search = new EventSearch(client, query);
+    client.admin().trimPartition("logs", 0, 1);
+
+    List<String> found = new ArrayList<>();
+    search.run(events -> events.forEach(event -> found.add(event.valueText())));
+
+    assertThat(found).containsExactly("kept");
   }
 
   @Test

@@ -104,15 +104,15 @@ final class Placement {
     return Shares.NONE.plus(PARTITION, NodeLoad.partitions(image, group));
   }
 
-  /** A group with a replica on a full disk rejects events, so it gets no new partitions. */
+  /** A group that may reject events gets no new partitions: a disk is full, or was replaced. */
   private void carry(RaftGroupInfo group) {
     List<NodeLoad> nodes =
         group.wantedNodes().stream().map(loads::get).filter(Objects::nonNull).toList();
-    if (nodes.size() == group.wanted().size()) {
+    if (nodes.size() == group.wanted().size() && !group.lostLeader()) {
       RaftGroupChoice choice = RaftGroupChoice.newBuilder().setRaftGroup(group.group()).build();
       Carrier carrier = new Carrier(choice, nodes, group.partitions().size());
       carriers.put(group.group(), carrier);
-      if (!group.exclusive() && !group.lostLeader()) {
+      if (!group.exclusive()) {
         shared.add(carrier);
       }
     }

@@ -3,8 +3,10 @@ package io.flotilla.node.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
+import io.flotilla.client.Producer;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.proto.internal.v1.DescribeRaftGroupsRequest;
@@ -134,6 +136,43 @@ class RecoverMovesTest {
 
     publish(lost % 3 + 1);
     assertThat(read(lost)).hasSize(1);
+  }
+
+  @Test
+  void aTopicCanBeCreatedAgainAfterOneOfItsTwoDisksWasReplaced() throws Exception {
+    start(3, 2);
+    int leader = orders.partition(1).getLeader().getNodeId();
+    int lost = replicas(1).stream().filter(node -> node != leader).findFirst().orElseThrow();
+    cluster.kill(lost);
+    await().atMost(SOON).until(() -> !copy(leader).orElseThrow().getLed());
+    cluster.wipe(lost);
+    cluster.restart(lost);
+
+    try (FlotillaClient client = FlotillaClient.connect(cluster.servers().get(lost - 1))) {
+      client.admin().deleteTopic(TOPIC);
+      client.admin().createTopic(NewTopic.of(TOPIC, 1).withReplicationFactor(2));
+    }
+
+    assertThat(orders.partition(lost).getRaftGroup()).isNotEqualTo(group);
+    publish(lost);
+  }
+
+  @Test
+  void addedPartitionsAvoidARaftGroupWhoseOnlyDiskWasReplaced() throws Exception {
+    start(3, 1);
+    int lost = replicas(1).get(0);
+    cluster.kill(lost);
+    cluster.wipe(lost);
+    cluster.restart(lost);
+
+    cluster.flotilla(0, "topic", "alter", TOPIC, "--partitions=6", "--yes");
+
+    try (FlotillaClient client = FlotillaClient.connect(cluster.servers().get(lost - 1));
+        Producer producer = client.producer()) {
+      for (int added = 1; added < 6; added++) {
+        assertThat(producer.publish(TOPIC, added, Event.of("new"))).succeedsWithin(SOON);
+      }
+    }
   }
 
   @Test

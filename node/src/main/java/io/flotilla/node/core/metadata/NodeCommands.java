@@ -250,7 +250,8 @@ record NodeCommands(MetadataState state) {
         RaftGroupInfo changed = state.group(group.group());
         state.putTarget(changed, renamed(group.target(), before, now), batch);
       }
-      if (group.leaderNode() == RaftGroupInfo.nodeId(before)) {
+      boolean lostMajority = group.peers().contains(before) && group.peers().size() <= 2;
+      if (lostMajority || group.leaderNode() == RaftGroupInfo.nodeId(before)) {
         var none = RaftGroupLeader.newBuilder().setRaftGroup(group.group());
         state.putLeader(
             state.group(group.group()), none.setTerm(group.leaderTerm()).build(), batch);

@@ -83,8 +83,8 @@ public record RaftGroupInfo(
   }
 
   /**
-   * Whether its last leader's disk was replaced, and no leader has reported since. No copy may be
-   * left.
+   * Whether a disk that its last leader needed was replaced, and no leader has reported since. It
+   * may have no majority, or no copy at all.
    */
   public boolean lostLeader() {
     return leaderNode == 0 && leaderTerm > 0;

@@ -11,11 +11,13 @@ import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.raft.group.RaftGroupIds;
 import io.flotilla.proto.internal.v1.DescribeRaftGroupsRequest;
 import io.flotilla.proto.internal.v1.RaftGroupCopy;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.RecoverClusterRequest;
 import io.flotilla.proto.v1.RecoverClusterResponse;
 import io.flotilla.proto.v1.RecoveredPartition;
+import io.flotilla.proto.v1.WatchTopologyRequest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -173,6 +175,22 @@ class RecoverMovesTest {
         assertThat(producer.publish(TOPIC, added, Event.of("new"))).succeedsWithin(SOON);
       }
     }
+  }
+
+  @Test
+  void aNodeThatWasAwayTellsNoClientItsOldPartitionCount() throws Exception {
+    start(3, 3);
+    cluster.stop(3);
+    cluster.flotilla(0, "topic", "alter", TOPIC, "--partitions=2", "--yes");
+    List.of(1, 2).forEach(cluster::kill);
+    var unused = cluster.begin(3);
+
+    var stub = ClusterServiceGrpc.newBlockingStub(cluster.channel(3)).withWaitForReady();
+    var watch =
+        stub.withDeadlineAfter(SOON).watchTopology(WatchTopologyRequest.getDefaultInstance());
+
+    assertThat(ClusterFixture.refusal(watch::next).reason())
+        .isIn(ErrorReason.ERROR_REASON_STARTING, ErrorReason.ERROR_REASON_NOT_LEADER);
   }
 
   @Test

@@ -127,7 +127,7 @@ final class MainTest {
     console.start();
     try {
       String server = "127.0.0.1:" + console.getAddress().getPort();
-      CommandLineRun run = CommandLineRun.of("topic", "list", "-s", server, "--timeout", "2s");
+      CommandLineRun run = CommandLineRun.of("topic", "list", "-s", server, "--timeout", "5s");
       assertThat(run.exitCode()).as(run.err()).isEqualTo(4);
       assertThat(run.err()).contains("no gRPC answer", server + " does not speak gRPC");
     } finally {

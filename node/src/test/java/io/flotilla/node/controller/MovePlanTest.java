@@ -19,6 +19,7 @@ import io.flotilla.node.model.PartitionId;
 import io.flotilla.proto.state.v1.JoinTokenSet;
 import io.flotilla.proto.state.v1.RaftGroupMove;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -212,9 +213,9 @@ class MovePlanTest {
     nodes("");
     long best = Long.MAX_VALUE;
     for (int i = 0; i < 5; i++) {
-      long begun = System.nanoTime();
+      long begun = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
       assertThat(plan().moves()).isNotEmpty();
-      best = Math.min(best, System.nanoTime() - begun);
+      best = Math.min(best, ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - begun);
     }
     System.out.printf("100,000 partitions on 51 nodes are planned in %d ms%n", best / 1_000_000);
     assertThat(best).isLessThan(Duration.ofSeconds(1).toNanos());

@@ -85,7 +85,7 @@ public final class PartitionOffsets {
                           partition.id(),
                           outcome.getCommittedOffset().getGeneration(),
                           command.getGeneration()),
-              outcome.getCommittedOffset().getGeneration() < command.getGeneration()
+              outcome.getCommittedOffset().getGeneration() <= command.getGeneration()
                   ? Map.of("claim_lost", "true")
                   : Map.of("generation", "" + outcome.getCommittedOffset().getGeneration()),
               null,

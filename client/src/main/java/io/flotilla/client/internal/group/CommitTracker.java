@@ -231,7 +231,7 @@ final class CommitTracker {
 
     private void reportRejection(OwnedPartition one, ServerRoute server, CallError error) {
       if (error.metadata().containsKey("claim_lost")) { // Only a new assignment claims it again.
-        membership.suspend(one + " was recovered or restored: " + error.message());
+        membership.suspend("cannot commit " + one + ": " + error.message());
       } else if (automatic) { // The next offset is tried, unless the group takes the partition
         // away.
         problems.failed(one, server, error, ErrorClass.TEMPORARY);

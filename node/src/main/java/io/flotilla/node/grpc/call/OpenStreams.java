@@ -24,7 +24,8 @@ public final class OpenStreams {
   /** How long a stream may take to end cleanly after its grace period. */
   public static final Duration END_MAX = Duration.ofSeconds(1);
 
-  private static final GoAway LOST =
+  /** Ends the stream of a caller that has lost a permission. */
+  public static final GoAway LOST =
       message(
           "the caller's permissions have changed, or cannot be confirmed: open a new stream",
           END_MAX);

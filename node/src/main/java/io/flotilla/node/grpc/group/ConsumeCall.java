@@ -2,7 +2,6 @@ package io.flotilla.node.grpc.group;
 
 import io.flotilla.node.grpc.call.CallThreads;
 import io.flotilla.node.grpc.call.CallThreads.Alarm;
-import io.flotilla.node.grpc.call.Caller;
 import io.flotilla.node.grpc.call.EventTraces;
 import io.flotilla.node.grpc.call.OpenStreams;
 import io.flotilla.node.grpc.call.StreamCall;
@@ -13,8 +12,6 @@ import io.flotilla.proto.internal.v1.SessionAssignment;
 import io.flotilla.proto.internal.v1.SessionJoined;
 import io.flotilla.proto.state.v1.JoinMember;
 import io.flotilla.proto.types.v1.ErrorReason;
-import io.flotilla.proto.types.v1.Operation;
-import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.proto.v1.Assigned;
 import io.flotilla.proto.v1.CommitResult;
 import io.flotilla.proto.v1.ConsumeRequest;
@@ -145,9 +142,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
       throw FlotillaException.invalid("join may come only once");
     }
     JoinChecks.join(wanted);
-    Caller caller = scope.caller();
-    caller.demand(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, wanted.getGroup());
-    wanted.getTopicsList().forEach(caller::requireSubscription);
+    JoinChecks.authorize(wanted, scope.caller());
     enter(wanted);
   }
 
@@ -205,6 +200,11 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
       } else if (!writer.ended()) {
         demand(partitions).assigned(assignment);
       }
+    }
+
+    @Override
+    public void forbidden() {
+      goAway(OpenStreams.LOST);
     }
 
     @Override
@@ -318,7 +318,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
   private void finishInOrder() {
     if (!writer.ended() && !finishing && join != null) {
       boolean resumes = join.getAssignmentsOnly() || !join.getInstanceId().isEmpty();
-      finish(!resumes || !JoinChecks.isPermitted(join, scope.caller()));
+      finish(!resumes || session == null || !session.isPermitted(scope.caller()));
     }
   }
 

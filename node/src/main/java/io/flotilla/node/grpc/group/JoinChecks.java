@@ -10,6 +10,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PrintableName;
 import io.flotilla.proto.state.v1.AccessState;
 import io.flotilla.proto.state.v1.JoinMember;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.types.v1.Resource;
@@ -20,7 +21,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.regex.Pattern;
 
-/** Validates and interprets a join request. Throws INVALID_ARGUMENT. Stateless. */
+/** Validates and interprets a join request. Stateless. */
 final class JoinChecks {
 
   static final int UNACKED_EVENTS_DEFAULT = 1_000;
@@ -70,26 +71,38 @@ final class JoinChecks {
     }
   }
 
+  /** Throws PERMISSION_DENIED unless the rules let this user be such a member. */
+  static void authorize(JoinGroup join, Caller caller) {
+    caller.demand(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, join.getGroup());
+    join.getTopicsList().forEach(caller::requireSubscription);
+    if (denied(join.getTopicsList(), caller).size() > DENIED_MAX) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_PERMISSION_DENIED,
+          "more than %d rules deny topics of these patterns to %s: subscribe to narrower patterns"
+              .formatted(DENIED_MAX, caller.name()));
+    }
+  }
+
   /** Whether the rules still let this user be such a member, with any of its tokens. */
-  static boolean isPermitted(JoinGroup join, Caller caller) {
+  static boolean isPermitted(String group, List<String> topics, Caller caller) {
     List<AccessState> rights = caller.rights();
     return rights.stream().noneMatch(AccessState::getLocked)
-        && caller.may(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, join.getGroup())
-        && join.getTopicsList().stream()
+        && caller.may(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, group)
+        && topics.stream()
             .allMatch(
                 topic ->
                     caller.may(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic)
-                        || AccessImage.allowsPattern(rights, topic));
+                        || AccessImage.allowsPattern(rights, topic))
+        && denied(topics, caller).size() <= DENIED_MAX;
   }
 
-  /** The names in the rules that deny a part of a member's subscriptions. Sorted, and limited. */
+  /** The names in the rules that deny a part of a member's subscriptions. Sorted. */
   static List<String> denied(List<String> subscriptions, Caller caller) {
     return subscriptions.stream()
         .filter(topic -> !caller.may(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic))
         .flatMap(topic -> AccessImage.deniedOf(caller.rights(), topic))
         .distinct()
         .sorted()
-        .limit(DENIED_MAX)
         .toList();
   }
 

@@ -57,6 +57,9 @@ final class MemberSession {
     /** Called with the member's complete current assignment. */
     void assigned(SessionAssignment assignment);
 
+    /** Called when the rules would no longer let the member join. */
+    void forbidden();
+
     /** Called when the membership has ended. */
     void over(FlotillaException why);
   }
@@ -119,6 +122,10 @@ final class MemberSession {
       return;
     }
     rights = now;
+    if (!isPermitted(caller)) {
+      listener.forbidden();
+      return;
+    }
     List<String> denied = JoinChecks.denied(member.getTopicsList(), caller);
     if (!denied.equals(member.getDeniedTopicsList())) {
       member = member.toBuilder().clearDeniedTopics().addAllDeniedTopics(denied).build();
@@ -128,6 +135,10 @@ final class MemberSession {
         lost(FlotillaException.notLeader("the member's rules have changed", null));
       }
     }
+  }
+
+  boolean isPermitted(Caller caller) {
+    return JoinChecks.isPermitted(group, member.getTopicsList(), caller);
   }
 
   private void open() {

@@ -36,6 +36,7 @@ final class Assignments {
               .setTopic(topic.getName())
               .setGeneration(owned.getGeneration())
               .setDiscovered(id.partition() >= topic.getFirstDiscovered())
+              .setSinceUnixMs(topic.getSinceUnixMs())
               .setRevoking(!targets.contains(id)));
     }
     return assignment.build();

@@ -6,21 +6,28 @@ import static org.awaitility.Awaitility.await;
 
 import io.flotilla.client.AccessRule;
 import io.flotilla.client.Assignor;
+import io.flotilla.client.CommittedOffset;
 import io.flotilla.client.ConsumerHealth;
+import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.GroupConsumer;
 import io.flotilla.client.GroupListener;
 import io.flotilla.client.GroupOptions;
 import io.flotilla.client.NewTopic;
+import io.flotilla.client.Producer;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -28,19 +35,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A rule denies one of a member's two topics, and is removed later. */
+/** The rules of a consumer group's member change, or deny some of its topics. */
 @Tag("long")
 @Timeout(120)
 class DeniedTopicTest {
 
   private static final Duration SOON = Duration.ofSeconds(30);
   private static final Duration POLL = Duration.ofMillis(50);
-  private static final List<AccessRule> ALLOW =
-      List.of(
-          new AccessRule(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, "log-*", false),
-          new AccessRule(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, "*", false));
-  private static final List<AccessRule> DENY =
-      List.of(new AccessRule(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, "log-b", true));
+  private static final AccessRule ANY_GROUP =
+      new AccessRule(Operation.OPERATION_READ, Resource.RESOURCE_GROUP, "*", false);
+  private static final List<AccessRule> ALLOW = List.of(read("log-*", false), ANY_GROUP);
+  private static final List<AccessRule> DENY = List.of(read("log-b", true));
 
   @TempDir static Path folder;
   private static SecuredNodes node;
@@ -133,5 +138,98 @@ class DeniedTopicTest {
       await().atMost(SOON).until(() -> member.health().state() == ConsumerHealth.State.WORKING);
       awaitPartitions(member, 2);
     }
+  }
+
+  @Test
+  void aGroupAtLatestSkipsNothingOfATopicThatIsDeniedAtFirst() throws Exception {
+    admin.admin().createTopic(NewTopic.of("late-a", 1));
+    admin.admin().createTopic(NewTopic.of("late-b", 1));
+    publish("late-b", "before the join");
+    var denied = List.of(read("late-b", true));
+    try (FlotillaClient eve = user("eve", List.of(read("late-*", false), denied.get(0)))) {
+      var options = options("late").topics("late-*").from(StartPosition.latest());
+      GroupConsumer member = eve.join(options.build());
+      awaitPartitions(member, 1);
+      publish("late-b", "while denied");
+
+      admin.access().changeRules("eve", List.of(), denied);
+
+      assertThat(nextValue(member)).isEqualTo("while denied");
+    }
+  }
+
+  @Test
+  void aMemberWithoutPartitionsLeavesWhenItsPatternIsNoLongerAllowed() throws Exception {
+    var allowed = List.of(read("none-*", false));
+    try (FlotillaClient fay = user("fay", allowed)) {
+      fay.join(options("standby").topics("none-*").build());
+      await().atMost(SOON).ignoreExceptions().until(() -> members("standby") == 1);
+
+      admin.access().changeRules("fay", List.of(), allowed);
+
+      await().atMost(SOON).until(() -> members("standby") == 0);
+    }
+  }
+
+  @Test
+  void aJoinIsRejectedIfTheCoordinatorCannotKnowAllDeniedTopics() throws Exception {
+    List<AccessRule> rules = new ArrayList<>(List.of(read("log-*", false)));
+    IntStream.rangeClosed(0, 100).forEach(i -> rules.add(read("log-" + i, true)));
+    try (FlotillaClient gus = user("gus", rules)) {
+      assertThatThrownBy(() -> gus.join(options("many").topics("log-*").build()).poll(SOON))
+          .hasMessageContaining("more than 100 rules deny");
+    }
+  }
+
+  @Test
+  void commitsContinueWhenTheClientChangesToAnotherUser() throws Exception {
+    admin.admin().createTopic(NewTopic.of("jobs", 1));
+    var rules = List.of(read("jobs", false), ANY_GROUP);
+    var token = new AtomicReference<>(admin.access().createUser("blue", List.of(), rules));
+    var builder = FlotillaClient.builder(node.servers()).trust(node.file).token(token::get);
+    try (FlotillaClient client = builder.build()) {
+      GroupConsumer member = client.join(options("jobs").topics("jobs").build());
+      awaitPartitions(member, 1);
+
+      token.set(admin.access().createUser("green", List.of(), rules));
+      publish("jobs", "one");
+
+      await()
+          .atMost(SOON)
+          .untilAsserted(
+              () -> {
+                member.process(POLL, 10, events -> {});
+                assertThat(admin.admin().committedOffsets("jobs", "jobs"))
+                    .extracting(CommittedOffset::offset)
+                    .containsExactly(1L);
+              });
+    }
+  }
+
+  private static AccessRule read(String topic, boolean deny) {
+    return new AccessRule(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, topic, deny);
+  }
+
+  private static FlotillaClient user(String name, List<AccessRule> topicRules) throws Exception {
+    var rules = Stream.concat(topicRules.stream(), Stream.of(ANY_GROUP)).toList();
+    return node.client(admin.access().createUser(name, List.of(), rules));
+  }
+
+  private static void publish(String topic, String value) throws Exception {
+    try (Producer producer = admin.producer()) {
+      producer.publish(topic, Event.of(value)).get();
+    }
+  }
+
+  private static String nextValue(GroupConsumer member) {
+    return await()
+        .atMost(SOON)
+        .until(() -> member.poll(POLL), events -> !events.isEmpty())
+        .get(0)
+        .valueText();
+  }
+
+  private static int members(String group) {
+    return admin.admin().describeGroup(group).members().size();
   }
 }

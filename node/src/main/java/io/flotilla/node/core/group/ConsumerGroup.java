@@ -82,7 +82,7 @@ final class ConsumerGroup {
     Member instance = before == null ? holder(join) : null;
 
     Member.requireReplaceable(instance, join);
-    addTopics(join);
+    addTopics(join, timeMs);
     Member member = Member.of(row(join, before, timeMs));
     if (before != null) {
       member.owned.putAll(before.owned);
@@ -118,7 +118,7 @@ final class ConsumerGroup {
     fenceDue = true;
   }
 
-  private void addTopics(JoinMember join) {
+  private void addTopics(JoinMember join, long timeMs) {
     // A subscription that has outgrown the limits still takes members.
     if (join.getKnownTopicsList().stream()
         .anyMatch(topic -> remembered(topic.getTopicId()) == null && firstDiscovered(topic) > 0)) {
@@ -126,7 +126,7 @@ final class ConsumerGroup {
     }
     ConsumerGroupState subscribed = Discovery.subscribe(state, join);
     for (GroupTopic topic : join.getKnownTopicsList()) {
-      put(topic, firstDiscovered(topic));
+      put(topic, firstDiscovered(topic), timeMs);
     }
     state = subscribed;
   }
@@ -143,15 +143,16 @@ final class ConsumerGroup {
     return topics.getOrDefault(topicId, left.get(topicId));
   }
 
-  private void put(GroupTopic topic, int firstDiscovered) {
+  private void put(GroupTopic topic, int firstDiscovered, long timeMs) {
     GroupTopic known = topics.get(topic.getTopicId());
     int partitions =
         known == null
             ? topic.getPartitions()
             : Math.max(known.getPartitions(), topic.getPartitions());
-    topics.put(
-        topic.getTopicId(),
-        topic.toBuilder().setPartitions(partitions).setFirstDiscovered(firstDiscovered).build());
+    GroupTopic before = remembered(topic.getTopicId());
+    var next = topic.toBuilder().setPartitions(partitions).setFirstDiscovered(firstDiscovered);
+    next.setSinceUnixMs(before == null ? timeMs : before.getSinceUnixMs());
+    topics.put(topic.getTopicId(), next.build());
   }
 
   static FlotillaException limit(String what) {
@@ -220,7 +221,7 @@ final class ConsumerGroup {
       if (known == null || known.getPartitions() < topic.getPartitions()) {
         addEvent(timeMs, "topic " + topic.getName() + " has appeared or grown");
       }
-      put(topic, known == null ? 0 : known.getFirstDiscovered());
+      put(topic, known == null ? 0 : known.getFirstDiscovered(), timeMs);
     }
   }
 
@@ -262,7 +263,7 @@ final class ConsumerGroup {
 
   void fence(FenceGroup command, long timeMs) {
     if (command.hasTopic()) {
-      put(command.getTopic(), firstDiscovered(command.getTopic()));
+      put(command.getTopic(), firstDiscovered(command.getTopic()), timeMs);
     }
     fenceDue = true;
     touch(timeMs);

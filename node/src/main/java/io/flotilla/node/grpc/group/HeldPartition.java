@@ -75,6 +75,11 @@ final class HeldPartition {
     return assigned.getDiscovered();
   }
 
+  /** When the group first subscribed to the topic, in milliseconds since 1970. */
+  long sinceMs() {
+    return assigned.getSinceUnixMs();
+  }
+
   /** Whether the partition was already being revoked when the member resumed on this node. */
   boolean wasRevoked() {
     return assigned.getRevoking();

@@ -73,9 +73,6 @@ public final class LocalOffsets {
 
   private CompletableFuture<Long> offset(
       Partition partition, OffsetCommand claim, Position initial, CallScope scope) {
-    if (initial.getFrom() == StartFrom.START_FROM_LATEST && initial.getTimeUnixMs() == 0) {
-      return partition.end();
-    }
     return switch (initial.getFrom()) {
       case START_FROM_EARLIEST -> CompletableFuture.completedFuture(partition.logStartOffset());
       case START_FROM_OFFSET -> CompletableFuture.completedFuture(initial.getOffset());

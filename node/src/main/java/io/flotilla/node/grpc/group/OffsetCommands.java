@@ -53,7 +53,16 @@ final class OffsetCommands {
     return new GroupOffsets.OffsetUpdate(
         one.id(),
         command(one).setClaim(ClaimOffset.getDefaultInstance()).build(),
-        one.discovered() || lost.contains(one.id()) ? EARLIEST : from);
+        one.discovered() || lost.contains(one.id()) ? EARLIEST : start(one));
+  }
+
+  /** A claim can be late, for example in an offline or denied topic. It must skip no events. */
+  private Position start(HeldPartition one) {
+    if (from.getFrom() != StartFrom.START_FROM_LATEST) {
+      return from;
+    }
+    long named = from.getTimeUnixMs() == 0 ? Long.MAX_VALUE : from.getTimeUnixMs();
+    return from.toBuilder().setTimeUnixMs(Math.min(named, one.sinceMs())).build();
   }
 
   GroupOffsets.OffsetUpdate commit(HeldPartition one, long offset) {

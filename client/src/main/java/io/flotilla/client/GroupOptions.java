@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param group the group's name; the group is created when its first member joins
  * @param topics names of topics, or patterns in which {@code *} stands for any characters
  * @param from where to begin in partitions for which the group has no committed offset: earliest,
- *     latest or a time. When the member joins again, latest means the time of its first join
+ *     latest or a time. Latest is the end when {@code join} was called, by this machine's clock, or
+ *     when the group first subscribed to the topic, if that is earlier
  * @param instanceId identifies this member across restarts; empty: none
  * @param sessionTimeout how long the membership lasts after a connection is lost; zero: the
  *     cluster's default, which is 1.5 s, or 45 s with an instance id

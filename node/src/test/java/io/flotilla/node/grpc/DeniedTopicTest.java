@@ -159,6 +159,24 @@ class DeniedTopicTest {
   }
 
   @Test
+  void aMemberAtLatestSkipsNothingWhileItsFirstJoinIsRejected() throws Exception {
+    admin.admin().createTopic(NewTopic.of("slow", 1));
+    publish("slow", "before the join");
+    try (FlotillaClient hal = user("hal", List.of())) {
+      var options = options("slow").topics("slow").from(StartPosition.latest());
+      GroupConsumer member = hal.join(options.build());
+      assertThatThrownBy(() -> member.poll(SOON)).hasMessageContaining("may not read");
+      publish("slow", "while rejected");
+
+      admin.access().changeRules("hal", List.of(read("slow", false)), List.of());
+
+      await().atMost(SOON).ignoreExceptions().until(() -> members("slow") == 1);
+      await().atMost(SOON).until(() -> member.health().state() == ConsumerHealth.State.WORKING);
+      assertThat(nextValue(member)).isEqualTo("while rejected");
+    }
+  }
+
+  @Test
   void aMemberWithoutPartitionsLeavesWhenItsPatternIsNoLongerAllowed() throws Exception {
     var allowed = List.of(read("none-*", false));
     try (FlotillaClient fay = user("fay", allowed)) {

@@ -78,6 +78,9 @@ final class GroupMembership {
     this.claims = new Problems("claim", "consumerGroup=" + options.group());
     this.options = options;
     this.start = Wire.position(options.from());
+    if (start.getFrom() == StartFrom.START_FROM_LATEST) { // The first join may be late.
+      start = start.toBuilder().setTimeUnixMs(System.currentTimeMillis() + 1).build();
+    }
     this.cluster = cluster;
     this.monitor = monitor;
     this.assignment = assignment;
@@ -210,12 +213,12 @@ final class GroupMembership {
     failures = 0;
     problems.succeeded(options.group());
     token = joined.getSessionToken();
-    memberId = joined.getMemberId();
-    // A restore may lose the group's first offsets. The next join must then begin at the same end.
-    if (start.getFrom() == StartFrom.START_FROM_LATEST && start.getTimeUnixMs() == 0) {
-      long nowMs = Math.min(System.currentTimeMillis(), joined.getClockUnixMs());
-      start = start.toBuilder().setTimeUnixMs(nowMs).build();
+    // A restore may lose the group's first offsets. A clock that is ahead would then skip events.
+    if (start.getFrom() == StartFrom.START_FROM_LATEST && memberId.isEmpty()) {
+      long startMs = Math.min(start.getTimeUnixMs(), joined.getClockUnixMs());
+      start = start.toBuilder().setTimeUnixMs(startMs).build();
     }
+    memberId = joined.getMemberId();
     if (!joined.getResumed()) {
       assignment.loseAll();
     }

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 
 /**
  * Resolves positions to offsets on the partition leaders. This is linearizable, since a leader
@@ -67,37 +68,27 @@ final class Offsets {
       Position position,
       CallScope scope,
       Map<Integer, ListedOffset> found) {
-    return scope.toPartitions(
-        partitions.size(), () -> ask(topic, partitions, position, scope, found));
-  }
-
-  private CompletableFuture<Map<Integer, ListedOffset>> ask(
-      TopicInfo topic,
-      Collection<Integer> partitions,
-      Position position,
-      CallScope scope,
-      Map<Integer, ListedOffset> found) {
     LeaderCall call = new LeaderCall(router, scope.direct());
-    return new Retrying(scope, true, executor)
-        .run(
-            () -> {
-              List<PartitionId> missing =
-                  partitions.stream()
-                      .filter(partition -> !found.containsKey(partition))
-                      .map(partition -> router.partition(topic, partition))
-                      .toList();
-              Map<PartitionId, CompletableFuture<ListedOffset>> asked =
-                  call.onLeaders(
-                      missing,
-                      led ->
-                          scope.compute(
-                              led.end(), end -> answer(led, position, end, scope), executor),
-                      (node, ids) -> there(node, topic, ids, position, scope));
-              return PeerCalls.all(
-                  asked.values().stream()
-                      .map(one -> one.thenAccept(at -> found.put(at.getPartition(), at)))
-                      .toList());
-            })
+    Supplier<CompletableFuture<List<Void>>> attempt =
+        () -> {
+          List<PartitionId> missing =
+              partitions.stream()
+                  .filter(partition -> !found.containsKey(partition))
+                  .map(partition -> router.partition(topic, partition))
+                  .toList();
+          Map<PartitionId, CompletableFuture<ListedOffset>> asked =
+              call.onLeaders(
+                  missing,
+                  led ->
+                      scope.compute(led.end(), end -> answer(led, position, end, scope), executor),
+                  (node, ids) -> there(node, topic, ids, position, scope));
+          return PeerCalls.all(
+              asked.values().stream()
+                  .map(one -> one.thenAccept(at -> found.put(at.getPartition(), at)))
+                  .toList());
+        };
+    return scope
+        .toPartitions(partitions.size(), () -> new Retrying(scope, true, executor).run(attempt))
         .thenApply(done -> found);
   }
 

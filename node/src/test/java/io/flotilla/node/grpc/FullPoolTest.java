@@ -33,6 +33,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.assertj.core.util.introspection.FieldSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -90,6 +91,33 @@ class FullPoolTest extends ClusterFixture {
 
     assertThat(read.awaitEnd()).flatMap(SubscribeResponse::getEventsList).hasSize(2);
     assertThat(read.refusal()).isNull();
+  }
+
+  @Test
+  @Tag("campaign")
+  void aMemberThatGetsNoRoomIsToldSo() {
+    Topic topic = create(1, 1).getTopic();
+    int node = leader(topic, 0);
+    publish(node, topic, 0, "small");
+    var stream = open(cluster.channel(node), responses);
+    stream.onNext(batch(topic, Compression.COMPRESSION_ZSTD));
+    stream.onCompleted();
+    responses.awaitEnd();
+    ConsumeRequest.Builder join = ConsumeRequest.newBuilder();
+    join.getJoinBuilder().setGroup("waits").addTopics(topic.getName()).setMaxUnackedEvents(2);
+    join.getJoinBuilder().setFrom(from(StartFrom.START_FROM_EARLIEST));
+    Answers<ConsumeRequest, ConsumeResponse> member = new Answers<>();
+    var group = GroupConsumerServiceGrpc.newStub(cluster.channel(node));
+
+    whileFull(
+        node,
+        () -> {
+          group.consume(member).onNext(join.build());
+          await().atMost(Duration.ofMinutes(1)).until(() -> member.refusal() != null);
+        });
+
+    assertThat(member.reason()).isEqualTo(ErrorReason.ERROR_REASON_THROTTLED);
+    assertThat(member.refusal()).hasMessageContaining("no memory to decompress");
   }
 
   @Test

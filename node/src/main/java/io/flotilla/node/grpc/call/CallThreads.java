@@ -52,7 +52,7 @@ public final class CallThreads implements ServerCallExecutorSupplier, Executor {
   public static Alarm after(long delayMs, Executor executor, Runnable task) {
     CompletableFuture<Void> due =
         new CompletableFuture<Void>().completeOnTimeout(null, delayMs, TimeUnit.MILLISECONDS);
-    var unused = due.thenRunAsync(task, executor);
+    var unused = due.thenRun(() -> executor.execute(task)); // A future would hide what it throws.
     return () -> due.cancel(false);
   }
 

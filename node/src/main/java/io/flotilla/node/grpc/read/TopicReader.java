@@ -163,7 +163,7 @@ public final class TopicReader implements EventSource {
       try {
         chunk = batches == null ? NOTHING : batches.next(bytesMax, eventsMax);
       } catch (FlotillaException noRoom) {
-        pause(noRoom);
+        pause();
         break;
       }
       if (batches != null && readBytes < READ_BYTES) {
@@ -184,19 +184,24 @@ public final class TopicReader implements EventSource {
     return gaps;
   }
 
-  private void pause(FlotillaException noRoom) {
-    if (++pauses > ROOM_PAUSES_MAX) {
-      throw noRoom;
-    }
+  /** The error comes from a task of its own, so it ends the stream whoever has asked for events. */
+  private void pause() {
     paused = true;
     CallThreads.after(
         ROOM_PAUSE_MS,
         serial,
         () -> {
           paused = false;
-          if (batches != null) {
-            pump.run();
+          if (batches == null) {
+            return;
           }
+          if (++pauses > ROOM_PAUSES_MAX) {
+            throw FlotillaException.throttled(
+                "this node has had no memory to decompress the next batch for 30 s;"
+                    + " open fewer streams, or acknowledge events sooner",
+                Duration.ofMillis(ROOM_PAUSE_MS));
+          }
+          pump.run();
         });
   }
 

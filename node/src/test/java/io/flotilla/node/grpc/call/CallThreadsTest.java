@@ -31,4 +31,19 @@ class CallThreadsTest {
       pool.shutdown();
     }
   }
+
+  @Test
+  void theFailureOfADelayedTaskIsReported() {
+    CompletableFuture<Throwable> told = new CompletableFuture<>();
+    RuntimeException failure = new IllegalStateException("the stream must end");
+
+    CallThreads.after(
+        1,
+        new CallThreads(Runnable::run).serial(told::complete),
+        () -> {
+          throw failure;
+        });
+
+    assertThat(told).succeedsWithin(Duration.ofSeconds(20)).isSameAs(failure);
+  }
 }

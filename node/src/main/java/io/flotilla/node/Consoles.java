@@ -84,7 +84,7 @@ final class Consoles {
 
     @Override
     public void require(long bytes) {
-      if (account.isClosed() || (bytes > held && !holding.tryAdd(bytes - held))) {
+      if (account.isClosed() || (bytes > held && !holding.addOrClose(bytes - held))) {
         throw new Refusal(
             Refusal.BUSY,
             "this node has no memory for these events now: close other searches and live views,"

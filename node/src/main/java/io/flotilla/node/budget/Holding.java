@@ -17,8 +17,26 @@ public final class Holding implements AutoCloseable {
 
   /** Charges an amount before it is allocated. If this returns false, reject the request. */
   public boolean tryAdd(long more) {
+    return tryAdd(more, true);
+  }
+
+  /**
+   * Like {@link #tryAdd}, for work that grows in steps and ends if one is rejected. It takes no
+   * room from its own caller, and a rejection releases everything at once. So of several such
+   * works, the last one gets all the room.
+   */
+  public boolean addOrClose(long more) {
     synchronized (ledger) {
-      boolean added = !closed && ledger.tryAdd(leaf, pool, more);
+      if (!tryAdd(more, false)) {
+        close();
+      }
+      return !closed;
+    }
+  }
+
+  private boolean tryAdd(long more, boolean evictsOwn) {
+    synchronized (ledger) {
+      boolean added = !closed && ledger.tryAdd(leaf, pool, more, evictsOwn);
       amount += added ? more : 0;
       return added;
     }

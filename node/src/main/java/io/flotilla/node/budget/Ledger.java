@@ -61,8 +61,12 @@ final class Ledger {
     return rejections[pool.ordinal()];
   }
 
-  /** Adds the amount if there is room, or if room can be taken from a much larger holder. */
-  synchronized boolean tryAdd(Share leaf, Pool pool, long amount) { // guards held
+  /**
+   * Adds the amount if there is room, or if room can be taken from a much larger holder.
+   *
+   * @param own whether that holder may belong to the same caller
+   */
+  synchronized boolean tryAdd(Share leaf, Pool pool, long amount, boolean own) { // guards held
     boolean large = amount > SMALL_BYTES_MAX;
     long limit = limit(pool) - (large ? (limit(pool) - held(root, Pool.STREAMS)) / 4 : 0);
     boolean fits = !leaf.closed && leaf.caller.orphanedBytes <= (large ? bytesMax / 4 : bytesMax);
@@ -73,7 +77,7 @@ final class Ledger {
         return true;
       }
       Share larger = muchLarger(full, leaf, pool, amount);
-      fits = larger != null && evict(larger, pool);
+      fits = larger != null && (own || !larger.caller.equals(leaf.caller)) && evict(larger, pool);
     }
     rejections[pool.ordinal()]++;
     return false;

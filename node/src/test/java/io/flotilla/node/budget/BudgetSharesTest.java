@@ -68,6 +68,22 @@ class BudgetSharesTest {
   }
 
   @Test
+  void ofSeveralHoldingsThatGrowInStepsTheLastGetsAllTheRoom() {
+    Holding first = user("anna").hold(Pool.HEAP);
+    Holding second = user("anna").hold(Pool.HEAP);
+    assertThat(first.addOrClose(40 * MIB)).isTrue();
+    assertThat(second.addOrClose(10 * MIB)).isTrue();
+
+    assertThat(user("anna").hold(Pool.HEAP).addOrClose(11 * MIB)).isFalse();
+    assertThat(second.addOrClose(11 * MIB)).isFalse();
+    assertThat(first.addOrClose(20 * MIB)).isTrue();
+    assertThat(disconnected).isEmpty();
+
+    assertThat(user("ben").hold(Pool.HEAP).addOrClose(MIB)).isTrue();
+    assertThat(disconnected).containsExactly("anna");
+  }
+
+  @Test
   void aCallerThatFillsAPoolIsRejectedAndGivesWayToOthers() {
     for (int i = 0; i < 60; i++) {
       assertThat(user("mallory").hold(Pool.HEAP).tryAdd(MIB)).isTrue();

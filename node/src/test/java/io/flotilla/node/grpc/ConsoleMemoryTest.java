@@ -1,0 +1,113 @@
+package io.flotilla.node.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.batch.BatchCodec;
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.NewTopic;
+import io.flotilla.node.config.ConsoleConfig;
+import io.flotilla.node.config.FreePorts;
+import io.flotilla.node.config.GrpcConfig;
+import io.flotilla.node.config.HttpConfig;
+import io.flotilla.node.config.PartitionConfig;
+import io.flotilla.node.config.TracingConfig;
+import io.flotilla.proto.types.v1.Compression;
+import io.flotilla.proto.types.v1.Event;
+import io.flotilla.proto.v1.OpenPublish;
+import io.flotilla.proto.v1.ProducerServiceGrpc;
+import io.flotilla.proto.v1.PublishStreamRequest;
+import io.flotilla.proto.v1.PublishStreamResponse;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the console of a node with the smallest heap pool, when requests compete for it. */
+class ConsoleMemoryTest {
+
+  private static final String NO_ROOM = "this node has no memory for";
+
+  @TempDir static Path folder;
+  private static LocalCluster cluster;
+  private static int port;
+
+  private final HttpClient browser = HttpClient.newHttpClient();
+
+  @BeforeAll
+  static void start() throws Exception {
+    port = FreePorts.take();
+    var all = LocalCluster.addresses(1);
+    var grpc = GrpcConfig.defaults().within(32 << 20, 100);
+    var http = new HttpConfig("127.0.0.1", port, ConsoleConfig.defaults());
+    cluster =
+        LocalCluster.of(
+            all,
+            self ->
+                LocalCluster.config(
+                    self,
+                    all,
+                    folder,
+                    grpc,
+                    PartitionConfig.defaults(),
+                    TracingConfig.defaults(),
+                    http));
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  @Test
+  void ofEightSearchesAtOnceSomeFinishAndTheOthersAreToldWhy() {
+    publish("searched", 2, 12, 1_000_000); // One search needs over half of the pool.
+    String done = "\"ended\":\"done\"";
+
+    for (int round = 0; round < 5; round++) {
+      assertThat(atOnce(8, to("events?topic=searched")))
+          .anyMatch(answer -> answer.contains(done))
+          .allMatch(answer -> answer.contains(done) || answer.contains(NO_ROOM));
+    }
+  }
+
+  private static HttpRequest.Builder to(String path) {
+    return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/api/" + path));
+  }
+
+  private List<String> atOnce(int count, HttpRequest.Builder request) {
+    var answers =
+        Stream.generate(() -> browser.sendAsync(request.build(), BodyHandlers.ofString()))
+            .limit(count)
+            .toList();
+    return answers.stream().map(CompletableFuture::join).map(HttpResponse::body).toList();
+  }
+
+  private static void publish(String topic, int batches, int events, int bytes) {
+    try (FlotillaClient client = FlotillaClient.builder(cluster.servers().get(0)).build()) {
+      client.admin().createTopic(NewTopic.of(topic, 1));
+    }
+    Event event = ClusterFixture.event("x".repeat(bytes)).toBuilder().setTimestampUnixMs(1).build();
+    var encoded =
+        BatchCodec.encode(Collections.nCopies(events, event), Compression.COMPRESSION_ZSTD);
+    Answers<PublishStreamRequest, PublishStreamResponse> acks = new Answers<>();
+    var stream = ProducerServiceGrpc.newStub(cluster.channel(1)).publishStream(acks);
+    PublishStreamRequest.Builder request = PublishStreamRequest.newBuilder();
+    stream.onNext(request.setOpen(OpenPublish.getDefaultInstance()).build());
+    request.getBatchBuilder().setTopic(topic).setEncoded(encoded);
+    for (int sent = 1; sent <= batches; sent++) {
+      stream.onNext(request.build());
+      assertThat(acks.await(sent + 1).get(sent).hasAck()).isTrue();
+    }
+    stream.onCompleted();
+  }
+}

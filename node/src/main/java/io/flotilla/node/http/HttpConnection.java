@@ -17,12 +17,14 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpObject;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpRequest;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpResponseStatus;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpServerCodec;
+import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpUtil;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpVersion;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.LastHttpContent;
-import java.io.ByteArrayOutputStream;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.net.URISyntaxException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
@@ -57,13 +59,19 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   /** How long the next complete request may take. Longer than common scrape intervals. */
   private static final long REQUEST_SECONDS_MAX = 40;
 
+  /** In the form of the console's errors, since only the console takes bodies. */
+  private static final byte[] NO_ROOM =
+      "{\"message\":\"this node has no memory for this request now: try again later\"}"
+          .getBytes(StandardCharsets.UTF_8);
+
   private final Channel channel;
   private final Account account;
   private final HttpPort.Service service;
   private final Executor threads;
   private final Holding heap;
   private final Deque<NettyExchange> exchanges = new ArrayDeque<>();
-  private ByteArrayOutputStream body = new ByteArrayOutputStream();
+  private byte @Nullable [] body; // null if it has no room, and is dropped
+  private int bodyBytes;
   private @Nullable HttpRequest head;
   private Future<?> timeout;
   private int headers;
@@ -130,22 +138,35 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (part.decoderResult().isFailure() || exchanges.size() == EXCHANGES_MAX) {
       throw new ProtocolException("the request is malformed, or exceeds a limit");
     }
-    if (part instanceof HttpContent content) {
-      int size = Math.min(content.content().readableBytes(), BODY_BYTES_MAX - body.size());
-      heap.add(2L * size); // The buffer grows by doubling.
-      content.content().readBytes(body, size);
+    if (part instanceof HttpRequest) {
+      body = allocateBody(request);
+    }
+    if (part instanceof HttpContent content && body != null) {
+      int size = Math.min(content.content().readableBytes(), body.length - bodyBytes);
+      content.content().readBytes(body, bodyBytes, size);
+      bodyBytes += size;
     }
     if (part instanceof LastHttpContent) {
-      long charged = 2L * body.size();
-      exchanges.add(
-          new NettyExchange(channel, request, body.toByteArray(), () -> finished(charged)));
-      body = new ByteArrayOutputStream();
+      long charged = body == null ? 0 : body.length;
+      var input = body == null ? null : new ByteArrayInputStream(body, 0, bodyBytes);
+      exchanges.add(new NettyExchange(channel, request, input, () -> finished(charged)));
+      body = null;
+      bodyBytes = 0;
       headers = 0;
       timeout.cancel(false);
       if (exchanges.size() == 1) {
         start(exchanges.element());
       }
     }
+  }
+
+  /** Charges a whole body at once. Bodies that grew side by side would close each other. */
+  private byte @Nullable [] allocateBody(HttpRequest request) {
+    int size =
+        HttpUtil.isTransferEncodingChunked(request)
+            ? BODY_BYTES_MAX
+            : (int) Math.min(HttpUtil.getContentLength(request, 0L), BODY_BYTES_MAX);
+    return size == 0 || heap.tryAdd(size) ? new byte[size] : null;
   }
 
   private void start(NettyExchange exchange) {
@@ -164,7 +185,11 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private void handle(NettyExchange exchange) {
     long before = Budget.threadNanos();
     try {
-      service.handler().handle(exchange);
+      if (exchange.hasRoom()) {
+        service.handler().handle(exchange);
+      } else {
+        refuse(exchange);
+      }
     } catch (IOException e) {
       LOG.debug("an HTTP client has disconnected", e);
       disconnect();
@@ -174,6 +199,14 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
     if (exchange.getResponseCode() >= HttpResponseStatus.BAD_REQUEST.code()) {
       var unused = account.spend(Budget.threadNanos() - before);
+    }
+  }
+
+  private static void refuse(NettyExchange exchange) throws IOException {
+    try (exchange) {
+      exchange.getResponseHeaders().set("Content-Type", "application/json");
+      exchange.sendResponseHeaders(HttpResponseStatus.SERVICE_UNAVAILABLE.code(), NO_ROOM.length);
+      exchange.getResponseBody().write(NO_ROOM);
     }
   }
 

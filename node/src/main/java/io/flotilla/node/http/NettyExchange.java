@@ -18,7 +18,6 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpResponseStatus;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpUtil;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpVersion;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.LastHttpContent;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -29,6 +28,7 @@ import java.net.URISyntaxException;
 import java.nio.channels.ClosedChannelException;
 import java.time.Instant;
 import java.util.Date;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -49,15 +49,16 @@ final class NettyExchange extends HttpExchange {
   private final URI uri;
   private final Headers requestHeaders = new Headers();
   private final Headers responseHeaders = new Headers();
-  private final InputStream requestBody;
+  private final @Nullable InputStream requestBody;
   private final Runnable finished;
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile int code = -1;
 
   /**
+   * @param body null if there was no room for it
    * @param finished runs on the event loop when the connection is ready for the next response
    */
-  NettyExchange(Channel channel, HttpRequest request, byte[] body, Runnable finished)
+  NettyExchange(Channel channel, HttpRequest request, @Nullable InputStream body, Runnable finished)
       throws URISyntaxException {
     this.channel = channel;
     this.request = request;
@@ -65,9 +66,13 @@ final class NettyExchange extends HttpExchange {
     if (uri.getPath() == null || !uri.getPath().startsWith("/")) {
       throw new URISyntaxException(request.uri(), "the path must start with a slash");
     }
-    this.requestBody = new ByteArrayInputStream(body);
+    this.requestBody = body;
     this.finished = finished;
     request.headers().forEach(header -> requestHeaders.add(header.getKey(), header.getValue()));
+  }
+
+  boolean hasRoom() {
+    return requestBody != null;
   }
 
   /** Without chunks, only the end of the connection can mark the end of a response. */
@@ -166,7 +171,7 @@ final class NettyExchange extends HttpExchange {
 
   @Override
   public InputStream getRequestBody() {
-    return requestBody;
+    return Objects.requireNonNull(requestBody);
   }
 
   @Override

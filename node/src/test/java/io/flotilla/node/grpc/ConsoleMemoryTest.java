@@ -20,6 +20,7 @@ import io.flotilla.proto.v1.PublishStreamResponse;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
@@ -78,6 +79,18 @@ class ConsoleMemoryTest {
           .anyMatch(answer -> answer.contains(done))
           .allMatch(answer -> answer.contains(done) || answer.contains(NO_ROOM));
     }
+  }
+
+  @Test
+  void ofManyLargeActionsAtOnceEachGetsAResponse() {
+    String json = "[" + "{},".repeat(690_000) + "1]";
+    var action = to("actions/publish").header("Content-Type", "application/json");
+    var chunked = BodyPublishers.fromPublisher(BodyPublishers.ofString(json));
+
+    assertThat(atOnce(1, action.POST(chunked)).get(0)).contains("Token count");
+    assertThat(atOnce(8, action.POST(BodyPublishers.ofString(json))))
+        .anyMatch(answer -> answer.contains("Token count"))
+        .allMatch(answer -> answer.contains("Token count") || answer.contains(NO_ROOM));
   }
 
   private static HttpRequest.Builder to(String path) {

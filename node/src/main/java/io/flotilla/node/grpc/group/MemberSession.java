@@ -152,9 +152,8 @@ final class MemberSession {
       var unused =
           calls
               .createCoordinators()
-              .whenCompleteAsync(
-                  (made, fault) -> lost(FlotillaException.notLeader(String.valueOf(fault), null)),
-                  serial);
+              .handle((made, fault) -> FlotillaException.notLeader(String.valueOf(fault), null))
+              .thenAccept(why -> serial.execute(() -> lost(why)));
     }
   }
 

@@ -66,12 +66,13 @@ record NodeMemberContext(
                 updates,
                 scope.asking(ASKING_MAX),
                 (id, result) -> serial.execute(() -> results.add(id, result)))
-            .thenAcceptAsync(
-                all -> {
-                  results.end(all);
-                  reportFencedClaim(updates, all);
-                },
-                serial);
+            .thenAccept(
+                all ->
+                    serial.execute(
+                        () -> {
+                          results.end(all);
+                          reportFencedClaim(updates, all);
+                        }));
   }
 
   /** The coordinator may have lost generations. If the report fails, the next claim repeats it. */

@@ -5,6 +5,7 @@ import io.flotilla.proto.internal.v1.HelloResponse;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.internal.v1.ProposeMetadataRequest;
 import io.flotilla.proto.state.v1.AlterTopic;
+import io.flotilla.proto.state.v1.DeleteTopics;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MoveRaftGroups;
 import io.flotilla.proto.state.v1.RaftGroupMove;
@@ -73,6 +74,13 @@ final class RaftGroupMoves {
         && propose(
             MetadataCommand.newBuilder()
                 .setMoveRaftGroups(MoveRaftGroups.newBuilder().addRaftGroups(move)));
+  }
+
+  /** Deletes the topic and closes its Raft group. True if the metadata leader accepted that. */
+  boolean close(long group) {
+    DeleteTopics.Builder delete = DeleteTopics.newBuilder().addRaftGroups(group);
+    delete.addTopicsBuilder().setName(topic);
+    return propose(MetadataCommand.newBuilder().setDeleteTopics(delete));
   }
 
   private boolean propose(MetadataCommand.Builder command) {

@@ -254,6 +254,38 @@ class RecoverMovesTest {
         .contains("later");
   }
 
+  @Test
+  void noNewTopicJoinsAClosedRaftGroupThatTheRecoveredMetadataStillHas() throws Exception {
+    int stale = recoverMetadataWithAClosedGroup();
+
+    try (FlotillaClient client = FlotillaClient.connect(cluster.servers().get(stale - 1))) {
+      client.admin().deleteTopic(TOPIC);
+      client.admin().createTopic(NewTopic.of(TOPIC, 1).withReplicationFactor(1));
+    }
+
+    assertThat(orders.partition(stale).getRaftGroup()).isNotEqualTo(group);
+    publish(stale);
+  }
+
+  /** Returns the node whose metadata was kept. All nodes run again. */
+  private int recoverMetadataWithAClosedGroup() throws Exception {
+    start(3, 1);
+    int holder = replicas(1).get(0);
+    int stale = holder % 3 + 1;
+    await().atMost(SOON).until(() -> orders.partition(stale).getLeader().getNodeId() == holder);
+    cluster.stop(stale);
+    await().atMost(SOON).until(() -> orders.close(group));
+    await().atMost(SOON).until(() -> copy(holder).isEmpty());
+    List<Integer> lost = IntStream.of(1, 2, 3).filter(node -> node != stale).boxed().toList();
+    lost.forEach(cluster::stop);
+    cluster.restart(stale);
+    recover(stale, lost);
+    for (int node : lost) {
+      cluster.restart(node);
+    }
+    return stale;
+  }
+
   /** A cluster with one event in a topic of one partition. Nothing moves by itself. */
   private void start(int nodes, int replicas) throws Exception {
     var still = LocalSettings.moving(Duration.ZERO, Duration.ZERO);

@@ -203,6 +203,12 @@ final class MetadataState {
     putGroup(row, group.partitions(), batch);
   }
 
+  /** The group has no known leader until one reports this term or a later one. */
+  void forgetLeader(long number, long term, WriteBatch batch) {
+    var none = RaftGroupLeader.newBuilder().setRaftGroup(number).setTerm(term);
+    putLeader(group(number), none.build(), batch);
+  }
+
   /** Replaces the group's members. */
   void putPeers(RaftGroupInfo group, List<String> peers, WriteBatch batch) {
     putGroup(row(group, peers).build(), group.partitions(), batch);

@@ -250,13 +250,19 @@ record NodeCommands(MetadataState state) {
         RaftGroupInfo changed = state.group(group.group());
         state.putTarget(changed, renamed(group.target(), before, now), batch);
       }
-      boolean lostMajority = group.peers().contains(before) && group.peers().size() <= 2;
-      if (lostMajority || group.leaderNode() == RaftGroupInfo.nodeId(before)) {
-        var none = RaftGroupLeader.newBuilder().setRaftGroup(group.group());
-        state.putLeader(
-            state.group(group.group()), none.setTerm(group.leaderTerm()).build(), batch);
+      if (mayLoseMajority(group, before) || group.leaderNode() == RaftGroupInfo.nodeId(before)) {
+        state.forgetLeader(group.group(), Math.max(1, group.leaderTerm()), batch);
       }
     }
+  }
+
+  /** Only founders count: another member may be a new disk that has no copy yet. */
+  private static boolean mayLoseMajority(RaftGroupInfo group, String lost) {
+    long left =
+        group.peers().stream()
+            .filter(peer -> !peer.equals(lost) && group.founders().contains(peer))
+            .count();
+    return group.peers().contains(lost) && 2 * left <= group.peers().size();
   }
 
   private static List<String> renamed(List<String> peers, String before, String now) {

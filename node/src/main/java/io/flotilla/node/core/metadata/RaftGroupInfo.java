@@ -83,8 +83,8 @@ public record RaftGroupInfo(
   }
 
   /**
-   * Whether a disk that its last leader needed was replaced, and no leader has reported since. It
-   * may have no majority, or no copy at all.
+   * Whether a disk that it may need was replaced, or the metadata was recovered, and no leader has
+   * reported since. It may have no majority, or no copy at all.
    */
   public boolean lostLeader() {
     return leaderNode == 0 && leaderTerm > 0;

@@ -129,7 +129,8 @@ record RecoveryCommands(MetadataState state) {
 
   /**
    * The group may have moved in the lost part of the metadata. A target makes its leader report the
-   * members. A founder that has left must not bootstrap the log a second time.
+   * members. A founder that has left must not bootstrap the log a second time. The group may also
+   * have been closed, so its leader must report again.
    */
   private void doubtMembers(RaftGroupInfo group, WriteBatch batch) {
     if (group.recoveries() == 0 && group.membersIndex() == 0 && group.leaderTerm() != 0) {
@@ -137,6 +138,7 @@ record RecoveryCommands(MetadataState state) {
     } else {
       state.putTarget(group, group.wanted(), batch);
     }
+    state.forgetLeader(group.group(), group.leaderTerm(), batch);
   }
 
   /**

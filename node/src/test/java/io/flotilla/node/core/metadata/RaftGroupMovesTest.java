@@ -53,6 +53,42 @@ class RaftGroupMovesTest {
   }
 
   @Test
+  void recoveredMetadataKnowsNoLeaderUntilItReportsAgain() {
+    metadata.done(leads(1, GROUP, 3));
+    metadata.done(newTopic("unled", 1, ""));
+    metadata.done(register(4, "d").setRecoveries(1));
+    metadata.reopen();
+    assertThat(group().lostLeader()).isTrue();
+    assertThat(group().founders()).isEmpty();
+    assertThat(requireNonNull(metadata.image().group(GROUP + 1)).founders()).hasSize(3);
+
+    metadata.done(leads(1, GROUP, 3));
+    assertThat(group().leaderNode()).isEqualTo(1);
+  }
+
+  @Test
+  void aGroupLosesItsLeaderWithTheDisksOfBothFollowers() {
+    metadata.done(leads(1, GROUP, 3));
+    metadata.done(register(2, "new"));
+    assertThat(group().leaderNode()).isEqualTo(1);
+    metadata.done(register(3, "newer"));
+    assertThat(group().lostLeader()).isTrue();
+
+    metadata.done(leads(1, GROUP, 3));
+    assertThat(group().leaderNode()).as("node 2 had its copy in time").isEqualTo(1);
+  }
+
+  @Test
+  void aGroupCanLoseItsMajorityBeforeAnyLeaderHasReported() {
+    metadata.done(register(2, "new"));
+    metadata.done(register(3, "newer"));
+    assertThat(group().lostLeader()).isTrue();
+
+    metadata.done(leads(1, GROUP, 1));
+    assertThat(group().leaderNode()).isEqualTo(1);
+  }
+
+  @Test
   void aReportThatIsLateChangesNothing() {
     metadata.done(move(GROUP, "4.d", "2.b", "3.c"));
     metadata.done(has(GROUP, 7, "2.b", "3.c", "4.d"));

@@ -156,12 +156,12 @@ final class MovePlan {
       move(group, next); // Its leader then reports the members.
       return;
     }
-    if ((changes || group.moves()) && 2 * down.size() >= group.nodeIds().size()) {
+    if ((changes || group.changesMembers()) && 2 * down.size() >= group.nodeIds().size()) {
       obstacles.put(
           group.group(), "too few of its replicas answer; it needs one of the nodes " + down);
       return;
     }
-    int awaited = changes || group.moves() ? awaited(group, next) : 0;
+    int awaited = changes || group.changesMembers() ? awaited(group, next) : 0;
     if (awaited != 0) {
       obstacles.put(
           group.group(), "node " + awaited + ", which keeps its replica, does not answer");

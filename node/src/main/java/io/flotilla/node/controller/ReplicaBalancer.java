@@ -246,7 +246,7 @@ public final class ReplicaBalancer implements AutoCloseable {
         now.groups().values().stream()
             .filter(
                 group ->
-                    group.moves()
+                    group.changesMembers()
                         || next.containsKey(group.group())
                         || plan.obstacles().containsKey(group.group()))
             .map(group -> move(now, group, next.get(group.group()), plan))
@@ -268,7 +268,7 @@ public final class ReplicaBalancer implements AutoCloseable {
         next == null
             ? group.wantedNodes()
             : next.getTargetList().stream().map(NodeIdentity::nodeIdOf).toList(),
-        group.moves(),
+        group.changesMembers(),
         plan.obstacles().getOrDefault(group.group(), ""),
         traffic.uses().getOrDefault(group.group(), RaftGroupTraffic.Use.NONE).stored());
   }

@@ -267,6 +267,17 @@ class RecoverMovesTest {
     publish(stale);
   }
 
+  @Test
+  void aRaftGroupWithoutAnyCopyShowsNoMove() throws Exception {
+    int stale = recoverMetadataWithAClosedGroup();
+
+    try (FlotillaClient client = FlotillaClient.connect(cluster.servers().get(stale - 1))) {
+      await()
+          .atMost(SOON)
+          .untilAsserted(() -> assertThat(client.admin().balanceReplicas(true)).isEmpty());
+    }
+  }
+
   /** Returns the node whose metadata was kept. All nodes run again. */
   private int recoverMetadataWithAClosedGroup() throws Exception {
     start(3, 1);

@@ -3,6 +3,7 @@ package io.flotilla.node.core.metadata;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import java.util.List;
+import java.util.Set;
 
 /**
  * A Raft group that carries zero or more partitions. Immutable.
@@ -70,6 +71,13 @@ public record RaftGroupInfo(
   /** Whether its replicas are being moved to other nodes. */
   public boolean moves() {
     return !target.isEmpty();
+  }
+
+  /**
+   * Whether it moves to other members. A target of the same ones only awaits the leader's report.
+   */
+  public boolean changesMembers() {
+    return moves() && !Set.copyOf(target).equals(Set.copyOf(peers));
   }
 
   /** The target members during a move; otherwise the current members. */

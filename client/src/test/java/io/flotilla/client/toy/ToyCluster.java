@@ -71,6 +71,9 @@ public final class ToyCluster implements AutoCloseable {
   /** Every new call but WatchTopology is rejected with this reason; null: none is. */
   public volatile @Nullable ErrorReason rejectCalls;
 
+  /** What a watch lists unless it asks the node to catch up; null: the nodes do not lag. */
+  public volatile @Nullable List<Topic> laggingTopics;
+
   public final AtomicInteger rejectedCalls = new AtomicInteger();
 
   public volatile int batchBytesMax = 1 << 20;

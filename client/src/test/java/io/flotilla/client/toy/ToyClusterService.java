@@ -5,6 +5,7 @@ import io.flotilla.proto.v1.DescribeClusterRequest;
 import io.flotilla.proto.v1.DescribeClusterResponse;
 import io.flotilla.proto.v1.Node;
 import io.flotilla.proto.v1.NodeState;
+import io.flotilla.proto.v1.Topic;
 import io.flotilla.proto.v1.WatchTopologyRequest;
 import io.flotilla.proto.v1.WatchTopologyResponse;
 import io.grpc.stub.StreamObserver;
@@ -40,7 +41,9 @@ final class ToyClusterService extends ClusterServiceGrpc.ClusterServiceImplBase 
       WatchTopologyRequest request, StreamObserver<WatchTopologyResponse> observer) {
     WatchTopologyResponse.Builder picture = WatchTopologyResponse.newBuilder().setRevision(1);
     picture.addAllNodes(nodes());
-    cluster.topics.values().forEach(topic -> picture.addTopics(cluster.described(topic)));
+    List<Topic> lagging = request.getCatchUp() ? null : cluster.laggingTopics;
+    (lagging == null ? cluster.topics.values() : lagging)
+        .forEach(topic -> picture.addTopics(cluster.described(topic)));
     observer.onNext(picture.build());
     cluster.watches.incrementAndGet();
   }

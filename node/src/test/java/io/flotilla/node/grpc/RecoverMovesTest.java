@@ -13,6 +13,7 @@ import io.flotilla.proto.internal.v1.DescribeRaftGroupsRequest;
 import io.flotilla.proto.internal.v1.RaftGroupCopy;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.ClusterServiceGrpc;
+import io.flotilla.proto.v1.DescribeClusterRequest;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
 import io.flotilla.proto.v1.RecoverClusterRequest;
 import io.flotilla.proto.v1.RecoverClusterResponse;
@@ -191,6 +192,23 @@ class RecoverMovesTest {
 
     assertThat(ClusterFixture.refusal(watch::next).reason())
         .isIn(ErrorReason.ERROR_REASON_STARTING, ErrorReason.ERROR_REASON_NOT_LEADER);
+  }
+
+  @Test
+  void aNodeThatCannotCatchUpConfirmsNoPartitionCount() throws Exception {
+    start(3, 3);
+    var first = ClusterServiceGrpc.newBlockingStub(cluster.channel(1));
+    int follower =
+        first.describeCluster(DescribeClusterRequest.getDefaultInstance()).getMetadataLeader() % 3
+            + 1;
+    IntStream.of(1, 2, 3).filter(node -> node != follower).forEach(cluster::kill);
+
+    var stub = ClusterServiceGrpc.newBlockingStub(cluster.channel(follower));
+    var request = WatchTopologyRequest.newBuilder().setCatchUp(true).build();
+    var watch = stub.withDeadlineAfter(SOON).watchTopology(request);
+
+    assertThat(ClusterFixture.refusal(watch::next).reason())
+        .isEqualTo(ErrorReason.ERROR_REASON_LEADER_UNKNOWN);
   }
 
   @Test

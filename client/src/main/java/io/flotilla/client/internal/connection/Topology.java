@@ -9,6 +9,7 @@ import io.flotilla.proto.v1.WatchTopologyRequest;
 import io.flotilla.proto.v1.WatchTopologyResponse;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -46,6 +47,7 @@ public final class Topology implements AutoCloseable {
   private volatile Map<Integer, Address> nodes = Map.of();
   private volatile @Nullable Watcher watcher;
   private volatile boolean closed;
+  private volatile boolean doubted; // a node that may lag has contradicted the cache
   private int failures; // used only by callbacks, one stream at a time
 
   Topology(Servers servers, Channels channels, Timer timer, boolean routeToLeaders) {
@@ -112,20 +114,19 @@ public final class Topology implements AutoCloseable {
     topics.merge(topic.getName(), next, Topology::newer);
   }
 
-  /**
-   * A new watch lists all topics. If the cluster was recovered or restored meanwhile, cached topics
-   * may be missing, or have lower ids or fewer partitions.
-   */
-  private void discardOtherHistory(List<Topic> all) {
+  /** The topics that a full list lacks, or has with another id or with fewer partitions. */
+  private static List<String> contradicted(Map<String, Known> cached, List<Topic> all) {
     Map<String, Topic> listed = new HashMap<>();
     all.forEach(topic -> listed.put(topic.getName(), topic));
-    topics.forEach(
+    List<String> names = new ArrayList<>();
+    cached.forEach(
         (name, known) -> {
           Topic now = listed.getOrDefault(name, Topic.getDefaultInstance());
           if (now.getTopicId() != known.topicId() || now.getPartitionCount() < known.partitions()) {
-            topics.remove(name, known);
+            names.add(name);
           }
         });
+    return names;
   }
 
   /** Merges two descriptions of a topic: the leaders with the higher terms, and all partitions. */
@@ -241,7 +242,7 @@ public final class Topology implements AutoCloseable {
     Watcher next = new Watcher(route);
     watcher = next;
     ClusterServiceGrpc.newStub(channels.to(route))
-        .watchTopology(WatchTopologyRequest.getDefaultInstance(), next);
+        .watchTopology(WatchTopologyRequest.newBuilder().setCatchUp(next.catchUp).build(), next);
   }
 
   /** Receives one WatchTopology stream. gRPC calls it serially. */
@@ -251,7 +252,8 @@ public final class Topology implements AutoCloseable {
     private final long beganNanos = System.nanoTime();
     private volatile @Nullable ClientCallStreamObserver<WatchTopologyRequest> call;
     private volatile boolean cancelled;
-    private boolean first = true;
+    private final boolean catchUp = doubted;
+    private @Nullable Map<String, Known> cachedBefore = Map.copyOf(topics); // until the first list
 
     Watcher(ServerRoute route) {
       this.route = route;
@@ -267,16 +269,29 @@ public final class Topology implements AutoCloseable {
       ClientCallStreamObserver<WatchTopologyRequest> now = call;
       if (now != null) {
         cancelled = true;
-        now.cancel("its server does not answer", null);
+        now.cancel("its server does not answer, or may lag", null);
+      }
+    }
+
+    /**
+     * A list that contradicts the cache may come from a lagging node. It is believed only if the
+     * node has caught up first. Then topics were deleted, or the cluster was recovered or restored.
+     */
+    private void discardOtherHistory(List<String> contradicted) {
+      doubted = !catchUp && !contradicted.isEmpty();
+      if (doubted) {
+        cancel();
+      } else {
+        contradicted.forEach(Topology.this::forget);
       }
     }
 
     @Override
     public void onNext(WatchTopologyResponse change) {
       failures = 0;
-      if (first) {
-        first = false;
-        discardOtherHistory(change.getTopicsList());
+      if (cachedBefore != null) {
+        discardOtherHistory(contradicted(cachedBefore, change.getTopicsList()));
+        cachedBefore = null;
       }
       change.getTopicsList().forEach(Topology.this::learn);
       change.getDeletedTopicsList().forEach(Topology.this::forget);
@@ -288,7 +303,9 @@ public final class Topology implements AutoCloseable {
     public void onError(Throwable thrown) {
       CallError error = CallErrors.read(thrown);
       LOG.debug("topology watch lost server={} why={}", route.address(), error.message());
-      avoid(route);
+      if (catchUp || !doubted) { // Otherwise this client ended the watch, to ask again.
+        avoid(route);
+      }
       // A new watch describes all topics again. With thousands, that would slow the elections after
       // a node has ended. Errors name the new leaders meanwhile, unless that node only hangs.
       long pauseMs = cancelled ? 0 : Math.min(Backoff.LAST_MS, topics.size());

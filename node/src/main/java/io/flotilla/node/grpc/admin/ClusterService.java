@@ -126,7 +126,9 @@ public final class ClusterService extends ClusterServiceGrpc.ClusterServiceImplB
   @Override
   public void watchTopology(
       WatchTopologyRequest request, StreamObserver<WatchTopologyResponse> observer) {
-    var unused = router.wholeImage(); // Clients replace their partition counts with the first list.
+    if (request.getCatchUp() || !router.isCaughtUp()) {
+      router.refresh();
+    }
     new TopologyWatch(request, router, connectivity, defaults, threads, streams, observer).begin();
   }
 

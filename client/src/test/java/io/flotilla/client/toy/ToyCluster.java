@@ -11,9 +11,11 @@ import io.flotilla.proto.v1.Topic;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -61,6 +63,9 @@ public final class ToyCluster implements AutoCloseable {
 
   /** How far the clock that the nodes report is ahead of the client's. */
   public volatile long clockAheadMs;
+
+  /** The time in the start position of each new member. */
+  public final BlockingQueue<Long> joinTimesMs = new LinkedBlockingQueue<>();
 
   /** While true, fetches get no response. */
   public volatile boolean holdFetches;

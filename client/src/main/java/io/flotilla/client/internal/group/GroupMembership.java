@@ -79,7 +79,7 @@ final class GroupMembership {
     this.options = options;
     this.start = Wire.position(options.from());
     if (start.getFrom() == StartFrom.START_FROM_LATEST) { // The first join may be late.
-      start = start.toBuilder().setTimeUnixMs(System.currentTimeMillis() + 1).build();
+      start = start.toBuilder().setTimeUnixMs(JoinTime.awaitNextMs()).build();
     }
     this.cluster = cluster;
     this.monitor = monitor;

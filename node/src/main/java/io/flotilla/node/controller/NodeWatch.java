@@ -47,9 +47,11 @@ public final class NodeWatch {
     if (metadata == null || node.peerId().equals(raft.peerId())) {
       return true;
     }
-    if (now.nodes().size() <= now.voters().size()
-        || raft.members().of(RaftGroupIds.METADATA).contains(node.peerId())) {
+    if (raft.members().of(RaftGroupIds.METADATA).contains(node.peerId())) {
       return metadata.isCaughtUp(node.peerId(), ALIVE_WITHIN_MS, Long.MAX_VALUE);
+    }
+    if (now.nodes().size() <= now.voters().size()) {
+      return false; // Each attempt to add a dead node makes Raft see it as recently active.
     }
     Duration silent = silence.apply(node.nodeId());
     return silent != null && silent.toMillis() < ALIVE_WITHIN_MS;

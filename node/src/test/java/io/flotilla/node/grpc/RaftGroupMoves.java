@@ -5,6 +5,7 @@ import io.flotilla.proto.internal.v1.HelloResponse;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.internal.v1.ProposeMetadataRequest;
 import io.flotilla.proto.state.v1.AlterTopic;
+import io.flotilla.proto.state.v1.CreateTopics;
 import io.flotilla.proto.state.v1.DeleteTopics;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.MoveRaftGroups;
@@ -74,6 +75,15 @@ final class RaftGroupMoves {
         && propose(
             MetadataCommand.newBuilder()
                 .setMoveRaftGroups(MoveRaftGroups.newBuilder().addRaftGroups(move)));
+  }
+
+  /** Creates the topic on these nodes, even if they are down. True if that was accepted. */
+  boolean create(List<Integer> nodes) {
+    CreateTopics.Builder create = CreateTopics.newBuilder();
+    create.addRaftGroupsBuilder().addAllPeers(nodes.stream().map(names::get).toList());
+    var row = create.addTopicsBuilder().setName(topic).setPartitions(1);
+    row.setReplicationFactor(nodes.size()).addRaftGroupsBuilder().setOpened(0);
+    return propose(MetadataCommand.newBuilder().setCreateTopics(create));
   }
 
   /** Deletes the topic and closes its Raft group. True if the metadata leader accepted that. */

@@ -55,10 +55,11 @@ record RecoveryPlan(List<Loss> losses, List<Loss> doubtful) {
     }
 
     /**
-     * Whether the replica has data and is a member. A node with a new disk only waits to be added.
+     * Whether the replica is a member, and has data or is a founder. A founder has no data before
+     * the first election. A node with a new disk only waits to be added.
      */
-    private boolean isMember() {
-      return state.getLastIndex() >= 0 && log().isMember(peer);
+    private boolean isMember(List<String> founders) {
+      return (state.getLastIndex() >= 0 || founders.contains(peer)) && log().isMember(peer);
     }
 
     private CopyState log() {
@@ -76,9 +77,9 @@ record RecoveryPlan(List<Loss> losses, List<Loss> doubtful) {
    */
   static RecoveryPlan of(MetadataImage image, Collection<DescribeRaftGroupsResponse> reported) {
     RecoveryPlan plan = new RecoveryPlan(new ArrayList<>(), new ArrayList<>());
-    plan.add(RaftGroupIds.METADATA, 0, List.of(), reported);
+    plan.add(RaftGroupIds.METADATA, 0, List.of(), List.of(), reported);
     for (RaftGroupInfo group : image.groups().values()) {
-      plan.add(group.group(), group.recoveries(), group.peers(), reported);
+      plan.add(group.group(), group.recoveries(), group.peers(), group.founders(), reported);
     }
     return plan;
   }
@@ -87,6 +88,7 @@ record RecoveryPlan(List<Loss> losses, List<Loss> doubtful) {
       long group,
       int recoveries,
       List<String> placed,
+      List<String> founders,
       Collection<DescribeRaftGroupsResponse> reported) {
     List<Copy> copies = new ArrayList<>();
     for (DescribeRaftGroupsResponse node : reported) {
@@ -103,7 +105,7 @@ record RecoveryPlan(List<Loss> losses, List<Loss> doubtful) {
             .max()
             .orElse(newest);
     copies.removeIf(copy -> copy.state().getRecoveries() != current);
-    copies.removeIf(copy -> !copy.isMember()); // Non-members may report a stale leader.
+    copies.removeIf(copy -> !copy.isMember(founders)); // Non-members may report a stale leader.
     boolean led = copies.stream().anyMatch(copy -> copy.votes() && copy.state().getLed());
     Copy best = copies.stream().max(BY_LOG).orElse(null);
     copies.removeIf(copy -> !copy.votes() && !copy.equals(best));

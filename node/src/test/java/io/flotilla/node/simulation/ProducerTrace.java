@@ -22,6 +22,7 @@ final class ProducerTrace {
   private int epoch;
   private int next;
   private long lastLogMs;
+  private int began;
   private final ArrayDeque<Had> had = new ArrayDeque<>();
 
   boolean isForgotten(long logMs) {
@@ -74,7 +75,7 @@ final class ProducerTrace {
       return ErrorReason.ERROR_REASON_UNSPECIFIED;
     }
     int last = first + append.getBatch().getEventCount() - 1;
-    return had.size() == REPEATS && last < had.getFirst().first
+    return first >= began && last < had.getFirst().first
         ? ErrorReason.ERROR_REASON_DUPLICATE_TOO_OLD
         : ErrorReason.ERROR_REASON_SEQUENCE_GAP;
   }
@@ -97,6 +98,7 @@ final class ProducerTrace {
     }
     if (!known || append.getProducerEpoch() != epoch) {
       had.clear();
+      began = first;
     }
     for (Had one : had) {
       Invariant.O2.holds(one.offset < offset, "a later sequence is at %d before %s", offset, one);

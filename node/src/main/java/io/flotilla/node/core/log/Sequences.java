@@ -22,6 +22,8 @@ final class Sequences {
   /** A batch without a sequence: no duplicate detection. */
   static final int NONE = -1;
 
+  private static final int HALF_RANGE = 1 << 30;
+
   private Sequences() {}
 
   /** The sequence number that comes a number of events after the given one. */
@@ -53,10 +55,11 @@ final class Sequences {
           ? null
           : refused(ErrorReason.ERROR_REASON_SEQUENCE_GAP, 0);
     }
-    return sameEpoch(known.getBatchesList(), append);
+    return sameEpoch(known, append);
   }
 
-  private static @Nullable AppendOutcome sameEpoch(List<ProducerBatch> kept, AppendBatch append) {
+  private static @Nullable AppendOutcome sameEpoch(ProducerState known, AppendBatch append) {
+    List<ProducerBatch> kept = known.getBatchesList();
     int first = append.getFirstSequence();
     int last = plus(first, append.getBatch().getEventCount() - 1);
     for (ProducerBatch batch : kept) {
@@ -72,9 +75,9 @@ final class Sequences {
     if (first == expected || (append.getSequenceGaps() && isBefore(expected, first))) {
       return null;
     }
-    // Batches are evicted only once the list is full. Until then, an unknown batch was never
-    // appended, and reporting it as written would lose it.
-    boolean older = kept.size() == BATCHES_KEPT && isBefore(last, kept.get(0).getFirstSequence());
+    // An older batch may never have been appended. Reporting it as written would lose it.
+    int oldest = kept.get(0).getFirstSequence();
+    boolean older = isBefore(last, oldest) && plus(oldest, -first) <= known.getEarlierEvents();
     return refused(
         older ? ErrorReason.ERROR_REASON_DUPLICATE_TOO_OLD : ErrorReason.ERROR_REASON_SEQUENCE_GAP,
         expected);
@@ -83,7 +86,7 @@ final class Sequences {
   /** Compares sequence numbers with wraparound: "before" is less than half the range back. */
   private static boolean isBefore(int sequence, int other) {
     int distance = (other - sequence) & Integer.MAX_VALUE;
-    return distance != 0 && distance < 1 << 30;
+    return distance != 0 && distance < HALF_RANGE;
   }
 
   private static AppendOutcome refused(ErrorReason reason, int expected) {
@@ -106,6 +109,11 @@ final class Sequences {
     if (known != null && known.getEpoch() == append.getProducerEpoch()) {
       int forgotten = Math.max(0, known.getBatchesCount() + 1 - BATCHES_KEPT);
       next.addAllBatches(known.getBatchesList().subList(forgotten, known.getBatchesCount()));
+      if (forgotten > 0 && !append.getSequenceGaps()) {
+        ProducerBatch gone = known.getBatches(0);
+        int events = plus(gone.getLastSequence(), -gone.getFirstSequence()) + 1;
+        next.setEarlierEvents(Math.min(known.getEarlierEvents() + events, HALF_RANGE));
+      }
     }
     int first = append.getFirstSequence();
     return next.addBatches(

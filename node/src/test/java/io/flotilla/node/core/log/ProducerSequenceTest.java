@@ -98,6 +98,27 @@ class ProducerSequenceTest {
     assertRefused(ErrorReason.ERROR_REASON_SEQUENCE_GAP, 101, sent(9, 0, 50, 1));
   }
 
+  /** The first batch was rejected, and later ones were already in flight. */
+  @Test
+  void aSequenceBeforeTheFirstAppendedOneIsNeverReportedAsWritten() {
+    for (int i = 0; i < 7; i++) {
+      assertAppended(i, sent(9, 0, 1 + i, 1));
+      assertRefused(ErrorReason.ERROR_REASON_SEQUENCE_GAP, 2 + i, sent(9, 0, 0, 1));
+    }
+    assertRefused(ErrorReason.ERROR_REASON_DUPLICATE_TOO_OLD, 8, sent(9, 0, 1, 1));
+  }
+
+  /** The second sequence is so far ahead that it looks old: other partitions were busy. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 1_200_000_000})
+  void aSequenceInAGapIsNeverReportedAsWritten(int sequence) {
+    for (int i = 0; i < 7; i++) {
+      assertAppended(i, sent(9, 0, 2 * i, 1).toBuilder().setSequenceGaps(true).build());
+    }
+    AppendBatch unseen = sent(9, 0, sequence, 1).toBuilder().setSequenceGaps(true).build();
+    assertRefused(ErrorReason.ERROR_REASON_SEQUENCE_GAP, 13, unseen);
+  }
+
   @Test
   void aGapIsRefused() {
     assertAppended(0, sent(9, 0, 0, 3));

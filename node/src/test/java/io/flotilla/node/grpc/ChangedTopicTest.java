@@ -72,7 +72,7 @@ class ChangedTopicTest {
     create("jobs");
     publish("jobs", 0, "old 0", "old 1");
     Answers<ConsumeRequest, ConsumeResponse> slow = new Answers<>();
-    StreamObserver<ConsumeRequest> requests = join("jobs", slow);
+    StreamObserver<ConsumeRequest> requests = join("jobs", false, slow);
     await().atMost(SOON).until(() -> delivered(slow).size() == 2);
 
     client.admin().deleteTopic("jobs");
@@ -87,10 +87,36 @@ class ChangedTopicTest {
     slow.awaitEnd();
 
     Answers<ConsumeRequest, ConsumeResponse> next = new Answers<>();
-    join("jobs", next);
+    join("jobs", false, next);
     await().atMost(SOON).until(() -> delivered(next).contains("new 2"));
     next.cancel();
     assertThat(delivered(next)).containsExactly("new 0", "new 1", "new 2");
+  }
+
+  /** The node does not know which events such a member has. */
+  @Test
+  void aMemberThatFetchesByItselfCannotAcknowledgeEventsOfADeletedTopic() {
+    create("tasks");
+    Answers<ConsumeRequest, ConsumeResponse> slow = new Answers<>();
+    StreamObserver<ConsumeRequest> requests = join("tasks", true, slow);
+    await().atMost(SOON).until(() -> assignments(slow) == 1);
+
+    client.admin().deleteTopic("tasks");
+    create("tasks");
+    publish("tasks", 0, "new 0", "new 1");
+    await().atMost(SOON).until(() -> assignments(slow) == 2);
+    ConsumeRequest.Builder ack = ConsumeRequest.newBuilder();
+    ack.getAckBuilder().addProcessedBuilder().setTopic("tasks").setOffset(1);
+    requests.onNext(ack.build());
+    requests.onCompleted();
+    slow.awaitEnd();
+
+    assertThat(client.admin().committedOffsets("tasks", "tasks"))
+        .extracting(each -> each.offset())
+        .containsExactly(0L);
+    assertThat(slow.seen())
+        .flatMap(response -> response.getAcked().getResultsList())
+        .anyMatch(result -> result.getFailure().getMessage().contains("CommitOffsets"));
   }
 
   @Test
@@ -305,16 +331,21 @@ class ChangedTopicTest {
   }
 
   private static StreamObserver<ConsumeRequest> join(
-      String topic, Answers<ConsumeRequest, ConsumeResponse> responses) {
+      String topic, boolean assignmentsOnly, Answers<ConsumeRequest, ConsumeResponse> responses) {
     var requests = GroupConsumerServiceGrpc.newStub(cluster.channel(1)).consume(responses);
     ConsumeRequest.Builder request = ConsumeRequest.newBuilder();
     request
         .getJoinBuilder()
         .setGroup(topic)
         .addTopics(topic)
+        .setAssignmentsOnly(assignmentsOnly)
         .setFrom(ClusterFixture.from(StartFrom.START_FROM_EARLIEST));
     requests.onNext(request.build());
     return requests;
+  }
+
+  private static int assignments(Answers<ConsumeRequest, ConsumeResponse> responses) {
+    return responses.seen().stream().mapToInt(one -> one.getAssigned().getPartitionsCount()).sum();
   }
 
   private static List<String> delivered(Answers<ConsumeRequest, ConsumeResponse> responses) {

@@ -176,10 +176,14 @@ final class HeldPartition {
   /**
    * Acknowledges an event and all earlier ones. Returns how many delivered events that covers.
    *
-   * @param delivers whether the node pushes events; only delivered offsets are valid then
+   * @param delivers whether the node pushes events. If not, it cannot tell whether the offset
+   *     belongs to a deleted topic or a lost history
    */
   int ack(long offset, boolean delivers) {
-    if (offset < 0 || (delivers && offset >= delivered)) {
+    if (!delivers) {
+      throw FlotillaException.invalid("with assignments_only, use CommitOffsets instead of ack");
+    }
+    if (offset < 0 || offset >= delivered) {
       throw FlotillaException.outOfRange(offset, 0, delivered);
     }
     unackedPeak = Math.max(unackedPeak, unacked.size());

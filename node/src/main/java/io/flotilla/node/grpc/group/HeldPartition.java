@@ -25,6 +25,16 @@ final class HeldPartition {
   /** Delivered events, from an offset to before another one. */
   record Unacknowledged(int topicId, long from, long to, Set<Long> histories) {
 
+    /** These events, and those of a later assignment of the partition. */
+    Unacknowledged and(Unacknowledged later) {
+      if (later.topicId != topicId) {
+        return this; // Every event of the other topic conflicts with these.
+      }
+      Set<Long> both = new HashSet<>(histories);
+      both.addAll(later.histories);
+      return new Unacknowledged(topicId, Math.min(from, later.from), Math.max(to, later.to), both);
+    }
+
     /** Whether a late acknowledgement of these events would cover another event. */
     boolean conflictsWith(int otherTopicId, ReceivedEvent other) {
       boolean sameOffset = other.getOffset() >= from && other.getOffset() < to;

@@ -81,7 +81,7 @@ final class HeldPartitions {
   void drop(HeldPartition one) {
     HeldPartition.Unacknowledged open = one.unacknowledged();
     if (open != null) {
-      dropped.put(key(one), open);
+      dropped.merge(key(one), open, HeldPartition.Unacknowledged::and);
       if (dropped.size() > DROPPED_MAX) {
         dropped.remove(dropped.keySet().iterator().next());
       }

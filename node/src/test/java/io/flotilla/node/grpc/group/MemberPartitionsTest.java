@@ -31,6 +31,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests how a partition is assigned to a member and handed over to the next one. The group has
@@ -46,6 +48,7 @@ class MemberPartitionsTest {
   private final List<String> told = new ArrayList<>();
   private boolean fenced;
   private long history = 1;
+  private long historyStart; // earlier offsets have history 1
   private Map<String, String> details = Map.of();
   private final List<StartFrom> starts = new ArrayList<>();
   private boolean permitted = true;
@@ -63,13 +66,15 @@ class MemberPartitionsTest {
     assertThat(delivered()).containsExactly(5L, 6L, 7L);
   }
 
-  @Test
-  void eventsOfAnotherHistoryAreNotSentWhileTheirOffsetsMayStillBeAcknowledged() {
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void eventsOfAnotherHistoryAreNotSentWhileTheirOffsetsMayStillBeAcknowledged(int repeated) {
     memberWorksOnThreeEvents();
     member.assigned(owned(3));
-    assertThat(member.next(1_000, 1_000)).extracting("ambiguous").isEqualTo(false);
+    assertThat(member.next(1_000, repeated)).extracting("ambiguous").isEqualTo(false);
 
     history = 2;
+    historyStart = 6;
     member.assigned(owned(4));
     assertThat(member.next(1_000, 1_000)).extracting("ambiguous").isEqualTo(true);
     told.clear();
@@ -357,7 +362,7 @@ class MemberPartitionsTest {
     public EventSource read(
         HeldPartition partition, int aheadBytes, Consumer<FlotillaException> onEnd) {
       endRead = onEnd;
-      return new Log(partition, history);
+      return new Log(partition, history, historyStart);
     }
 
     @Override
@@ -371,13 +376,14 @@ class MemberPartitionsTest {
     }
   }
 
-  private record Log(HeldPartition reader, long history) implements EventSource {
+  private record Log(HeldPartition reader, long history, long start) implements EventSource {
 
     @Override
     public EventChunk next(int bytesMax, long eventsMax) {
       List<ReceivedEvent> events = new ArrayList<>();
-      for (long offset = reader.position(); offset < 8; offset++) {
-        events.add(ReceivedEvent.newBuilder().setOffset(offset).setHistory(history).build());
+      for (long offset = reader.position(); offset < 8 && events.size() < eventsMax; offset++) {
+        long of = offset < start ? 1 : history;
+        events.add(ReceivedEvent.newBuilder().setOffset(offset).setHistory(of).build());
       }
       return new EventChunk(events, List.of());
     }

@@ -36,6 +36,9 @@ public final class PartitionReader {
   /** With the latest position: the time whose end is meant. */
   long latestAtMs;
 
+  /** The history of the event before {@code end}; 0 if it is not known. */
+  long endHistory;
+
   /** The next offset to deliver. */
   long handedOut = -1;
 
@@ -151,6 +154,9 @@ public final class PartitionReader {
   /** Skips deleted offsets, and returns the new position. */
   public long skip(long offsets) {
     reached(received + offsets);
+    if (received == end) { // No further response will name the history.
+      histories.saw(end, endHistory);
+    }
     return received;
   }
 

@@ -151,6 +151,7 @@ final class Subscription {
     PartitionReader reader =
         new PartitionReader(topic.getName(), topic.getTopicId(), partition, start, stop);
     reader.latestAtMs = start instanceof StartPosition.Latest ? atMs : 0;
+    reader.endHistory = latest == null ? 0 : latest.getHistory();
     Long resumed = options.resume().get(partition);
     if (resumed != null) {
       reader.histories.saw(resumed, options.histories().getOrDefault(partition, 0L));

@@ -46,7 +46,7 @@ public final class Terminal {
     this(in, out, err, terminals, environment, PipeReader.NONE);
   }
 
-  private Terminal(
+  Terminal(
       InputStream in,
       OutputStream out,
       OutputStream err,
@@ -177,6 +177,12 @@ public final class Terminal {
       throw new BrokenPipeException(new IOException("nobody reads standard output any more"));
     }
     return written - reader.untaken();
+  }
+
+  /** Flushes, and returns whether the pipe's reader has consumed all. It may have exited since. */
+  public synchronized boolean drained() {
+    flush();
+    return reader.untaken() == 0;
   }
 
   private UncheckedIOException failed(IOException e) {

@@ -13,7 +13,8 @@ final class GroupFlags {
       description =
           "Reads as a member of this consumer group, and commits the offsets of printed events. If"
               + " the output is piped, an offset is committed only after the receiving process has"
-              + " read the event, and only if that process is still running.")
+              + " read the event, and only if that process is still running. With --max, the"
+              + " command waits until that process has read all events, and then commits them.")
   String group = "";
 
   @Option(

@@ -87,8 +87,20 @@ final class GroupReading implements GroupListener {
         commitConsumed();
       }
       writer.end();
-      terminal.flush();
-      commit(uncommitted.within(left == 0 ? terminal.written() : terminal.taken()));
+      awaitReader(interruption);
+      boolean allRead = terminal.drained() && left == 0;
+      commit(uncommitted.within(allRead ? terminal.written() : terminal.taken()));
+    }
+  }
+
+  /** Waits until the last events have left the pipe. Polls meanwhile, to stay in the group. */
+  private void awaitReader(Interruption interruption) {
+    while (!interruption.isSignalled() && !terminal.drained()) {
+      consumer.pause(consumer.assignment());
+      var unused = poll();
+      if (!terminal.drained()) {
+        commitConsumed();
+      }
     }
   }
 

@@ -8,6 +8,8 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.flotilla.cli.Main;
+import io.flotilla.cli.output.FakePipe;
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.Header;
@@ -24,6 +26,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -88,6 +93,43 @@ class EverydayCommandsTest {
     }
     assertThat(run(1, "group describe biling")).contains("did you mean \"billing\"?");
     assertThat(run(1, "subscribe unlike-any")).doesNotContain("did you mean");
+  }
+
+  @Test
+  void maxCommitsOnlyWhatTheReaderOfThePipeHasRead() {
+    run(0, "topic create piped");
+    for (int i = 0; i < 5; i++) {
+      producer.publish("piped", Event.of("" + i)).join(); // Each line has two bytes.
+    }
+
+    FakePipe failing = new FakePipe();
+    CompletableFuture<Integer> first = subscribeInto(failing);
+    await().until(() -> failing.untaken() == 6);
+    failing.read(2);
+    await().until(() -> committed() > 0);
+    failing.readAndExit(0);
+    first.join();
+    assertThat(committed()).isEqualTo(1);
+
+    FakePipe head = new FakePipe();
+    CompletableFuture<Integer> second = subscribeInto(head);
+    await().until(() -> head.untaken() == 6);
+    head.readAndExit(6);
+    assertThat(second.join()).isZero();
+    assertThat(committed()).isEqualTo(4);
+  }
+
+  private static CompletableFuture<Integer> subscribeInto(FakePipe pipe) {
+    String[] words = "subscribe piped --group piped --from earliest --max 3".split(" ", -1);
+    var variables =
+        Map.of("FLOTILLA_SERVER", cluster.servers().get(0), "XDG_CONFIG_HOME", dir.toString());
+    return CompletableFuture.supplyAsync(
+        () -> Main.run(words, pipe.terminal(variables)), task -> new Thread(task).start());
+  }
+
+  private static long committed() {
+    return Objects.requireNonNull(
+        client.admin().committedOffsets("piped", "piped").get(0).offset());
   }
 
   @Test

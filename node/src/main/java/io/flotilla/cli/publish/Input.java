@@ -40,7 +40,7 @@ public final class Input {
       // Avoid Files: its streams query the position, which fails on a pipe such as <(command).
       InputStream raw = new BufferedInputStream(new FileInputStream(file), 64 << 10);
       if (file.endsWith(".gz")) {
-        return new GZIPInputStream(raw, 64 << 10);
+        return gunzip(raw);
       }
       return file.endsWith(".zst") ? new ZstdInputStream(raw) : raw;
     } catch (IOException e) {
@@ -49,6 +49,18 @@ public final class Input {
           "it cannot be read: " + e,
           "check its permissions, and that its format matches its extension");
     }
+  }
+
+  /** Reads all members of a gzip file. Java 17 stops after one if a pipe is empty (JDK-7036144). */
+  static InputStream gunzip(InputStream raw) throws IOException {
+    InputStream neverEmpty =
+        new FilterInputStream(raw) {
+          @Override
+          public int available() {
+            return 1;
+          }
+        };
+    return new GZIPInputStream(neverEmpty, 64 << 10);
   }
 
   /** Whether the file is compressed, judged by its name. */

@@ -242,14 +242,14 @@ public final class Partition {
     long end = highWatermark.value();
     long start = highWatermark.logStartOffset();
     if (offset < start) {
-      throw FlotillaException.outOfRange(offset, start, end);
+      throw histories().outOfRange(offset, start, end);
     }
     List<StoredBatch> batches = offset >= end ? List.of() : stored(offset, end, maxBytes);
     if (offset < end && (batches.isEmpty() || batches.get(0).getBaseOffset() > offset)) {
       // The events were removed by compaction, or trimmed after the log start was read above.
       long kept = reader.state().getLogStartOffset();
       if (offset < kept) {
-        throw FlotillaException.outOfRange(offset, kept, end);
+        throw histories().outOfRange(offset, kept, end);
       }
     }
     if (closed()) { // Its rows may have been deleted, so an empty result could be wrong.

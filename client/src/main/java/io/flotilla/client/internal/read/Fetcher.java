@@ -283,6 +283,7 @@ public final class Fetcher {
     if (error.serverFault()) {
       cluster.topology().correct(reader.topic, reader.partition, stream.route(), error.leader());
     }
+    reader.saw(error);
     boolean passes = error.retryable() || owner.recovers(reader, error);
     failed(List.of(reader), stream, error, passes ? ErrorClass.TRANSIENT : error.errorClass());
   }

@@ -115,6 +115,15 @@ public final class PartitionReader {
     }
   }
 
+  /** Records the history of the log start, if the error names it. */
+  void saw(CallError error) {
+    String logStart = error.metadata().get("log_start");
+    String history = error.metadata().get("history");
+    if (logStart != null && history != null) {
+      histories.saw(Long.parseLong(logStart), Long.parseLong(history));
+    }
+  }
+
   public TopicPartition topicPartition() {
     return new TopicPartition(topic, partition);
   }
@@ -154,7 +163,7 @@ public final class PartitionReader {
   /** Skips deleted offsets, and returns the new position. */
   public long skip(long offsets) {
     reached(received + offsets);
-    if (received == end) { // No further response will name the history.
+    if (received == end) { // The history of a later log start would be too strict.
       histories.saw(end, endHistory);
     }
     return received;

@@ -73,6 +73,21 @@ public record Histories(PartitionId partition, HistoryList list, long end) {
     return next == 0 ? -1 : next == list.getHistoriesCount() ? end : list.getFirstOffsets(next);
   }
 
+  /**
+   * The error for an offset outside the log. Below the log start it names the history before that,
+   * so that a reader that skips the removed events keeps a position that can be checked.
+   */
+  public FlotillaException outOfRange(long offset, long logStart, long highWatermark) {
+    FlotillaException why = FlotillaException.outOfRange(offset, logStart, highWatermark);
+    if (offset >= logStart) {
+      return why;
+    }
+    Map<String, String> details = new TreeMap<>(why.metadata());
+    details.put("history", "" + before(logStart));
+    return new FlotillaException(
+        why.reason(), String.valueOf(why.getMessage()), details, null, null);
+  }
+
   /** The error for a position that the log does not {@link #contain}. */
   public FlotillaException lost(long offset, long history) {
     Map<String, String> details =

@@ -87,7 +87,7 @@ public final class LogReader {
   private long mayLackBelow(long offset) {
     PartitionState now = state();
     if (offset < now.getLogStartOffset()) {
-      throw FlotillaException.outOfRange(offset, now.getLogStartOffset(), now.getNextOffset());
+      throw histories().outOfRange(offset, now.getLogStartOffset(), now.getNextOffset());
     }
     return offset < now.getNextOffset() ? now.getCompaction().getIndexedOffset() : Long.MAX_VALUE;
   }

@@ -7,7 +7,6 @@ import io.flotilla.node.grpc.call.CallScope;
 import io.flotilla.node.grpc.call.PeerCalls;
 import io.flotilla.node.grpc.call.Retrying;
 import io.flotilla.node.grpc.call.StatusMapper;
-import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.LeaderCall;
@@ -108,7 +107,7 @@ final class Offsets {
           throw histories.lost(offset, position.getHistory());
         }
         if (offset < local.logStartOffset() || offset > end) {
-          throw FlotillaException.outOfRange(offset, local.logStartOffset(), end);
+          throw histories.outOfRange(offset, local.logStartOffset(), end);
         }
         answer.setOffset(offset);
       }

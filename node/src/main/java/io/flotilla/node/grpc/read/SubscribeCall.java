@@ -139,7 +139,7 @@ final class SubscribeCall extends StreamCall<SubscribeResponse> {
             topic,
             Map.of(at.getPartition(), StartPositions.at(at.getOffset(), at.getHistory())),
             scope)
-        .thenApply(found -> at)
+        .thenApply(found -> withHistory(at, found.get(at.getPartition())))
         .exceptionally(
             thrown -> {
               FlotillaException why = StatusMapper.refusal(thrown);
@@ -149,6 +149,12 @@ final class SubscribeCall extends StreamCall<SubscribeResponse> {
               }
               return at;
             });
+  }
+
+  private static PartitionOffset withHistory(PartitionOffset at, @Nullable ListedOffset found) {
+    return at.getHistory() != 0 || found == null
+        ? at
+        : at.toBuilder().setHistory(found.getHistory()).build();
   }
 
   private static Map<Integer, ListedOffset> with(

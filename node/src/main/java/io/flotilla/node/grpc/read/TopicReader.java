@@ -312,12 +312,13 @@ public final class TopicReader implements EventSource {
           .computeIfAbsent(partition, p -> Skipped.newBuilder().setFirstOffset(position))
           .setNextOffset(kept)
           .setFailure(StatusMapper.toFailure(why));
-      histories.remove(partition);
+      long history = Long.parseLong(why.metadata().getOrDefault("history", "0"));
+      expect(partition, history);
       if (advance(partition, kept)) {
         behind.add(partition);
         fetch(partition, 0);
       } else {
-        reportDeleted(partition, 0);
+        reportDeleted(partition, history);
       }
       return;
     }

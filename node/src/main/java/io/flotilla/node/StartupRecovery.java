@@ -81,6 +81,11 @@ final class StartupRecovery {
     return probe.identity().self();
   }
 
+  /** The size of the largest entry in the Raft logs. Valid after {@link #openStore}. */
+  int largestEntry() {
+    return folders.largestEntry();
+  }
+
   /** Opens the store. Returns once all Raft data that remains can be trusted. */
   Store openStore() {
     Store store;

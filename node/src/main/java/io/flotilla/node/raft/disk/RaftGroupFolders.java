@@ -30,6 +30,7 @@ public final class RaftGroupFolders {
   private final Path dir;
   private final Path groups;
   private final Path indexFile;
+  private int largestEntry;
 
   /**
    * @param dir the Raft folder
@@ -67,12 +68,19 @@ public final class RaftGroupFolders {
     List<DamagedReplica> damaged = new ArrayList<>();
     for (long group : all) {
       long stored = applied.getOrDefault(group, -1L);
-      String fault = new RaftLogInspection(group, folder(group), durable.of(group), stored).fault();
+      var inspection = new RaftLogInspection(group, folder(group), durable.of(group), stored);
+      String fault = inspection.fault();
+      largestEntry = Math.max(largestEntry, inspection.largestEntry());
       if (fault != null) {
         damaged.add(new DamagedReplica(group, fault));
       }
     }
     return damaged;
+  }
+
+  /** The size of the largest entry that {@link #damaged} has read. */
+  public int largestEntry() {
+    return largestEntry;
   }
 
   /** Repeats removals that a crash interrupted, or whose store writes were lost in a crash. */

@@ -35,6 +35,8 @@ final class RaftLogInspection {
   /** The log is known to have been durable up to this index. */
   private final long needed;
 
+  private int largestEntry;
+
   /**
    * @param folder the group's folder
    * @param durable the log's last recorded durable index
@@ -71,6 +73,11 @@ final class RaftLogInspection {
     return log(segments, term);
   }
 
+  /** The size of the largest entry that {@link #fault} has read. */
+  int largestEntry() {
+    return largestEntry;
+  }
+
   /** Reads the term from the file of term and vote; negative if the file cannot be read. */
   static long term(Path meta) throws IOException {
     Properties properties = new Properties();
@@ -104,6 +111,7 @@ final class RaftLogInspection {
       if (fault != null) {
         return segment.path().getFileName() + ": " + fault;
       }
+      largestEntry = Math.max(largestEntry, content.largest());
       last = content.last();
       lastTerm = Math.max(lastTerm, content.lastTerm());
       before = segment;

@@ -47,8 +47,15 @@ record SegmentFile(Path path, long first, long end) {
    * @param goodBytes the position where the valid entries end
    * @param fault the error at that position; null = none
    * @param goesOn a valid entry follows the error, so this is not a torn last write
+   * @param largest the size of the largest valid entry
    */
-  record Content(long last, long lastTerm, int goodBytes, @Nullable String fault, boolean goesOn) {}
+  record Content(
+      long last,
+      long lastTerm,
+      int goodBytes,
+      @Nullable String fault,
+      boolean goesOn,
+      int largest) {}
 
   /** The segment at this path; null if the name is not that of a log segment. */
   static @Nullable SegmentFile of(Path path) {
@@ -118,7 +125,7 @@ record SegmentFile(Path path, long first, long end) {
     if (header < HEADER.length) {
       boolean torn = onlyZeros(bytes, header);
       return new Content(
-          first - 1, 0, 0, torn ? null : "its header is not a Raft log header", false);
+          first - 1, 0, 0, torn ? null : "its header is not a Raft log header", false, 0);
     }
     return entries(bytes, consumer);
   }
@@ -127,6 +134,7 @@ record SegmentFile(Path path, long first, long end) {
       throws IOException {
     long last = first - 1;
     long lastTerm = 0;
+    int largest = 0;
     int at = HEADER.length;
     while (at < bytes.length && bytes[at] != 0) {
       Frame frame = Frame.at(bytes, at);
@@ -137,17 +145,18 @@ record SegmentFile(Path path, long first, long end) {
       }
       if (fault != null) {
         boolean goesOn = frame.next <= bytes.length && isEntry(bytes, frame.next);
-        return new Content(last, lastTerm, at, fault + ", at byte " + at, goesOn);
+        return new Content(last, lastTerm, at, fault + ", at byte " + at, goesOn, largest);
       }
       if (consumer != null) {
         consumer.accept(LogEntryProto.parser().parseFrom(bytes, frame.data, frame.length));
       }
       lastTerm = termIndex[0];
       last = termIndex[1];
+      largest = Math.max(largest, frame.length);
       at = frame.next;
     }
     String fault = onlyZeros(bytes, at) ? null : "data after the last entry, at byte " + at;
-    return new Content(last, lastTerm, at, fault, false);
+    return new Content(last, lastTerm, at, fault, false, largest);
   }
 
   private static boolean isEntry(byte[] bytes, int at) {

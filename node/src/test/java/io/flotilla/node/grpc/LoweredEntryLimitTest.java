@@ -1,0 +1,39 @@
+package io.flotilla.node.grpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.client.Event;
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.Producer;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The limit of Raft entries is lowered while a larger entry is in the log. */
+@Tag("long")
+@Timeout(120)
+class LoweredEntryLimitTest {
+  private static final Map<String, String> HIGH =
+      Map.of("raft.entry-bytes-max", "4MiB", "batch.max-bytes", "3500KiB");
+
+  @Test
+  void theNodeStartsAndKeepsTheEntry(@TempDir Path folder) throws Exception {
+    try (SecuredNodes node = SecuredNodes.of(1, folder, id -> HIGH);
+        FlotillaClient client = node.admin();
+        Producer producer = client.producer()) {
+      client.admin().createTopic(NewTopic.of("files", 1));
+      byte[] large = new byte[3 << 20];
+      new Random(1).nextBytes(large);
+      producer.publish("files", Event.of(null, large)).get();
+
+      node.whileKilled(1, () -> {}); // It starts again with the default limit of 2 MiB.
+
+      assertThat(producer.publish("files", Event.of("small")).get().offset()).isOne();
+    }
+  }
+}

@@ -3,6 +3,7 @@ package io.flotilla.cli.command;
 import io.flotilla.cli.error.CliException;
 import io.flotilla.cli.output.Terminal;
 import java.io.IOException;
+import java.util.function.Supplier;
 
 /**
  * Confirms a destructive command: the user has to type the target's name, or the number of targets.
@@ -40,6 +41,22 @@ public record TypedName(String what, String typed, String verb, String participl
           "nothing was " + participle,
           "\"" + typed + "\" was not typed",
           "run the command again to confirm");
+    }
+  }
+
+  /**
+   * Also throws if the names mean other topics after the answer, which may take hours.
+   *
+   * @param topicIds looks up the id or ids of the topics that the command changes
+   */
+  public void ask(Terminal terminal, Supplier<?> topicIds) throws IOException {
+    Object before = topicIds.get();
+    ask(terminal);
+    if (!before.equals(topicIds.get())) {
+      throw CliException.local(
+          "nothing was " + participle,
+          "a topic was deleted or created while the command waited for your answer",
+          "run the command again to see what it would do now");
     }
   }
 }

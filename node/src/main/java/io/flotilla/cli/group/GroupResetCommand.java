@@ -121,7 +121,7 @@ final class GroupResetCommand extends ClusterAction {
     if (!dryRun && changes) {
       if (!yes) {
         show(rows, printer.terminal());
-        sure.ask(printer.terminal());
+        sure.ask(printer.terminal(), () -> client.admin().describeTopic(topic).topicId());
       }
       rows = reset(client.admin(), false);
     }

@@ -85,7 +85,8 @@ final class TopicDeleteCommand extends ClusterAction {
     }
     Map<String, TopicDescription> known = known(client.admin());
     if (!yes && !dryRun && !known.isEmpty()) {
-      confirm(known.values(), terminal);
+      describe(known.values(), terminal);
+      confirmation(known.size()).ask(terminal, () -> ids(client.admin()));
     }
     List<TopicResult> results =
         dryRun ? wouldBe(known, client.admin()) : client.admin().deleteTopics(names);
@@ -135,7 +136,13 @@ final class TopicDeleteCommand extends ClusterAction {
         TopicRefusals.reason(result));
   }
 
-  private void confirm(Collection<TopicDescription> topics, Terminal terminal) throws IOException {
+  private Set<Long> ids(Admin admin) {
+    return known(admin).values().stream()
+        .map(TopicDescription::topicId)
+        .collect(Collectors.toSet());
+  }
+
+  private void describe(Collection<TopicDescription> topics, Terminal terminal) {
     int partitions = topics.stream().mapToInt(TopicDescription::partitionCount).sum();
     terminal.note(
         "This deletes "
@@ -143,7 +150,6 @@ final class TopicDeleteCommand extends ClusterAction {
             + " with "
             + Text.count(partitions, "partition")
             + " and all events, permanently.");
-    confirmation(topics.size()).ask(terminal);
   }
 
   private TypedName confirmation(int topics) {

@@ -98,7 +98,7 @@ final class TopicTrimCommand extends ClusterAction {
                 + " of topic "
                 + name
                 + ", permanently.");
-        sure.ask(terminal);
+        sure.ask(terminal, () -> client.admin().describeTopic(name).topicId());
       }
       plan = plan.stream().map(row -> trim(client.admin(), row)).toList();
     }

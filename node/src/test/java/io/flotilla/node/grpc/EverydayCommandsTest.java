@@ -10,6 +10,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.flotilla.cli.Main;
 import io.flotilla.cli.output.FakePipe;
+import io.flotilla.cli.output.Terminal;
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.Header;
@@ -19,6 +20,8 @@ import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.config.TopicConfig;
 import io.flotilla.node.config.TracingConfig;
 import io.flotilla.search.LastEvents;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
@@ -36,6 +39,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 /** What a new user types, against one real node. */
@@ -121,15 +126,47 @@ class EverydayCommandsTest {
 
   private static CompletableFuture<Integer> subscribeInto(FakePipe pipe) {
     String[] words = "subscribe piped --group piped --from earliest --max 3".split(" ", -1);
-    var variables =
-        Map.of("FLOTILLA_SERVER", cluster.servers().get(0), "XDG_CONFIG_HOME", dir.toString());
     return CompletableFuture.supplyAsync(
-        () -> Main.run(words, pipe.terminal(variables)), task -> new Thread(task).start());
+        () -> Main.run(words, pipe.terminal(variables())), task -> new Thread(task).start());
+  }
+
+  private static Map<String, String> variables() {
+    return Map.of("FLOTILLA_SERVER", cluster.servers().get(0), "XDG_CONFIG_HOME", dir.toString());
   }
 
   private static long committed() {
     return Objects.requireNonNull(
         client.admin().committedOffsets("piped", "piped").get(0).offset());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "trimmed, topic trim trimmed --before latest",
+    "deleted, topic delete deleted",
+    "moved, group reset moved --topic moved --to 1"
+  })
+  void aConfirmationDoesNotCoverATopicThatWasCreatedAgain(String topic, String command) {
+    run(0, "publish " + topic + " --create --value old");
+    var answer =
+        new ByteArrayInputStream((topic + "\n").getBytes(UTF_8)) {
+          @Override
+          public synchronized int read() {
+            if (pos == 0) {
+              client.admin().deleteTopic(topic);
+              run(0, "publish " + topic + " --create --value new");
+            }
+            return super.read();
+          }
+        };
+    var shown = new ByteArrayOutputStream();
+
+    int exitCode =
+        Main.run(command.split(" ", -1), new Terminal(answer, shown, shown, "0", variables()));
+
+    assertThat(shown.toString(UTF_8)).contains("while the command waited");
+    assertThat(exitCode).isEqualTo(1);
+    assertThat(LocalCluster.read(client, topic)).containsExactly("new");
+    assertThat(client.admin().listGroups(topic)).isEmpty();
   }
 
   @Test

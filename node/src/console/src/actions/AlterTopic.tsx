@@ -13,13 +13,15 @@ interface Props {
 
 export function AlterTopic({ page, setting, onClose }: Props) {
   const text = useSignal('');
+  // The page keeps updating; the action is for the topic that the dialog was opened for.
+  const topicId = useSignal(page.id).value;
   const { name } = page.topic;
   const reset = text.value.trim() === '';
   const value = reset ? undefined : parsed(setting, text.value);
   const change = reset ? `--reset ${setting.name}` : `--set ${setting.name}=${text.value.replaceAll(' ', '')}`;
   const run = async () => {
     const wish = reset ? { name, reset: [setting.name] } : { name, settings: { [setting.name]: value } };
-    return (await act<{ message: string }>('alter-topic', wish)).message;
+    return (await act<{ message: string }>('alter-topic', { ...wish, topicId })).message;
   };
   return (
     <Dialog

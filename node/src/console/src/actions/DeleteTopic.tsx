@@ -6,15 +6,18 @@ import { Confirm, Dialog } from '../ui/Dialog';
 
 interface Props {
   topic: TopicRow;
+  id: string;
   onClose: () => void;
   onDone: () => void;
 }
 
-export function DeleteTopic({ topic, onClose, onDone }: Props) {
+export function DeleteTopic({ topic, id, onClose, onDone }: Props) {
   const typed = useSignal('');
+  // The page keeps updating; the action is for the topic that the dialog was opened for.
+  const topicId = useSignal(id).value;
   const { name } = topic;
   const run = async () => {
-    const { message } = await act<{ message: string }>('delete-topic', { name, confirm: typed.value });
+    const { message } = await act<{ message: string }>('delete-topic', { name, topicId, confirm: typed.value });
     onDone();
     return message;
   };

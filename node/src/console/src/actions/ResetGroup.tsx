@@ -64,6 +64,7 @@ export function ResetGroup({ group, onClose }: Props) {
   const from = useSignal('earliest');
   const at = useSignal('');
   const preview = useSignal<Moved[] | null>(null);
+  const topicId = useSignal('');
   const refused = useSignal('');
   const to = wish(from.value, at.value);
   const body = { group: group.name, topic: topic.value, to };
@@ -74,8 +75,12 @@ export function ResetGroup({ group, onClose }: Props) {
     if (!to || !topic.value) return;
     let gone = false;
     const timer = setTimeout(() => {
-      act<{ partitions: Moved[] }>('reset-group', { ...body, preview: true }).then(
-        ({ partitions }) => !gone && (preview.value = partitions),
+      act<{ partitions: Moved[]; topicId: string }>('reset-group', { ...body, preview: true }).then(
+        (answer) => {
+          if (gone) return;
+          topicId.value = answer.topicId;
+          preview.value = answer.partitions;
+        },
         (error: unknown) => !gone && (refused.value = sentence(error)),
       );
     }, WAIT_MS);
@@ -85,7 +90,8 @@ export function ResetGroup({ group, onClose }: Props) {
     };
   }, [asked]);
   const run = async () => {
-    const { message } = await act<{ message: string }>('reset-group', { ...body, preview: false });
+    const confirmed = { ...body, topicId: topicId.value, preview: false };
+    const { message } = await act<{ message: string }>('reset-group', confirmed);
     return message;
   };
   return (

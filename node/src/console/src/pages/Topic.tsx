@@ -106,7 +106,7 @@ function Head({ page }: { page: TopicPage }) {
       )}
       {open.value === 'publish' && <Publish topic={topic} onClose={() => (open.value = '')} />}
       {open.value === 'delete' && (
-        <DeleteTopic topic={topic} onClose={() => (open.value = '')} onDone={() => go(href(['topics']))} />
+        <DeleteTopic topic={topic} id={page.id} onClose={() => (open.value = '')} onDone={() => go(href(['topics']))} />
       )}
     </div>
   );

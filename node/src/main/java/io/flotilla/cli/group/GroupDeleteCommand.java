@@ -96,7 +96,7 @@ final class GroupDeleteCommand extends ClusterAction {
                 + Text.count(partitions, "partition")
                 + (topic == null ? "" : " of topic " + topic)
                 + ", permanently.");
-        sure.ask(terminal);
+        sure.ask(terminal, () -> topic == null ? 0 : client.admin().describeTopic(topic).topicId());
       }
       delete(client.admin(), false);
     }

@@ -113,7 +113,7 @@ final class TopicAlterCommand extends ClusterAction {
     TopicDescription before = client.admin().describeTopic(name);
     if (partitions > before.partitionCount() && !yes && !dryRun) {
       client.admin().alterTopic(change.withValidateOnly(true));
-      confirm(before.partitionCount(), printer.terminal());
+      confirm(client, before.partitionCount(), printer.terminal());
     }
     TopicDescription after = client.admin().alterTopic(change);
     List<Change> changes = changes(before, after);
@@ -121,7 +121,7 @@ final class TopicAlterCommand extends ClusterAction {
     return dryRun && !changes.isEmpty() ? ExitCode.WOULD_CHANGE : ExitCode.DONE;
   }
 
-  private void confirm(int now, Terminal terminal) throws IOException {
+  private void confirm(FlotillaClient client, int now, Terminal terminal) throws IOException {
     TypedName sure = TypedName.of("topic", name, "add partitions to", "altered");
     sure.requireTerminal(terminal);
     terminal.note(
@@ -131,7 +131,7 @@ final class TopicAlterCommand extends ClusterAction {
             + Text.count(partitions - now, "partition")
             + ", permanently. Most keys then belong to a different partition, so readers may"
             + " see a key's newer events before older ones.");
-    sure.ask(terminal);
+    sure.ask(terminal, () -> client.admin().describeTopic(name).topicId());
   }
 
   private static List<Change> changes(TopicDescription before, TopicDescription after) {

@@ -96,6 +96,7 @@ public final class Actions {
     String name = text(wish, "name");
     Set<TopicSettings.Name> reset = EnumSet.noneOf(TopicSettings.Name.class);
     wish.path("reset").forEach(each -> reset.add(setting(each.asText())));
+    sameTopic(wish, name);
     admin().alterTopic(TopicChange.of(name, settings(wish.path("settings"))).withReset(reset));
     monitor.freshSample();
     return done("changed settings of topic " + name);
@@ -117,6 +118,7 @@ public final class Actions {
   private Object deleteTopic(JsonNode wish) throws InterruptedException {
     String name = text(wish, "name");
     confirmed(wish, name);
+    sameTopic(wish, name);
     admin().deleteTopic(name);
     monitor.freshSample();
     return done("deleted topic " + name + ": its name is free");
@@ -128,8 +130,9 @@ public final class Actions {
     boolean preview = wish.path("preview").asBoolean(true);
     List<Integer> partitions = new ArrayList<>();
     wish.path("partitions").forEach(each -> partitions.add(each.asInt()));
-    List<GroupReset> moved =
-        admin().resetGroup(group, topic, partitions, position(wish.path("to")), preview);
+    StartPosition to = position(wish.path("to"));
+    String topicId = sameTopic(wish, topic);
+    List<GroupReset> moved = admin().resetGroup(group, topic, partitions, to, preview);
     if (!preview) {
       monitor.refreshGroups();
     }
@@ -139,6 +142,7 @@ public final class Actions {
                 + group
                 + " in "
                 + DisplayFormat.count(moved.size(), "partition"));
+    answer.put("topicId", topicId);
     answer.put(
         "partitions",
         moved.stream()
@@ -179,6 +183,18 @@ public final class Actions {
       }
       throw new IllegalStateException("publishing failed", e);
     }
+  }
+
+  /** Returns the topic's id. Refuses if the dialog, which may be hours old, names another id. */
+  private String sameTopic(JsonNode wish, String name) {
+    String id = String.valueOf(admin().describeTopic(name).topicId());
+    if (wish.hasNonNull("topicId") && !wish.path("topicId").asText().equals(id)) {
+      throw Refusal.badRequest(
+          "nothing was changed: topic "
+              + name
+              + " was deleted and created again. Close this dialog and look at the new topic");
+    }
+    return id;
   }
 
   /** Checks that the user has retyped the name, as irreversible actions require. */

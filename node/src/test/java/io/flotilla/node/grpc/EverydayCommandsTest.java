@@ -2,12 +2,16 @@ package io.flotilla.node.grpc;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.flotilla.cli.Main;
 import io.flotilla.cli.output.FakePipe;
 import io.flotilla.cli.output.Terminal;
@@ -15,6 +19,8 @@ import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.Header;
 import io.flotilla.client.Producer;
+import io.flotilla.console.monitor.ClusterMonitor;
+import io.flotilla.console.page.Actions;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.config.TopicConfig;
@@ -41,6 +47,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** What a new user types, against one real node. */
@@ -143,30 +150,88 @@ class EverydayCommandsTest {
   @CsvSource({
     "trimmed, topic trim trimmed --before latest",
     "deleted, topic delete deleted",
-    "moved, group reset moved --topic moved --to 1"
+    "moved, group reset moved --topic moved --to 1",
+    "grown, topic alter grown --partitions 9"
   })
   void aConfirmationDoesNotCoverATopicThatWasCreatedAgain(String topic, String command) {
     run(0, "publish " + topic + " --create --value old");
+
+    assertThat(confirm(1, command, topic, () -> createAgain(topic)))
+        .contains("while the command waited");
+
+    assertThat(LocalCluster.read(client, topic)).containsExactly("new");
+    assertThat(client.admin().describeTopic(topic).partitionCount()).isEqualTo(1);
+    assertThat(client.admin().listGroups(topic)).isEmpty();
+  }
+
+  @Test
+  void aConfirmationDoesNotCoverOffsetsInATopicThatWasCreatedAgain() {
+    run(0, "publish kept --create --value old");
+    String commit = "group reset kept --topic kept --to 1 --yes";
+    run(0, commit);
+    Runnable meanwhile =
+        () -> {
+          createAgain("kept");
+          run(0, commit);
+        };
+
+    assertThat(confirm(1, "group delete kept --topic kept", "kept", meanwhile))
+        .contains("while the command waited");
+
+    assertThat(client.admin().committedOffsets("kept", "kept").get(0).offset()).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"delete-topic", "alter-topic", "reset-group"})
+  void aConsoleDialogDoesNotCoverATopicThatWasCreatedAgain(String name) throws Exception {
+    run(0, "publish " + name + " --create --value old");
+    ObjectNode wish = wish(name).put("topicId", "" + client.admin().describeTopic(name).topicId());
+    createAgain(name);
+    var created = client.admin().describeTopic(name);
+
+    assertThatThrownBy(() -> act(name, wish)).hasMessageContaining("deleted and created again");
+
+    assertThat(client.admin().describeTopic(name).settings()).isEqualTo(created.settings());
+    assertThat(client.admin().listGroups(name)).isEmpty();
+    act(name, wish.put("topicId", "" + created.topicId()));
+  }
+
+  private static ObjectNode wish(String name) {
+    ObjectNode wish = new ObjectMapper().createObjectNode().put("preview", false);
+    List.of("name", "topic", "group", "confirm").forEach(field -> wish.put(field, name));
+    wish.putObject("to").put("from", "latest");
+    wish.putObject("settings").put("retention.time", 60_000);
+    return wish;
+  }
+
+  private static void act(String action, JsonNode wish) throws InterruptedException {
+    try (ClusterMonitor monitor = new ClusterMonitor(client::admin)) {
+      var unused = new Actions(() -> client, monitor).run(action, wish);
+    }
+  }
+
+  private static void createAgain(String topic) {
+    client.admin().deleteTopic(topic);
+    run(0, "publish " + topic + " --create --value new");
+  }
+
+  /** Runs a command, and lets something happen at its prompt. Returns the output. */
+  private static String confirm(int exitCode, String command, String typed, Runnable meanwhile) {
     var answer =
-        new ByteArrayInputStream((topic + "\n").getBytes(UTF_8)) {
+        new ByteArrayInputStream((typed + "\n").getBytes(UTF_8)) {
           @Override
           public synchronized int read() {
             if (pos == 0) {
-              client.admin().deleteTopic(topic);
-              run(0, "publish " + topic + " --create --value new");
+              meanwhile.run();
             }
             return super.read();
           }
         };
     var shown = new ByteArrayOutputStream();
-
-    int exitCode =
+    int actual =
         Main.run(command.split(" ", -1), new Terminal(answer, shown, shown, "0", variables()));
-
-    assertThat(shown.toString(UTF_8)).contains("while the command waited");
-    assertThat(exitCode).isEqualTo(1);
-    assertThat(LocalCluster.read(client, topic)).containsExactly("new");
-    assertThat(client.admin().listGroups(topic)).isEmpty();
+    assertThat(actual).as(shown.toString(UTF_8)).isEqualTo(exitCode);
+    return shown.toString(UTF_8);
   }
 
   @Test

@@ -151,7 +151,7 @@ class EverydayCommandsTest {
     "trimmed, topic trim trimmed --before latest",
     "deleted, topic delete deleted",
     "moved, group reset moved --topic moved --to 1",
-    "grown, topic alter grown --partitions 9"
+    "wider, topic alter wider --partitions 9"
   })
   void aConfirmationDoesNotCoverATopicThatWasCreatedAgain(String topic, String command) {
     run(0, "publish " + topic + " --create --value old");

@@ -154,7 +154,7 @@ public final class FlotillaNode implements AutoCloseable {
 
     raft =
         new RaftHost(
-            raftConfig.holding(startup.largestEntry()),
+            raftConfig,
             config.dir().resolve(DataFolder.RAFT),
             identity,
             book,

@@ -81,11 +81,6 @@ final class StartupRecovery {
     return probe.identity().self();
   }
 
-  /** The size of the largest entry in the Raft logs. Valid after {@link #openStore}. */
-  int largestEntry() {
-    return folders.largestEntry();
-  }
-
   /** Opens the store. Returns once all Raft data that remains can be trusted. */
   Store openStore() {
     Store store;
@@ -99,6 +94,7 @@ final class StartupRecovery {
       folders.onDisk().forEach(FeatureLevel::demandKnownRaftGroup);
       List<DamagedReplica> damaged =
           identity().formed() ? folders.damaged(store, identity().peerId()) : List.of();
+      requireEntriesFit();
       if (!damaged.isEmpty()) {
         rebuild(damaged, store);
       }
@@ -109,6 +105,16 @@ final class StartupRecovery {
     } catch (RuntimeException e) {
       store.close();
       throw e;
+    }
+  }
+
+  /** Ratis cannot read an entry above the limit, and does not say why. */
+  private void requireEntriesFit() {
+    if (folders.largestEntry() > config.raft().requestBytesMax()) {
+      throw new IllegalStateException(
+          ("a Raft log has an entry of %d bytes, but raft.entry-bytes-max is %d. Nothing is lost:"
+                  + " set it back to its earlier value. It can be lowered once the log is purged")
+              .formatted(folders.largestEntry(), config.raft().entryBytesMax()));
     }
   }
 

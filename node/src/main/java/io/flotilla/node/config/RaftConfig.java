@@ -22,8 +22,8 @@ import java.util.List;
  *     {@code raft.election-timeout-min}.
  * @param entryBytesMax Largest Raft entry; it must hold the largest batch. Default 2 MiB. Raise it
  *     together with {@code batch.max-bytes}; each Raft group then takes more direct memory. To
- *     lower it, lower {@code batch.max-bytes} first, and wait until all replicas have caught up. A
- *     node cannot receive larger entries, but it starts with those that are in its logs.
+ *     lower it, lower {@code batch.max-bytes} first: a node does not start while its logs have
+ *     larger entries.
  * @param segmentBytes Largest file of a Raft log. Whole files are purged. Files are smaller where
  *     many groups share {@code memory.raft-cache}. Default 16 MiB. Lower it to purge in smaller
  *     steps.
@@ -100,27 +100,21 @@ public record RaftConfig(
 
   /** Returns a copy with another listen address. */
   public RaftConfig at(String otherHost, int otherPort) {
-    return with(otherHost, otherPort, entryBytesMax, cacheBytes);
+    return with(otherHost, otherPort, cacheBytes);
   }
 
   /** Returns a copy with another cache size. */
   public RaftConfig withCacheBytes(long bytes) {
-    return with(host, port, entryBytesMax, bytes);
+    return with(host, port, bytes);
   }
 
-  /** Returns a copy that can read an entry of this size, which an earlier limit has allowed. */
-  public RaftConfig holding(int entryBytes) {
-    return with(host, port, Math.max(entryBytesMax, entryBytes - ENTRY_OVERHEAD / 2), cacheBytes);
-  }
-
-  private RaftConfig with(
-      String otherHost, int otherPort, int otherEntryBytes, long otherCacheBytes) {
+  private RaftConfig with(String otherHost, int otherPort, long otherCacheBytes) {
     return new RaftConfig(
         otherHost,
         otherPort,
         electionTimeoutMin,
         electionTimeoutMax,
-        otherEntryBytes,
+        entryBytesMax,
         segmentBytes,
         checkpointBytes,
         checkpointInterval,

@@ -1,6 +1,7 @@
 package io.flotilla.node.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
@@ -22,7 +23,7 @@ class LoweredEntryLimitTest {
       Map.of("raft.entry-bytes-max", "4MiB", "batch.max-bytes", "3500KiB");
 
   @Test
-  void theNodeStartsAndKeepsTheEntry(@TempDir Path folder) throws Exception {
+  void theNodeSaysWhyItCannotStartAndLosesNothing(@TempDir Path folder) throws Exception {
     try (SecuredNodes node = SecuredNodes.of(1, folder, id -> HIGH);
         FlotillaClient client = node.admin();
         Producer producer = client.producer()) {
@@ -31,7 +32,9 @@ class LoweredEntryLimitTest {
       new Random(1).nextBytes(large);
       producer.publish("files", Event.of(null, large)).get();
 
-      node.whileKilled(1, () -> {}); // It starts again with the default limit of 2 MiB.
+      assertThatThrownBy(() -> node.restart(1, Map.of()))
+          .hasMessageContaining("raft.entry-bytes-max is 2097152");
+      node.start(1, HIGH);
 
       assertThat(producer.publish("files", Event.of("small")).get().offset()).isOne();
     }

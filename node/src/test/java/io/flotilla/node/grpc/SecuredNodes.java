@@ -124,6 +124,11 @@ final class SecuredNodes implements AutoCloseable {
   /** Stops a node, and starts it with other settings; returns when it serves. */
   void restart(int id, Map<String, String> settings) throws Exception {
     nodes.get(id - 1).close();
+    start(id, settings);
+  }
+
+  /** Starts a node that is down; returns when it serves. */
+  void start(int id, Map<String, String> settings) throws Exception {
     nodes.set(id - 1, node(id, settings));
     LocalCluster.begin(nodes.get(id - 1)).get(60, TimeUnit.SECONDS);
   }

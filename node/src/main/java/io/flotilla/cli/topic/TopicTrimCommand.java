@@ -17,6 +17,7 @@ import io.flotilla.client.StartPosition;
 import io.flotilla.search.OffsetRange;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Option;
@@ -99,6 +100,7 @@ final class TopicTrimCommand extends ClusterAction {
                 + name
                 + ", permanently.");
         sure.ask(terminal, () -> client.admin().describeTopic(name).topicId());
+        requireStillBefore(plan, client.admin());
       }
       plan = plan.stream().map(row -> trim(client.admin(), row)).toList();
     }
@@ -138,6 +140,19 @@ final class TopicTrimCommand extends ClusterAction {
       plan.add(new Row(partition, start, Math.max(start, cut), Math.max(0, cut - start), false));
     }
     return plan;
+  }
+
+  /** After a restore or a recovery, the planned offsets may cover events after the given time. */
+  private void requireStillBefore(List<Row> confirmed, Admin admin) {
+    Map<Integer, Long> cuts = new HashMap<>();
+    plan(admin).forEach(row -> cuts.put(row.partition(), row.logStart()));
+    if (confirmed.stream()
+        .anyMatch(row -> row.logStart() > cuts.getOrDefault(row.partition(), 0L))) {
+      throw CliException.local(
+          "nothing was trimmed",
+          "the topic was restored or recovered while the command waited for your answer",
+          "run the command again to see what it would do now");
+    }
   }
 
   private void requireInside(int partition, long cut, long end) {

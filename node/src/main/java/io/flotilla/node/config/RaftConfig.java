@@ -21,9 +21,8 @@ import java.util.List;
  *     two rarely start an election at the same time. Default 1400 ms. Change it together with
  *     {@code raft.election-timeout-min}.
  * @param entryBytesMax Largest Raft entry; it must hold the largest batch. Default 2 MiB. Raise it
- *     together with {@code batch.max-bytes}; each Raft group then takes more direct memory. To
- *     lower it, lower {@code batch.max-bytes} first: a node does not start while its logs have
- *     larger entries.
+ *     on all nodes before {@code batch.max-bytes}; each Raft group then takes more direct memory.
+ *     Lower it after that setting: a node does not start while its logs have larger entries.
  * @param segmentBytes Largest file of a Raft log. Whole files are purged. Files are smaller where
  *     many groups share {@code memory.raft-cache}. Default 16 MiB. Lower it to purge in smaller
  *     steps.

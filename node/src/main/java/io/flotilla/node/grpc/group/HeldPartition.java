@@ -179,6 +179,10 @@ final class HeldPartition {
     return chunk;
   }
 
+  long heldBytes() {
+    return source == null ? 0 : source.heldBytes();
+  }
+
   boolean mayHaveMore() {
     return source != null && source.mayHaveMore();
   }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,9 @@ final class HeldPartitions {
   private static final int BUFFER_BYTES = 1 << 20;
 
   private static final int BUFFER_BYTES_MIN = 16 << 10;
+
+  /** A read takes a whole batch, however large. Beyond this, held batches are delivered first. */
+  private static final int HELD_BYTES_MAX = 8 << 20;
 
   /** The estimated heap of an unacknowledged event's offset. */
   private static final long UNACKED_BYTES = 40;
@@ -115,10 +119,11 @@ final class HeldPartitions {
 
   /** The next events of the next partition that has any; null if none has. */
   @Nullable Taken next(int bytesMax, long eventsMax) {
+    Predicate<HeldPartition> served = served();
     for (int i = held.size(); i > 0 && !held.isEmpty(); i--) { // Polling may remove a partition.
       turn = (turn + 1) % held.size();
       HeldPartition one = turns().get(turn);
-      EventChunk chunk = one.next(bytesMax, eventsMax);
+      EventChunk chunk = served.test(one) ? one.next(bytesMax, eventsMax) : null;
       if (chunk != null) {
         addUnacked(chunk.events().size());
         boolean ambiguous = isAmbiguous(one, chunk);
@@ -129,6 +134,12 @@ final class HeldPartitions {
       }
     }
     return null;
+  }
+
+  /** Selects the partitions that may be asked for events now. */
+  private Predicate<HeldPartition> served() {
+    boolean room = turns().stream().mapToLong(HeldPartition::heldBytes).sum() <= HELD_BYTES_MAX;
+    return one -> room || one.heldBytes() > 0;
   }
 
   private boolean isAmbiguous(HeldPartition one, EventChunk chunk) {
@@ -143,7 +154,7 @@ final class HeldPartitions {
   }
 
   boolean mayHaveMore() {
-    return turns().stream().anyMatch(HeldPartition::mayHaveMore);
+    return turns().stream().filter(served()).anyMatch(HeldPartition::mayHaveMore);
   }
 
   void close() {

@@ -8,5 +8,10 @@ public interface EventSource {
 
   boolean mayHaveMore();
 
+  /** The heap of the batches that were read, and whose events were not all returned yet. */
+  default long heldBytes() {
+    return 0;
+  }
+
   void close();
 }

@@ -142,6 +142,11 @@ public final class TopicReader implements EventSource {
     return chunk;
   }
 
+  @Override
+  public long heldBytes() {
+    return chargedBytes;
+  }
+
   private void reserve(long bytes) {
     charged.reserve(bytes);
     chargedBytes += bytes;
@@ -192,16 +197,13 @@ public final class TopicReader implements EventSource {
         serial,
         () -> {
           paused = false;
-          if (batches == null) {
-            return;
-          }
-          if (++pauses > ROOM_PAUSES_MAX) {
+          if (batches != null && ++pauses > ROOM_PAUSES_MAX) {
             throw FlotillaException.throttled(
                 "this node has had no memory to decompress the next batch for 30 s;"
                     + " open fewer streams, or acknowledge events sooner",
                 Duration.ofMillis(ROOM_PAUSE_MS));
           }
-          pump.run();
+          pump.run(); // Also if closed: a member's other partitions may have waited for this one.
         });
   }
 

@@ -28,6 +28,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -239,7 +240,7 @@ class DeniedTopicTest {
     }
   }
 
-  private static String nextValue(GroupConsumer member) {
+  private static @Nullable String nextValue(GroupConsumer member) {
     return await()
         .atMost(SOON)
         .until(() -> member.poll(POLL), events -> !events.isEmpty())

@@ -288,6 +288,7 @@ final class MemberPartitions {
     if (held.has(one) && (one.releasable(delivers()) || !one.claimed())) {
       held.drop(one);
       context.release(one.id().toLong(), one.generation());
+      context.after(0, pump); // Its unacknowledged events may have filled the member's limit.
     }
   }
 

@@ -26,7 +26,6 @@ import io.flotilla.node.config.PartitionConfig;
 import io.flotilla.node.config.TopicConfig;
 import io.flotilla.node.config.TracingConfig;
 import io.flotilla.search.LastEvents;
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.Charset;
@@ -217,16 +216,7 @@ class EverydayCommandsTest {
 
   /** Runs a command, and lets something happen at its prompt. Returns the output. */
   private static String confirm(int exitCode, String command, String typed, Runnable meanwhile) {
-    var answer =
-        new ByteArrayInputStream((typed + "\n").getBytes(UTF_8)) {
-          @Override
-          public synchronized int read() {
-            if (pos == 0) {
-              meanwhile.run();
-            }
-            return super.read();
-          }
-        };
+    var answer = TypedAnswer.after(meanwhile, typed);
     var shown = new ByteArrayOutputStream();
     int actual =
         Main.run(command.split(" ", -1), new Terminal(answer, shown, shown, "0", variables()));

@@ -11,7 +11,6 @@ import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -42,16 +41,12 @@ class TrimAfterRestoreTest {
       Instant time = Instant.now();
       publish(client, "old", time.minusSeconds(60));
       var answer =
-          new ByteArrayInputStream("jobs\n".getBytes(UTF_8)) {
-            @Override
-            public synchronized int read() {
-              if (pos == 0) {
+          TypedAnswer.after(
+              () -> {
                 assertDoesNotThrow(() -> node.whileKilled(1, () -> restore(snapshot, data)));
                 publish(client, "new", time.plusSeconds(1));
-              }
-              return super.read();
-            }
-          };
+              },
+              "jobs");
       var shown = new ByteArrayOutputStream();
       var variables =
           Map.of(

@@ -73,11 +73,7 @@ class FullPoolTest extends ClusterFixture {
   void aSubscriberWaitsForRoom() {
     Topic topic = topic();
     int node = leader(topic, 0);
-    publish(node, topic, 0, "small");
-    var stream = open(cluster.channel(node), responses);
-    stream.onNext(batch(topic, Compression.COMPRESSION_ZSTD));
-    stream.onCompleted();
-    responses.awaitEnd();
+    publishSmallThenCompressed(node, topic);
     var request = SubscribeRequest.newBuilder().setTopic(topic.getName()).addPartitions(0);
     request.setFrom(from(StartFrom.START_FROM_EARLIEST)).setMaxEvents(2);
     Answers<SubscribeRequest, SubscribeResponse> read = new Answers<>();
@@ -98,11 +94,7 @@ class FullPoolTest extends ClusterFixture {
   void aMemberThatGetsNoRoomIsToldSo() {
     Topic topic = create(1, 1).getTopic();
     int node = leader(topic, 0);
-    publish(node, topic, 0, "small");
-    var stream = open(cluster.channel(node), responses);
-    stream.onNext(batch(topic, Compression.COMPRESSION_ZSTD));
-    stream.onCompleted();
-    responses.awaitEnd();
+    publishSmallThenCompressed(node, topic);
     ConsumeRequest.Builder join = ConsumeRequest.newBuilder();
     join.getJoinBuilder().setGroup("waits").addTopics(topic.getName()).setMaxUnackedEvents(2);
     join.getJoinBuilder().setFrom(from(StartFrom.START_FROM_EARLIEST));
@@ -248,5 +240,13 @@ class FullPoolTest extends ClusterFixture {
     request.getBatchBuilder().setBatchId(7).setTopic(topic.getName());
     request.getBatchBuilder().setEncoded(BatchCodec.encode(List.of(large), compression));
     return request.build();
+  }
+
+  private void publishSmallThenCompressed(int node, Topic topic) {
+    publish(node, topic, 0, "small");
+    var stream = open(cluster.channel(node), responses);
+    stream.onNext(batch(topic, Compression.COMPRESSION_ZSTD));
+    stream.onCompleted();
+    responses.awaitEnd();
   }
 }

@@ -10,12 +10,15 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
@@ -30,9 +33,10 @@ import org.slf4j.LoggerFactory;
  * full disk. RocksDB's own garbage collection selects files only by age, and would rewrite nearly
  * everything.
  *
- * <p>A file is collected when a quarter of it is garbage, or 1/32 when disk space is low. Confined
- * to one thread. It blocks writers only while it rewrites one chunk of 1 MiB, and it pauses half of
- * the time.
+ * <p>A file is collected when a quarter of it is garbage, or 1/32 when disk space is low. Small
+ * files are merged in the same way if there are very many: each flush makes one, however little it
+ * has. This class also sets the {@link BlobFileSize}. Confined to one thread. It blocks writers
+ * only while it rewrites one chunk of 1 MiB, and it pauses half of the time.
  */
 final class BlobCollector {
 
@@ -53,7 +57,20 @@ final class BlobCollector {
   private static final int SNAPSHOT_OLD = 10;
 
   private static final int PIECE_BYTES = 1 << 20;
-  private static final long STEP_BYTES_MAX = 1 << 30;
+
+  /** A step rewrites up to this much, or 1/256 of a large store, since it compacts all keys. */
+  private static final long STEP_BYTES = 1 << 30;
+
+  private static final int STEP_SHARE = 256;
+
+  /** After a step without a result, the garbage must change by this share of all blob bytes. */
+  private static final int CHANGE_SHARE = 1024;
+
+  /** Files are small below this size, and below a quarter of the size of new files. */
+  private static final long SMALL_BYTES = 16 << 20;
+
+  private static final int MERGED_FILES_MAX = 4096;
+  private static final long MERGE_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(15);
 
   private final RocksDB database;
   private final ColumnFamilyHandle table;
@@ -61,14 +78,20 @@ final class BlobCollector {
   private final Lock noWrites;
   private final WriteOptions write;
   private final CompactRangeOptions compaction;
+  private final int filesMax;
   private final BooleanSupplier closed;
   private boolean ended; // whether the last step ran to completion
   // The state when the last step started. If it is unchanged, another step is useless.
   private long garbageThen;
   private int shareThen;
+  private boolean foundThen;
+
+  private long fileBytes = BlobFileSize.of(0);
+  private long nextMergeNanos = System.nanoTime();
 
   /**
    * @param noWrites a lock that excludes all other writers
+   * @param filesMax small files are merged while there are more files than this
    */
   BlobCollector(
       RocksDB database,
@@ -77,7 +100,9 @@ final class BlobCollector {
       Lock noWrites,
       WriteOptions write,
       CompactRangeOptions compaction,
+      int filesMax,
       BooleanSupplier closed) {
+    this.filesMax = filesMax;
     this.database = database;
     this.table = table;
     this.directory = directory;
@@ -89,27 +114,76 @@ final class BlobCollector {
 
   /** Frees some blob files. Returns whether more work may remain. */
   boolean step() throws RocksDBException, IOException {
-    long oldestSnapshot = database.getLongProperty("rocksdb.oldest-snapshot-time");
-    if (oldestSnapshot > 0 && Time.SYSTEM.unixMs() / 1_000 - oldestSnapshot > SNAPSHOT_OLD) {
-      return false; // A replica is being copied, and its snapshot pins the files.
-    }
-    long garbage = database.getLongProperty(table, "rocksdb.live-blob-file-garbage-size");
     long all = database.getLongProperty(table, "rocksdb.live-blob-file-size");
+    long oldestSnapshot = database.getLongProperty("rocksdb.oldest-snapshot-time");
+    // While a replica is being copied, its snapshot pins the files.
+    boolean pinned =
+        oldestSnapshot > 0 && Time.SYSTEM.unixMs() / 1_000 - oldestSnapshot > SNAPSHOT_OLD;
+    boolean more = !pinned && collect(all);
+    if (fileBytes != BlobFileSize.of(all)) {
+      fileBytes = BlobFileSize.of(all);
+      database.setOptions(
+          table, MutableColumnFamilyOptions.builder().setBlobFileSize(fileBytes).build());
+    }
+    return more;
+  }
+
+  private boolean collect(long all) throws RocksDBException, IOException {
     FileStore disk = Files.getFileStore(directory);
     long free = disk.getUsableSpace();
+    long room = Math.min(free / 4, Math.max(STEP_BYTES, all / STEP_SHARE));
     int share = free < disk.getTotalSpace() / SHORT ? SHARE_WHEN_SHORT : SHARE;
-    if (garbage < Math.max(GARBAGE_MIN, all / GARBAGE_SHARE_MIN)
-        || (garbage == garbageThen && share == shareThen)) {
-      return false;
+    long garbage = database.getLongProperty(table, "rocksdb.live-blob-file-garbage-size");
+    boolean changed = Math.abs(garbage - garbageThen) > (foundThen ? 0 : all / CHANGE_SHARE);
+    if (garbage >= Math.max(GARBAGE_MIN, all / GARBAGE_SHARE_MIN)
+        && (changed || share != shareThen)) {
+      garbageThen = garbage;
+      shareThen = share;
+      Stream<BlobFile> worst =
+          files()
+              .filter(file -> file.garbage() * share >= file.bytes())
+              .sorted(Comparator.comparingDouble(file -> (double) file.live() / file.bytes()));
+      foundThen = writeAgain(worst, room);
+      if (foundThen) {
+        return true;
+      }
     }
-    garbageThen = garbage;
-    shareThen = share;
+    if (System.nanoTime() - nextMergeNanos >= 0
+        && share == SHARE
+        && database.getLongProperty(table, "rocksdb.num-blob-files") > filesMax) {
+      nextMergeNanos = System.nanoTime() + MERGE_PAUSE_NANOS;
+      long small = Math.min(SMALL_BYTES, BlobFileSize.of(all) / 4);
+      Stream<BlobFile> smallest =
+          files()
+              .filter(file -> file.bytes() < small)
+              .sorted(Comparator.comparingLong(BlobFile::bytes))
+              .limit(MERGED_FILES_MAX);
+      return writeAgain(smallest, room);
+    }
+    return false;
+  }
+
+  private Stream<BlobFile> files() throws RocksDBException {
     if (!ended) {
       // An interrupted step, even in an earlier run, left rows in two files. One copy is garbage.
       database.compactRange(table, null, null, compaction);
       ended = true;
     }
-    List<BlobFile> files = worst(share, Math.min(free / 4, STEP_BYTES_MAX));
+    return BlobFile.parse(database.getProperty(table, BlobFile.PROPERTY)).stream();
+  }
+
+  /** Rewrites the first files whose live rows fit in the room; at least one. False if none. */
+  private boolean writeAgain(Stream<BlobFile> candidates, long room)
+      throws RocksDBException, IOException {
+    List<BlobFile> files = new ArrayList<>();
+    long bytes = 0;
+    for (BlobFile file : candidates.toList()) {
+      bytes += file.live();
+      if (bytes > room && !files.isEmpty()) {
+        break;
+      }
+      files.add(file);
+    }
     if (files.isEmpty()) {
       return false;
     }
@@ -130,24 +204,6 @@ final class BlobCollector {
         files.stream().mapToLong(BlobFile::live).sum(),
         (System.nanoTime() - started) / 1_000_000);
     return true;
-  }
-
-  /** The files with the most garbage whose live rows fit in the space; at least one, if any. */
-  private List<BlobFile> worst(int share, long room) throws RocksDBException {
-    List<BlobFile> chosen = new ArrayList<>();
-    long bytes = 0;
-    for (BlobFile file :
-        BlobFile.parse(database.getProperty(table, BlobFile.PROPERTY)).stream()
-            .filter(file -> file.garbage() * share >= file.bytes())
-            .sorted(Comparator.comparingDouble(file -> (double) file.live() / file.bytes()))
-            .toList()) {
-      bytes += file.live();
-      if (bytes > room && !chosen.isEmpty()) {
-        return chosen;
-      }
-      chosen.add(file);
-    }
-    return chosen;
   }
 
   private void writeAgain(BlobFile file, Span span) throws RocksDBException, IOException {

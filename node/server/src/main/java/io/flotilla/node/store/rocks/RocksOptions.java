@@ -1,5 +1,6 @@
 package io.flotilla.node.store.rocks;
 
+import com.google.common.primitives.Ints;
 import io.flotilla.node.store.Table;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -68,8 +69,9 @@ final class RocksOptions implements AutoCloseable {
         // A flush mostly waits for the disk, since it syncs each blob file. With one flush at a
         // time the memtables fill up under load, and RocksDB stops all writes.
         .setMaxBackgroundFlushes(2)
-        // One compaction at a time: the machine may have only two cores, and also runs Raft.
-        .setMaxBackgroundCompactions(1)
+        // One compaction for every four processors: they also run Raft and serve calls.
+        .setMaxBackgroundCompactions(
+            Ints.constrainToRange(Runtime.getRuntime().availableProcessors() / 4, 1, 4))
         .setMaxSubcompactions(1)
         // Bounded, because the process's file handles are needed for sockets and Raft logs too.
         .setMaxOpenFiles(settings.openFilesMax())
@@ -102,6 +104,15 @@ final class RocksOptions implements AutoCloseable {
         .setMinWriteBufferNumberToMerge(1)
         .setForceConsistencyChecks(true)
         .setTableFormatConfig(format(table));
+    if (table == Table.EVENTS || table == Table.TIMES || table == Table.MARKS) {
+      // These grow with the stored data. A flush has a few keys of every partition, so compacting
+      // it
+      // rewrites the whole first level. By default that has up to 256 MiB: all keys of a terabyte.
+      options
+          .setMaxBytesForLevelBase(4 * MIB)
+          .setTargetFileSizeBase(2 * MIB)
+          .setTargetFileSizeMultiplier(2);
+    }
     return table == Table.EVENTS
         ? events(options)
         : options.setCompressionType(CompressionType.LZ4_COMPRESSION);
@@ -115,10 +126,7 @@ final class RocksOptions implements AutoCloseable {
         // stay inline, to save a second seek when they are read.
         .setEnableBlobFiles(true)
         .setMinBlobSize(256)
-        // A flush writes rows in key order, so a small file mostly holds one partition and is
-        // deleted with it. Writing costs RocksDB an eighth more CPU time than with 64 MiB files.
-        // 100 GB make 25,000 files; RocksDB keeps them open up to its limit.
-        .setBlobFileSize(4 * MIB)
+        .setBlobFileSize(BlobFileSize.of(0)) // BlobCollector raises it as the store grows.
         .setBlobCompressionType(CompressionType.NO_COMPRESSION)
         // Garbage collection in every compaction would write each payload two more times.
         // BlobCollector collects only where it pays off.

@@ -114,7 +114,8 @@ final class RocksReclaim {
       Path directory,
       ReferenceCount uses,
       Lock noWrites,
-      WriteOptions write) {
+      WriteOptions write,
+      int blobFilesMax) {
     this.database = database;
     this.handles = handles;
     this.uses = uses;
@@ -138,6 +139,7 @@ final class RocksReclaim {
             noWrites,
             write,
             options,
+            blobFilesMax,
             () -> closed);
     thread.repeat(CHECK_INTERVAL, CHECK_INTERVAL, this::reclaimDue);
   }

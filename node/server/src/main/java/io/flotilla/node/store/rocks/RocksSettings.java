@@ -8,10 +8,17 @@ package io.flotilla.node.store.rocks;
  * @param writeBufferBytes the part of it that memtables may fill before they are flushed. Larger
  *     means fewer and bigger files, and more to replay from the Raft log after a crash
  * @param openFilesMax maximum number of open files. If too small, files are reopened repeatedly
+ * @param blobFilesMax small blob files are merged while there are more blob files than this
  */
-public record RocksSettings(long memoryBytes, long writeBufferBytes, int openFilesMax) {
+public record RocksSettings(
+    long memoryBytes, long writeBufferBytes, int openFilesMax, int blobFilesMax) {
 
   private static final int OPEN_FILES_DEFAULT = 512;
+  private static final int BLOB_FILES_DEFAULT = 32_768;
+
+  public RocksSettings(long memoryBytes, long writeBufferBytes, int openFilesMax) {
+    this(memoryBytes, writeBufferBytes, openFilesMax, BLOB_FILES_DEFAULT);
+  }
 
   public RocksSettings(long memoryBytes, long writeBufferBytes) {
     this(memoryBytes, writeBufferBytes, OPEN_FILES_DEFAULT);

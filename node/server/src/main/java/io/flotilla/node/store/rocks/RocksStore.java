@@ -78,7 +78,13 @@ public final class RocksStore implements Store {
     this.handles = handles;
     this.reclaim =
         new RocksReclaim(
-            database, this::handle, directory, uses, writes.writeLock(), options.write);
+            database,
+            this::handle,
+            directory,
+            uses,
+            writes.writeLock(),
+            options.write,
+            options.settings.blobFilesMax());
     this.broken = broken;
   }
 

@@ -31,6 +31,16 @@ final class BufferedWriteChannel implements Closeable {
   private static final int LARGE_BYTES = 64 << 10;
   static final int SMALL_WRITES_MIN = 16;
 
+  /**
+   * Ratis preallocates with one write of 1 MiB. Linux then caches the file in pieces (folios) of
+   * that size. For each small append, it counts a whole piece as written by this process.
+   */
+  static final int ZEROS_BYTES = 16 << 10;
+
+  static {
+    SegmentedRaftLogOutputStream.FILL = ByteBuffer.allocateDirect(ZEROS_BYTES).asReadOnlyBuffer();
+  }
+
   private final String name;
   private final FileChannel channel;
   private final ByteBuffer buffer;

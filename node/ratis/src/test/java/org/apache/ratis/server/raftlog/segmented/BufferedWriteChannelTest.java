@@ -9,6 +9,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -50,6 +52,36 @@ class BufferedWriteChannelTest {
       }
     }
     assertThat(asked).containsExactly(3L);
+  }
+
+  @Test
+  void ratisPreallocatesInSmallWrites() throws IOException {
+    Path file = folder.resolve("log_inprogress_0");
+    try (var log =
+        new SegmentedRaftLogOutputStream(
+            file.toFile(), false, 8 << 20, 1 << 20, ByteBuffer.allocate(1 << 10))) {
+      long before = writeCalls();
+      for (int i = 0; i < BufferedWriteChannel.SMALL_WRITES_MIN; i++) {
+        log.write(LogEntryProto.newBuilder().setIndex(i).build());
+      }
+      assertThat(Files.size(file)).isGreaterThanOrEqualTo(1 << 20);
+      assertThat(writeCalls() - before)
+          .isGreaterThanOrEqualTo((1 << 20) / BufferedWriteChannel.ZEROS_BYTES);
+    }
+  }
+
+  private static long writeCalls() throws IOException {
+    Path counters = Path.of("/proc/thread-self/io");
+    if (!Files.isReadable(counters)) {
+      System.out.println("SKIPPED: the size of writes; only Linux counts a thread's system calls");
+      Assumptions.abort("no " + counters);
+    }
+    String line =
+        Files.readAllLines(counters).stream()
+            .filter(each -> each.startsWith("syscw"))
+            .findFirst()
+            .orElseThrow();
+    return Long.parseLong(line.replaceAll("\\D", ""));
   }
 
   /** Fails if space is preallocated. The next small write needs it. */

@@ -22,6 +22,9 @@ final class NodeJvm {
    */
   private static final int WARNS_OF_UNSAFE = 24;
 
+  /** Local nodes share their machine. This direct memory is enough for 210 Raft groups. */
+  private static final List<String> SMALL = List.of("-Xmx512m", "-XX:MaxDirectMemorySize=512m");
+
   private NodeJvm() {}
 
   static List<String> command(Path config, Map<String, String> environment) {
@@ -29,6 +32,7 @@ final class NodeJvm {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(server.jvmFlags());
+    command.addAll(SMALL);
     if (Runtime.version().feature() >= WARNS_OF_UNSAFE) {
       command.add("--sun-misc-unsafe-memory-access=allow");
     }

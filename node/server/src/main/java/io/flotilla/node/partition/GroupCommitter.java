@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -35,8 +36,9 @@ import org.jspecify.annotations.Nullable;
  * compaction steps, offset commits and coordinators' commands into a few large Raft entries. An
  * idle Raft group proposes the first batch immediately. Later batches wait until no entry is in
  * flight. They are proposed earlier if they fill a large entry and fewer than {@code
- * entriesInFlightMax} are in flight. Thread-safe; a partition's batches keep their order of
- * arrival. The callers' limits on in-flight bytes bound the queues.
+ * entriesInFlightMax} are in flight. On a busy machine, small entries also wait for the {@link
+ * CommitDelay}. Thread-safe; a partition's batches keep their order of arrival. The callers' limits
+ * on in-flight bytes bound the queues.
  *
  * <p>Each partition has a queue. Entries are filled from the queues in turn, with an equal share of
  * bytes for each (deficit round robin). So a busy partition does not starve the others in its
@@ -109,6 +111,7 @@ public final class GroupCommitter {
 
   private final Function<ByteString, CompletableFuture<ByteString>> log;
   private final Time time;
+  private final CommitDelay delay;
   private final Executor pumps;
   private final int entryBytesMax;
   private final int entriesInFlightMax;
@@ -136,6 +139,10 @@ public final class GroupCommitter {
   @GuardedBy("this")
   private boolean pumping;
 
+  /** Small entries wait until this time, by {@link Time#nanos}. */
+  @GuardedBy("this")
+  private long delayEndNanos;
+
   private volatile boolean shared;
 
   /**
@@ -148,6 +155,7 @@ public final class GroupCommitter {
   GroupCommitter(
       Function<ByteString, CompletableFuture<ByteString>> log,
       Time time,
+      CommitDelay delay,
       Executor pumps,
       int entryBytesMax,
       int entriesInFlightMax,
@@ -155,6 +163,8 @@ public final class GroupCommitter {
       TrafficMeters traffic) {
     this.log = log;
     this.time = time;
+    this.delay = delay;
+    this.delayEndNanos = time.nanos();
     this.pumps = pumps;
     this.entryBytesMax = entryBytesMax;
     this.entriesInFlightMax = entriesInFlightMax;
@@ -262,8 +272,9 @@ public final class GroupCommitter {
   /** Returns the next entry to propose. An empty one ends the loop in {@link #pump}. */
   private synchronized Entry next() {
     int bytesMax = shared ? Math.min(SHARED_ENTRY_BYTES_MAX, entryBytesMax) : entryBytesMax;
+    boolean delayed = queuedBytes < CommitDelay.BYTES_MAX && time.nanos() - delayEndNanos < 0;
     boolean worthwhile =
-        inFlight == 0
+        (inFlight == 0 && !delayed)
             || (inFlight < entriesInFlightMax
                 && queuedBytes >= Math.min(ENTRY_BYTES_MIN, bytesMax));
     if ((turns.isEmpty() && barriers.isEmpty()) || !worthwhile) {
@@ -314,23 +325,36 @@ public final class GroupCommitter {
     for (Pending p : entry.batches) {
       command.addCommands(p.command);
     }
+    long proposedNanos = time.nanos();
     CompletableFuture<ByteString> applied;
     try {
       applied = log.apply(command.build().toByteString());
     } catch (RuntimeException e) { // Otherwise the group's other callers would wait forever.
       applied = CompletableFuture.failedFuture(e);
     }
-    var unused = applied.whenComplete((outcome, fault) -> answered(entry, outcome, fault));
+    var unused =
+        applied.whenComplete((outcome, fault) -> answered(entry, proposedNanos, outcome, fault));
   }
 
-  private void answered(Entry entry, @Nullable ByteString bytes, @Nullable Throwable fault) {
+  private void answered(
+      Entry entry, long proposedNanos, @Nullable ByteString bytes, @Nullable Throwable fault) {
+    long now = time.nanos();
+    long delayNanos = fault == null ? delay.after(entry.batches.size(), now - proposedNanos) : 0;
     boolean more;
     synchronized (this) {
       inFlight--;
-      more = !turns.isEmpty() || !barriers.isEmpty();
+      delayEndNanos = now + delayNanos;
+      more =
+          delayNanos == 0
+              ? !turns.isEmpty() || !barriers.isEmpty()
+              : queuedBytes >= CommitDelay.BYTES_MAX;
     }
     if (more) {
       pumps.execute(this::pump);
+    }
+    if (delayNanos > 0) {
+      CompletableFuture.delayedExecutor(delayNanos, TimeUnit.NANOSECONDS, pumps)
+          .execute(this::pump);
     }
     if (fault != null || bytes == null) {
       entry.fail(ProposalException.rejection(fault));

@@ -5,9 +5,12 @@ import io.flotilla.node.metrics.TrafficMeters;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Time;
 import io.flotilla.node.raft.Replica;
+import io.flotilla.task.TaskThread;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +43,12 @@ final class GroupCommitters {
     this.traffic = traffic;
   }
 
+  /** The threads that propose the next entries of all groups. */
+  static ExecutorService newThreads() {
+    int threads = Math.max(2, Runtime.getRuntime().availableProcessors() / 2);
+    return Executors.newFixedThreadPool(threads, TaskThread.daemons("flotilla-propose"));
+  }
+
   /** The group's committer. Creates a new one if the local replica changed, as after a recovery. */
   GroupCommitter of(Replica replica) {
     long group = replica.group();
@@ -55,6 +64,7 @@ final class GroupCommitters {
     return new GroupCommitter(
         replica::propose,
         time,
+        CommitDelay.OF_MACHINE,
         pumps,
         config.entryBytesMax(),
         GroupCommitter.ENTRIES_IN_FLIGHT_MAX,

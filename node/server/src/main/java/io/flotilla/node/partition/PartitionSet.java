@@ -30,7 +30,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
@@ -101,7 +100,7 @@ public final class PartitionSet implements LogListener, AutoCloseable {
     this.exports = new RaftGroupExports(raft, store, wanted);
     this.tails = new TailCache(config.tailCacheBytes(), time);
     this.nodeInFlight = new Slots(config.nodeInFlightBytesMax());
-    this.pumps = Executors.newFixedThreadPool(2, TaskThread.daemons("flotilla-propose"));
+    this.pumps = GroupCommitters.newThreads();
     this.committers = new GroupCommitters(raftConfig, time, pumps, this::rejection, () -> traffic);
     this.dropped = new DroppedPartitions(raft, store, committers);
     this.hosted = new HostedRaftGroups(raft);

@@ -2,6 +2,7 @@ package io.flotilla.node.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -19,9 +20,12 @@ import io.flotilla.proto.state.v1.RaftGroupOutcome;
 import io.flotilla.proto.state.v1.Trim;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.EventBatch;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -56,6 +60,10 @@ class GroupCommitterTest {
 
   private final NodeMeters meters = new NodeMeters();
   private final List<Entry> log = new ArrayList<>();
+  private final ManualTime time = new ManualTime();
+  private final Thread test = Thread.currentThread();
+  private final BlockingQueue<Runnable> due = new LinkedBlockingQueue<>();
+  private double cpuLoad;
   private final List<CompletableFuture<AppendOutcome>> responses = new ArrayList<>();
   private @Nullable FlotillaException rejection;
   private boolean closed;
@@ -63,8 +71,9 @@ class GroupCommitterTest {
   private final GroupCommitter committer =
       new GroupCommitter(
           this::propose,
-          new ManualTime(),
-          Runnable::run,
+          time,
+          new CommitDelay(() -> cpuLoad),
+          this::pump,
           ENTRY_BYTES_MAX,
           IN_FLIGHT_MAX,
           () -> rejection,
@@ -73,6 +82,15 @@ class GroupCommitterTest {
   @AfterEach
   void close() {
     meters.close();
+  }
+
+  /** Runs a task at once. That of a timer is kept until the test has moved its clock. */
+  private void pump(Runnable task) {
+    if (Thread.currentThread().equals(test)) {
+      task.run();
+    } else {
+      due.add(task);
+    }
   }
 
   private CompletableFuture<ByteString> propose(ByteString entry) {
@@ -102,6 +120,53 @@ class GroupCommitterTest {
 
   private List<Integer> entries() {
     return log.stream().map(Entry::batches).toList();
+  }
+
+  /** Applies an entry of this many batches after a second, with one more batch queued. */
+  private void applySlowEntry(int batches) {
+    append(100);
+    for (int i = 0; i < batches; i++) {
+      append(100);
+    }
+    log.get(0).applied();
+    append(100);
+    time.pass(Duration.ofSeconds(1));
+    log.get(1).applied();
+  }
+
+  @Test
+  void onABusyMachineSmallBatchesGatherForAShortTime() {
+    cpuLoad = 1;
+    applySlowEntry(CommitDelay.SIBLINGS_MIN);
+    append(100);
+    assertThat(entries()).hasSize(2);
+
+    time.pass(Duration.ofNanos(CommitDelay.NANOS_MAX));
+    await().until(() -> !due.isEmpty());
+    due.remove().run();
+    assertThat(entries()).containsExactly(1, 4, 2);
+  }
+
+  @Test
+  void enoughBytesEndTheDelay() {
+    cpuLoad = 1;
+    applySlowEntry(CommitDelay.SIBLINGS_MIN);
+    append(CommitDelay.BYTES_MAX);
+    assertThat(entries()).containsExactly(1, 4, 2);
+  }
+
+  @Test
+  void fewPublishersAreNeverDelayed() {
+    cpuLoad = 1;
+    applySlowEntry(CommitDelay.SIBLINGS_MIN - 1);
+    assertThat(entries()).containsExactly(1, 3, 1);
+  }
+
+  @Test
+  void nobodyIsDelayedWhileProcessorsAreIdle() {
+    cpuLoad = 0.3;
+    applySlowEntry(20);
+    assertThat(entries()).containsExactly(1, 20, 1);
   }
 
   @Test

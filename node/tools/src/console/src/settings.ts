@@ -3,7 +3,7 @@ import { bytes, duration } from './format';
 
 export interface Setting {
   name: string;
-  kind: 'time' | 'bytes' | 'percent' | 'cleanup';
+  kind: 'time' | 'bytes' | 'percent' | 'cleanup' | 'boolean';
   text: string;
 }
 
@@ -15,6 +15,7 @@ export const SETTINGS: Setting[] = [
   { name: 'compaction.lag.max', kind: 'time', text: 'Maximum time that an event waits for compaction' },
   { name: 'compaction.dirty.percent', kind: 'percent', text: 'Compaction starts when this share of a partition is new' },
   { name: 'tombstone.retention', kind: 'time', text: 'Time that a tombstone is kept' },
+  { name: 'compress', kind: 'boolean', text: 'The leader compresses batches that arrive uncompressed: true, false' },
 ];
 
 const TIMES: Record<string, number> = { ms: 1, s: 1e3, m: 6e4, h: 36e5, d: 864e5 };
@@ -39,6 +40,7 @@ export function shown(setting: Setting, value: string | number | undefined): str
 export function parsed(setting: Setting, text: string): string | number | null {
   const word = text.trim();
   if (setting.kind === 'cleanup') return /^(delete|compact|both)$/.test(word) ? word : null;
+  if (setting.kind === 'boolean') return /^(true|false)$/.test(word) ? word : null;
   if (word === 'unlimited') return setting.kind === 'percent' ? null : -1;
   if (setting.kind === 'percent') return /^\d{1,3}\s*%?$/.test(word) ? parseInt(word, 10) : null;
   const parts = /^(\d+)\s*([A-Za-z]*)$/.exec(word);

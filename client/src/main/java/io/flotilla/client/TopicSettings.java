@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param compactionDirtyPercent compact when this percentage of a partition is new, 0 to 100
  * @param tombstoneRetention how long a tombstone is kept after compaction first saw it, 0 to 100
  *     years
+ * @param compress whether the leader compresses batches that arrive uncompressed
  */
 public record TopicSettings(
     @Nullable Duration retentionTime,
@@ -24,7 +25,8 @@ public record TopicSettings(
     @Nullable Duration compactionLagMin,
     @Nullable Duration compactionLagMax,
     @Nullable Integer compactionDirtyPercent,
-    @Nullable Duration tombstoneRetention) {
+    @Nullable Duration tombstoneRetention,
+    @Nullable Boolean compress) {
 
   /** No time limit: events are not deleted, or not compacted, because of their age. */
   public static final Duration FOREVER = Duration.ofMillis(-1);
@@ -44,7 +46,30 @@ public record TopicSettings(
     COMPACTION_LAG_MIN,
     COMPACTION_LAG_MAX,
     COMPACTION_DIRTY_PERCENT,
-    TOMBSTONE_RETENTION
+    TOMBSTONE_RETENTION,
+    COMPRESS
+  }
+
+  /**
+   * The settings of version 0.1, without {@code compress}. Prefer {@link #NONE} and its methods.
+   */
+  public TopicSettings(
+      @Nullable Duration retentionTime,
+      @Nullable Long retentionBytes,
+      @Nullable Cleanup cleanup,
+      @Nullable Duration compactionLagMin,
+      @Nullable Duration compactionLagMax,
+      @Nullable Integer compactionDirtyPercent,
+      @Nullable Duration tombstoneRetention) {
+    this(
+        retentionTime,
+        retentionBytes,
+        cleanup,
+        compactionLagMin,
+        compactionLagMax,
+        compactionDirtyPercent,
+        tombstoneRetention,
+        null);
   }
 
   public TopicSettings withRetentionTime(Duration time) {
@@ -75,6 +100,10 @@ public record TopicSettings(
     return with(Name.TOMBSTONE_RETENTION, time);
   }
 
+  public TopicSettings withCompress(boolean on) {
+    return with(Name.COMPRESS, on);
+  }
+
   private TopicSettings with(Name changed, Object value) {
     return new TopicSettings(
         changed == Name.RETENTION_TIME ? (Duration) value : retentionTime,
@@ -83,7 +112,8 @@ public record TopicSettings(
         changed == Name.COMPACTION_LAG_MIN ? (Duration) value : compactionLagMin,
         changed == Name.COMPACTION_LAG_MAX ? (Duration) value : compactionLagMax,
         changed == Name.COMPACTION_DIRTY_PERCENT ? (Integer) value : compactionDirtyPercent,
-        changed == Name.TOMBSTONE_RETENTION ? (Duration) value : tombstoneRetention);
+        changed == Name.TOMBSTONE_RETENTION ? (Duration) value : tombstoneRetention,
+        changed == Name.COMPRESS ? (Boolean) value : compress);
   }
 
   /** Whether the setting is set. */
@@ -101,6 +131,7 @@ public record TopicSettings(
       case COMPACTION_LAG_MAX -> compactionLagMax;
       case COMPACTION_DIRTY_PERCENT -> compactionDirtyPercent;
       case TOMBSTONE_RETENTION -> tombstoneRetention;
+      case COMPRESS -> compress;
     };
   }
 }

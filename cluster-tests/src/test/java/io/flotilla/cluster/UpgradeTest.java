@@ -43,8 +43,8 @@ class UpgradeTest {
   private static final Duration SOON = Duration.ofSeconds(60);
   private static final Duration STOP_MAX = Duration.ofSeconds(45);
   private static final int SOME = 100;
-  private static final int OLDER = 1;
-  private static final int NEWER = 2;
+  private static final int OLDER = 2;
+  private static final int NEWER = 3;
 
   /** A folder that is named after the last release's version, with its jars in {@code lib}. */
   private static final String RELEASED = System.getProperty("flotilla.released", "");
@@ -162,7 +162,9 @@ class UpgradeTest {
             () -> features(cluster).supported() == FeatureLevel.newest());
         run(cluster, 0, "", "cluster", "upgrade");
 
-        runReleased(cluster, "publish letters --value beta");
+        String beta =
+            "beta".repeat(1_000); // The leader compresses it; the old client does not know that.
+        runReleased(cluster, "publish letters --compression none --value " + beta);
         assertThat(runReleased(cluster, readNext)).contains("beta").doesNotContain("alpha");
         workload.awaitAcknowledged(SOME, SOON);
         assertThat(Verdict.sound(cluster, workload).writes())
@@ -196,11 +198,11 @@ class UpgradeTest {
             SOON,
             () -> features(cluster).supported() == NEWER);
         awaitMetrics(cluster, OLDER, NEWER);
-        run(cluster, 1, "FEATURE_LEVEL", "topic", "alter", "orders", "--replicas", "1");
+        run(cluster, 1, "FEATURE_LEVEL", "topic", "alter", "orders", "--set", "compress=false");
         run(cluster, 3, "Nothing changed.", "cluster", "upgrade", "--dry-run");
         run(cluster, 0, "can be used now", "cluster", "upgrade");
         awaitMetrics(cluster, NEWER, NEWER);
-        run(cluster, 0, "replicas", "topic", "alter", "orders", "--replicas", "2");
+        run(cluster, 0, "compress", "topic", "alter", "orders", "--set", "compress=false");
 
         cluster.node(1).terminate(STOP_MAX);
         start(cluster, 1, build(OLDER));

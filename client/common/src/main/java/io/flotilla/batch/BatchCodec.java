@@ -30,6 +30,36 @@ public final class BatchCodec {
     }
   }
 
+  /** Whether this process can decode zstd. The first call loads the native code. */
+  public static boolean hasZstd() {
+    return ZstdCode.isAvailable();
+  }
+
+  /** Compresses an uncompressed batch as its leader does. The payload may have any content. */
+  public static EventBatch compressForStorage(EventBatch sent) {
+    byte[] plain = sent.getPayload().toByteArray();
+    EventBatch.Builder batch =
+        sent.toBuilder()
+            .setCompression(Compression.COMPRESSION_ZSTD)
+            .setCompressedByLeader(true)
+            .setPayload(
+                PayloadCompression.compress(Compression.COMPRESSION_ZSTD, plain, plain.length));
+    return batch.setCrc32C(BatchChecksum.of(batch)).build();
+  }
+
+  /** Undoes {@link #compressForStorage}. The caller has verified the checksum. */
+  public static EventBatch asSent(EventBatch stored) {
+    if (!stored.getCompressedByLeader()) {
+      return stored;
+    }
+    EventBatch.Builder batch =
+        stored.toBuilder()
+            .setCompression(Compression.COMPRESSION_NONE)
+            .clearCompressedByLeader()
+            .setPayload(PayloadCompression.decompress(stored));
+    return batch.setCrc32C(BatchChecksum.of(batch)).build();
+  }
+
   /** Encodes events as a batch. The caller must set missing timestamps. */
   public static EventBatch encode(List<Event> events, Compression compression) {
     byte[] plain = EventList.newBuilder().addAllEvents(events).build().toByteArray();

@@ -50,11 +50,13 @@ public final class BatchCompaction {
         : stored.toBuilder()
             .setBatch(
                 BatchCodec.encode(
-                    plain,
-                    out.getTotalBytesWritten(),
-                    deltas.size(),
-                    maxTimestamp,
-                    batch.getCompression()))
+                        plain,
+                        out.getTotalBytesWritten(),
+                        deltas.size(),
+                        maxTimestamp,
+                        batch.getCompression())
+                    .toBuilder()
+                    .setCompressedByLeader(batch.getCompressedByLeader()))
             .setOffsetSpan((int) (BatchOffsets.next(stored) - stored.getBaseOffset()))
             .clearOffsetDeltas()
             .addAllOffsetDeltas(deltas)

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 final class ZstdCode {
 
   private static volatile boolean loaded;
+  private static volatile boolean failed;
 
   private ZstdCode() {}
 
@@ -20,6 +21,18 @@ final class ZstdCode {
     if (!loaded) {
       load();
     }
+  }
+
+  /** Tries to load the native code once. {@link #require} reports why it cannot. */
+  static boolean isAvailable() {
+    try {
+      if (!failed) {
+        require();
+      }
+    } catch (RuntimeException | LinkageError e) {
+      failed = true;
+    }
+    return loaded;
   }
 
   private static synchronized void load() {

@@ -81,7 +81,8 @@ final class TopicWire {
         wire.hasCompactionLagMinMs() ? Duration.ofMillis(wire.getCompactionLagMinMs()) : null,
         wire.hasCompactionLagMaxMs() ? Duration.ofMillis(wire.getCompactionLagMaxMs()) : null,
         wire.hasCompactionDirtyPercent() ? (Integer) wire.getCompactionDirtyPercent() : null,
-        wire.hasTombstoneRetentionMs() ? Duration.ofMillis(wire.getTombstoneRetentionMs()) : null);
+        wire.hasTombstoneRetentionMs() ? Duration.ofMillis(wire.getTombstoneRetentionMs()) : null,
+        wire.hasCompress() ? (Boolean) wire.getCompress() : null);
   }
 
   /** Null for a value that this client does not know. */
@@ -122,6 +123,9 @@ final class TopicWire {
     if (settings.tombstoneRetention() != null) {
       wire.setTombstoneRetentionMs(ms(settings.tombstoneRetention()));
     }
+    if (settings.compress() != null) {
+      wire.setCompress(settings.compress());
+    }
     return wire.build();
   }
 
@@ -140,6 +144,7 @@ final class TopicWire {
       case COMPACTION_LAG_MAX -> "compaction_lag_max_ms";
       case COMPACTION_DIRTY_PERCENT -> "compaction_dirty_percent";
       case TOMBSTONE_RETENTION -> "tombstone_retention_ms";
+      case COMPRESS -> "compress";
     };
   }
 }

@@ -1,6 +1,7 @@
 package io.flotilla.client.internal.read;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.flotilla.batch.BatchCodec;
 import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.SkippedEvents;
 import io.flotilla.client.internal.connection.CallError;
@@ -227,6 +228,7 @@ public final class Fetcher {
         .setTopicId(reader.topicId)
         .setPartition(reader.partition)
         .setStart(reader.position())
+        .setAcceptLeaderCompression(BatchCodec.hasZstd())
         .build();
   }
 

@@ -35,8 +35,7 @@ public final class TrafficMeters {
   static final Metric PUBLISHED_BYTES =
       Metric.counter(
           "flotilla_published_bytes_total",
-          "Bytes of published events: batch payloads as stored, compressed if they arrived"
-              + " compressed.",
+          "Bytes of published events: batch payloads as stored, after any compression.",
           "topic");
   static final Metric DELIVERED_EVENTS =
       Metric.counter(

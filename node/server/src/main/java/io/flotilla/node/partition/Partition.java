@@ -53,6 +53,7 @@ public final class Partition {
   private final LongAdder corruptReads;
   private final TailCache.Tail tail;
   private final TopicTraffic traffic;
+  private final LeaderCompression compression = new LeaderCompression();
   final AtomicLong storedBytes = new AtomicLong(-1); // set by PartitionSet; -1 until then
 
   Partition(
@@ -99,6 +100,10 @@ public final class Partition {
   /** The traffic counters of its topic. Data sent to readers is counted there. */
   public TopicTraffic traffic() {
     return traffic;
+  }
+
+  public LeaderCompression compression() {
+    return compression;
   }
 
   /** Bytes that were accepted here and are not yet applied. */

@@ -12,6 +12,7 @@ import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.LevelProto;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.RaftGroupCommand;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -25,12 +26,20 @@ class FeatureLevelTest {
   /** Written by hand, so that a lost option is noticed. All other fields have level 1. */
   private static final Map<String, Integer> LEVELS =
       Map.of(
-          "MetadataCommand.alter_access", 2,
-          "MetadataCommand.alter_join_tokens", 2,
-          "MetadataCommand.add_join_token", 2,
-          "MetadataCommand.claim_join_token", 2,
-          "MetadataCommand.change_voters", 2,
-          "AlterTopic.replication_factor", 2);
+          "MetadataCommand.alter_access",
+          2,
+          "MetadataCommand.alter_join_tokens",
+          2,
+          "MetadataCommand.add_join_token",
+          2,
+          "MetadataCommand.claim_join_token",
+          2,
+          "MetadataCommand.change_voters",
+          2,
+          "AlterTopic.replication_factor",
+          2,
+          "StoredTopicSettings.compress",
+          3);
 
   @Test
   void eachCommandIsRefusedOnlyBelowItsLevel() {
@@ -38,6 +47,12 @@ class FeatureLevelTest {
       Object empty = MetadataCommand.getDefaultInstance().getField(field);
       checkAtEachLevel(name(field), MetadataCommand.newBuilder().setField(field, empty).build());
     }
+    checkAtEachLevel(
+        "StoredTopicSettings.compress",
+        MetadataCommand.newBuilder()
+            .setAlterTopic(
+                AlterTopic.newBuilder().setSet(StoredTopicSettings.newBuilder().setCompress(false)))
+            .build());
     checkAtEachLevel(
         "AlterTopic.replication_factor",
         MetadataCommand.newBuilder()

@@ -26,7 +26,8 @@ final class SettingText {
       "retention.time=7d (or unlimited): how long events are kept. retention.bytes=1GiB (or"
           + " unlimited): how much is kept per partition. cleanup=delete|compact|both: delete by"
           + " age and size, compact by key. Also: compaction.lag.min=1m, compaction.lag.max=1d,"
-          + " compaction.dirty.percent=50, tombstone.retention=1d. Repeatable.";
+          + " compaction.dirty.percent=50, tombstone.retention=1d. compress=false: do not compress"
+          + " batches that arrive uncompressed. Repeatable.";
 
   private static final String UNLIMITED = "unlimited";
   private static final Pattern SIZE = Pattern.compile("(\\d{1,15})(B|KiB|MiB|GiB|TiB)?");
@@ -75,6 +76,7 @@ final class SettingText {
       case COMPACTION_LAG_MAX -> settings.withCompactionLagMax(time(name, text));
       case COMPACTION_DIRTY_PERCENT -> settings.withCompactionDirtyPercent(percent(text));
       case TOMBSTONE_RETENTION -> settings.withTombstoneRetention(time(name, text));
+      case COMPRESS -> settings.withCompress(compress(text));
     };
   }
 
@@ -88,6 +90,16 @@ final class SettingText {
         "cannot set cleanup to \"" + text + "\"",
         "it is not one of delete, compact and both",
         "use for example --set cleanup=compact");
+  }
+
+  private static boolean compress(String text) {
+    if (!text.matches("true|false")) {
+      throw CliException.usage(
+          "cannot set compress to \"" + text + "\"",
+          "it is neither true nor false",
+          "use for example --set compress=false");
+    }
+    return Boolean.parseBoolean(text);
   }
 
   private static int percent(String text) {

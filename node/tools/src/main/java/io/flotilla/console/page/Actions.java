@@ -258,9 +258,17 @@ public final class Actions {
             case COMPACTION_LAG_MAX -> settings.withCompactionLagMax(time);
             case COMPACTION_DIRTY_PERCENT -> settings.withCompactionDirtyPercent(value.asInt());
             case TOMBSTONE_RETENTION -> settings.withTombstoneRetention(time);
+            case COMPRESS -> settings.withCompress(compress(value.asText()));
           };
     }
     return settings;
+  }
+
+  private static boolean compress(String word) {
+    if (!word.matches("true|false")) {
+      throw Rejection.badRequest("compress must be true or false");
+    }
+    return Boolean.parseBoolean(word);
   }
 
   private static Cleanup cleanup(String word) {

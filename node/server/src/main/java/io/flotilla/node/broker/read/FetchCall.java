@@ -116,6 +116,9 @@ record FetchCall(
     int bytesMax = bytesMax(request);
     context.account().reserve(bytesMax);
     ReadResult read = local.read(request.getOffset(), bytesMax);
+    if (request.getEncoded() && !request.getAcceptLeaderCompression()) {
+      read = read.asSent(bytesMax);
+    }
     context.account().release(bytesMax); // The response is charged with its true size.
     return read;
   }

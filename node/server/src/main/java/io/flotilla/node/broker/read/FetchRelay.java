@@ -94,7 +94,7 @@ final class FetchRelay implements FetchSource {
             .build());
   }
 
-  void add(int fetchId, TopicInfo topic, int partition, Position from) {
+  void add(int fetchId, TopicInfo topic, int partition, boolean asSent, Position from) {
     fetchIds.put(fetchId, ++lastRemoteId);
     send(
         FetchStreamRequest.newBuilder()
@@ -104,6 +104,7 @@ final class FetchRelay implements FetchSource {
                     .setTopic(topic.name())
                     .setTopicId(topic.topicId())
                     .setPartition(partition)
+                    .setAcceptLeaderCompression(!asSent)
                     .setStart(from))
             .build());
   }

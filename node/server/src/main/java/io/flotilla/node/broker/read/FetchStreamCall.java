@@ -200,7 +200,9 @@ final class FetchStreamCall extends StreamCall<FetchStreamResponse>
       }
       TopicInfo topic = found.join();
       PartitionId id = topic.partition(asked.getPartition());
-      fetches.add(fetchId, topic, id, positions.resolve(topic, id, asked.getStart(), context));
+      boolean asSent = !asked.getAcceptLeaderCompression();
+      fetches.add(
+          fetchId, topic, id, asSent, positions.resolve(topic, id, asked.getStart(), context));
     } catch (FlotillaException | CompletionException why) {
       failed(fetchId, StatusMapper.rejection(why));
     }

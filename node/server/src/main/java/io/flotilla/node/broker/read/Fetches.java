@@ -49,9 +49,11 @@ final class Fetches {
     private final int fetchId;
     private final TopicInfo topic;
     private final PartitionId id;
+    private final boolean asSent;
     private @Nullable FetchSource source;
 
-    Fetch(int fetchId, TopicInfo topic, PartitionId id) {
+    Fetch(int fetchId, TopicInfo topic, PartitionId id, boolean asSent) {
+      this.asSent = asSent;
       this.fetchId = fetchId;
       this.topic = topic;
       this.id = id;
@@ -107,9 +109,18 @@ final class Fetches {
     return fetches.containsKey(fetchId);
   }
 
-  /** Reads a partition as soon as the start is known. Another node checks the start's history. */
-  void add(int fetchId, TopicInfo topic, PartitionId id, CompletableFuture<ListedOffset> start) {
-    Fetch fetch = new Fetch(fetchId, topic, id);
+  /**
+   * Reads a partition as soon as the start is known. Another node checks the start's history.
+   *
+   * @param asSent whether to undo the leader's compression
+   */
+  void add(
+      int fetchId,
+      TopicInfo topic,
+      PartitionId id,
+      boolean asSent,
+      CompletableFuture<ListedOffset> start) {
+    Fetch fetch = new Fetch(fetchId, topic, id, asSent);
     fetches.put(fetchId, fetch);
     charge();
     var unused =
@@ -223,7 +234,15 @@ final class Fetches {
                   fetch.id,
                   local -> {
                     FetchSource source =
-                        new LocalFetch(fetchId, local, start, excessBytesMax, turn, serial, pump);
+                        new LocalFetch(
+                            fetchId,
+                            local,
+                            start,
+                            fetch.asSent,
+                            excessBytesMax,
+                            turn,
+                            serial,
+                            pump);
                     sources.add(source);
                     return source;
                   },
@@ -233,6 +252,7 @@ final class Fetches {
                         fetchId,
                         fetch.topic,
                         fetch.id.partition(),
+                        fetch.asSent,
                         StartPositions.at(start.getOffset(), start.getHistory()));
                     return relay;
                   });

@@ -14,8 +14,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One fetch from the replica on this node: returns stored batches unchanged, and buffers nothing.
- * Not thread-safe.
+ * One fetch from the replica on this node: returns stored batches, and buffers nothing. Not
+ * thread-safe.
  */
 final class LocalFetch implements FetchSource {
 
@@ -25,6 +25,7 @@ final class LocalFetch implements FetchSource {
   private final Runnable pump;
   private final Delivery delivery;
   private final ListedOffset start;
+  private final boolean asSent;
   private final int excessBytesMax;
   private final Turn turn;
   private long position;
@@ -36,6 +37,7 @@ final class LocalFetch implements FetchSource {
   private @Nullable Waiter waiter;
 
   /**
+   * @param asSent whether to undo the leader's compression
    * @param excessBytesMax a response that exceeds the wanted bytes by more is announced first
    * @param pump run on the serial executor when there is more after {@link #next} found nothing
    */
@@ -43,11 +45,13 @@ final class LocalFetch implements FetchSource {
       int fetchId,
       Partition partition,
       ListedOffset start,
+      boolean asSent,
       int excessBytesMax,
       Turn turn,
       Executor serial,
       Runnable pump) {
     this.excessBytesMax = excessBytesMax;
+    this.asSent = asSent;
     this.turn = turn;
     this.fetchId = fetchId;
     this.partition = partition;
@@ -65,6 +69,9 @@ final class LocalFetch implements FetchSource {
           "the replica of partition " + partition.id() + " on this node was closed", null);
     }
     ReadResult read = partition.read(position, bytesMax);
+    if (asSent) {
+      read = read.asSent(bytesMax);
+    }
     long bytes = FetchRelay.bytes(read.batches());
     if (bytes - bytesMax - announcedBytes > excessBytesMax) {
       // The batches are read again later. Many fetches may wait, so they must hold nothing.

@@ -15,6 +15,12 @@ public final class MetadataLimits {
   /** The feature level that introduces observers. */
   public static final int OBSERVERS_LEVEL = 2;
 
+  /** The feature level from which leaders compress batches. */
+  public static final int COMPRESSION_LEVEL = 3;
+
+  /** The feature level from which unary publishes are forwarded on streams. */
+  public static final int INDEPENDENT_BATCHES_LEVEL = 3;
+
   /** Maximum nodes per cluster below that feature level. */
   public static final int NODES_WITHOUT_OBSERVERS_MAX = 9;
 

@@ -46,6 +46,7 @@ public final class SettingRules {
     return COMPACTION_DEFAULTS.toBuilder()
         .setRetentionMs(retentionTime.toMillis())
         .setRetentionBytes(retentionBytes)
+        .setCompress(true)
         .build();
   }
 

@@ -52,6 +52,11 @@ public record TopicInfo(
         || settings.getCleanup() == Cleanup.CLEANUP_BOTH;
   }
 
+  /** Whether the leader compresses batches that arrive uncompressed. */
+  public boolean compresses() {
+    return !settings.hasCompress() || settings.getCompress();
+  }
+
   /** Whether old events are deleted, by retention time and size or on request. */
   public boolean deletes() {
     return settings.getCleanup() != Cleanup.CLEANUP_COMPACT;

@@ -18,7 +18,8 @@ class LocalFetchTest extends PartitionSetFixture {
     ListedOffset start = ListedOffset.newBuilder().setOffset(5).setHistory(77).build();
     var charged = RequestContext.ofNode(Duration.ZERO, Runnable::run).account();
     var turn = new Turn(charged.rooms().served(), charged, Runnable::run, () -> {}, null);
-    var fetch = new LocalFetch(1, led(), start, Integer.MAX_VALUE, turn, Runnable::run, () -> {});
+    var fetch =
+        new LocalFetch(1, led(), start, false, Integer.MAX_VALUE, turn, Runnable::run, () -> {});
 
     FetchStreamResponse first = Objects.requireNonNull(fetch.next(100));
 

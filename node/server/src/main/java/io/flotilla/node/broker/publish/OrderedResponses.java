@@ -1,6 +1,5 @@
 package io.flotilla.node.broker.publish;
 
-import io.flotilla.node.trace.TraceSpan;
 import io.flotilla.proto.v1.PublishBatch;
 import io.flotilla.proto.v1.PublishStreamResponse;
 import java.util.ArrayDeque;
@@ -17,28 +16,23 @@ import org.jspecify.annotations.Nullable;
  */
 final class OrderedResponses {
 
-  private record Lane(String topic, int partition) {}
+  private record Lane(String topic, int partition, long batchId) {}
 
   /** A batch that waits for its response. */
   static final class Pending {
     final PublishBatch batch;
 
-    /** The batch's trace span, if it is sampled. */
-    TraceSpan span = TraceSpan.NONE;
-
     /** Runs when the batch leaves its lane. */
     Runnable released = () -> {};
-
-    /** How often the batch has waited for its partition to open. */
-    int openPolls;
 
     private final Lane lane;
     private final boolean counted;
     private @Nullable PublishStreamResponse response;
 
-    private Pending(PublishBatch batch, boolean counted) {
+    private Pending(PublishBatch batch, boolean counted, boolean independent) {
       this.batch = batch;
-      this.lane = new Lane(batch.getTopic(), batch.getPartition());
+      this.lane =
+          new Lane(batch.getTopic(), batch.getPartition(), independent ? batch.getBatchId() : 0);
       this.counted = counted;
     }
 
@@ -62,11 +56,15 @@ final class OrderedResponses {
     this.sink = sink;
   }
 
-  /** Accepts a batch. It counts against the window unless the window is full. */
-  Pending take(PublishBatch batch) {
+  /**
+   * Accepts a batch. It counts against the window unless the window is full.
+   *
+   * @param independent whether the batch gets a lane of its own
+   */
+  Pending take(PublishBatch batch, boolean independent) {
     long size = batch.getSerializedSize();
     boolean fits = batches < batchesMax && (batches == 0 || bytes + size <= bytesMax);
-    Pending taken = new Pending(batch, fits);
+    Pending taken = new Pending(batch, fits, independent);
     if (fits) {
       batches++;
       bytes += size;

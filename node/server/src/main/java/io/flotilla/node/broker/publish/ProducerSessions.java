@@ -6,7 +6,6 @@ import io.flotilla.node.broker.request.Retrying;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.ProducerIdentity;
 import io.flotilla.node.router.ProducerIds;
-import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.state.v1.OpenNamedProducer;
 import io.flotilla.proto.v1.OpenProducerRequest;
 import io.flotilla.proto.v1.ProducerSession;
@@ -56,10 +55,6 @@ final class ProducerSessions {
     long owner = caller.owner();
     return new ProducerIdentity(
         session.getProducerId(), session.getEpoch(), owner == 0 ? session.getOwner() : owner);
-  }
-
-  static ProducerIdentity of(AppendBatch batch) {
-    return new ProducerIdentity(batch.getProducerId(), batch.getProducerEpoch(), batch.getOwner());
   }
 
   static ProducerSession session(ProducerIdentity producer) {

@@ -20,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 public final class PublishApi {
 
   private final PublishContext node;
+  private final PublishProxies unaryProxies;
 
   public PublishApi(
       Router router,
@@ -31,14 +32,12 @@ public final class PublishApi {
     this.node =
         new PublishContext(
             router, onDemand, settings.limits(), settings.calls(), windows, meters, traces);
+    this.unaryProxies = new PublishProxies(router.channels(), null);
   }
 
   public CompletableFuture<PublishResponse> publish(Admission call, PublishRequest request) {
     return call.serve(
-        request,
-        context ->
-            new PublishCall(node.router(), node.onDemand(), node.limits(), context, node.traces())
-                .run(request));
+        request, context -> new PublishCall(node, unaryProxies, context).run(request));
   }
 
   public CompletableFuture<OpenProducerResponse> openProducer(

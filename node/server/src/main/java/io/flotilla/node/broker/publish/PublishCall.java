@@ -1,26 +1,30 @@
 package io.flotilla.node.broker.publish;
 
+import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
 import io.flotilla.batch.Murmur2;
 import io.flotilla.node.broker.request.EventTraces;
+import io.flotilla.node.broker.request.PeerCalls;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.Retrying;
-import io.flotilla.node.broker.topic.TopicsOnDemand;
+import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.TopicInfo;
-import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.Time;
-import io.flotilla.node.partition.Appended;
 import io.flotilla.node.router.ProducerIdentity;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.TraceContext;
 import io.flotilla.node.trace.TraceSpan;
 import io.flotilla.node.trace.Traces;
-import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.types.v1.Event;
+import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.PartitionOffset;
+import io.flotilla.proto.v1.Ack;
+import io.flotilla.proto.v1.ProducerServiceGrpc;
+import io.flotilla.proto.v1.PublishBatch;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.PublishResponse;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,14 +34,11 @@ import java.util.concurrent.ThreadLocalRandom;
 /**
  * One unary Publish call: validates the request, distributes the events over partitions, and
  * appends each part on its leader. Returns the positions in the order of the request. Nothing is
- * appended unless all parts could be encoded. One instance per call.
+ * appended unless all parts could be encoded. Errors that wrote nothing are retried until the
+ * deadline. An unknown outcome is retried only if a sequence makes that safe. One instance per
+ * call.
  */
-record PublishCall(
-    Router router,
-    TopicsOnDemand onDemand,
-    BatchLimits limits,
-    RequestContext context,
-    Traces traces) {
+final class PublishCall {
 
   /**
    * Fibonacci hashing: even requests with exactly as many events as there are partitions are spread
@@ -45,10 +46,29 @@ record PublishCall(
    */
   private static final long SPREAD = 0x9E3779B97F4A7C15L;
 
+  private final BatchAppend.Sender sender;
+  private final PublishProxies proxies;
+  private final Router router;
+  private final BatchLimits limits;
+  private final Traces traces;
+  private final RequestContext context;
+
+  /**
+   * @param proxies the streams that all unary calls share
+   */
+  PublishCall(PublishContext node, PublishProxies proxies, RequestContext context) {
+    this.sender = new BatchAppend.Sender(node, context, context.account(), false);
+    this.proxies = proxies;
+    this.router = node.router();
+    this.limits = node.limits();
+    this.traces = node.traces();
+    this.context = context;
+  }
+
   CompletableFuture<PublishResponse> run(PublishRequest request) {
     PublishChecks.check(request, limits);
     CompletableFuture<Void> there =
-        onDemand.require(request.getTopic(), request.getTopicId(), context);
+        sender.node().onDemand().require(request.getTopic(), request.getTopicId(), context);
     if (request.hasProducer()) {
       // Afterwards, this node knows all partitions that the topic had when the id was given out.
       there =
@@ -81,14 +101,21 @@ record PublishCall(
     for (int i = 0; i < placed.length; i++) {
       shares.computeIfAbsent(placed[i], p -> new ArrayList<>()).add(events.get(i));
     }
-    List<PartitionAppend> appends = new ArrayList<>();
-    shares.forEach((partition, share) -> appends.add(append(request, topic, partition, share)));
-    TraceSpan span = span(topic, events);
-    List<CompletableFuture<Appended>> running =
-        appends.stream().map(append -> append.run(span)).toList();
-    return CompletableFuture.allOf(running.toArray(CompletableFuture<?>[]::new))
-        .whenComplete((done, thrown) -> AppendTrace.end(span, null, thrown))
-        .thenApply(done -> responseFor(topic, placed, new ArrayList<>(shares.keySet()), running));
+    Map<Integer, EventBatch> encoded = new LinkedHashMap<>();
+    shares.forEach(
+        (partition, share) ->
+            encoded.put(topic.partition(partition).partition(), Encoding.encode(share, limits)));
+    TraceContext parent =
+        context.trace() == null && traces.on() ? EventTraces.sampled(events) : context.trace();
+    TraceSpan span = traces.publish(parent, topic.name(), events.size());
+    List<CompletableFuture<Ack>> running = new ArrayList<>();
+    encoded.forEach(
+        (partition, content) ->
+            running.add(append(topic, batch(request, topic, partition, content, span), span)));
+    CompletableFuture<Void> all =
+        CompletableFuture.allOf(running.toArray(CompletableFuture<?>[]::new));
+    AppendTrace.endWith(span, all);
+    return all.thenApply(done -> responseFor(topic, placed, running));
   }
 
   /**
@@ -103,15 +130,6 @@ record PublishCall(
     }
     long grown = request.getSerializedSize() + (long) events.size() * EventTraces.BYTES_MAX;
     return grown > limits.batchBytesMax() ? events : EventTraces.with(trace, events, limits);
-  }
-
-  private TraceSpan span(TopicInfo topic, List<Event> events) {
-    if (!traces.on()) {
-      return TraceSpan.NONE;
-    }
-    TraceContext own = context.trace();
-    return traces.publish(
-        own != null ? own : EventTraces.sampled(events), topic.name(), events.size());
   }
 
   /** The partition of each event. A retry of a request with a sequence gets the same partitions. */
@@ -138,33 +156,76 @@ record PublishCall(
     return placed;
   }
 
-  private PartitionAppend append(
-      PublishRequest request, TopicInfo topic, int partition, List<Event> share) {
-    PartitionId id = topic.partition(partition);
-    AppendBatch.Builder batch =
-        AppendBatch.newBuilder().setBatch(Encoding.encode(share, limits)).setFirstSequence(-1);
+  private PublishBatch batch(
+      PublishRequest request, TopicInfo topic, int partition, EventBatch content, TraceSpan span) {
+    PublishBatch.Builder batch =
+        PublishBatch.newBuilder()
+            .setTopic(topic.name())
+            .setTopicId(topic.topicId())
+            .setPartition(partition)
+            .setEncoded(content);
+    TraceContext trace = span.recorded() ? span.context() : context.trace();
+    if (trace != null) {
+      batch.setTraceparent(trace.header());
+    }
     if (request.hasProducer()) {
       batch
-          .setProducerId(request.getProducer().getProducerId())
-          .setProducerEpoch(request.getProducer().getEpoch())
-          .setOwner(producer(request).owner())
+          .setProducer(ProducerSessions.session(producer(request)))
           .setFirstSequence(request.getFirstSequence())
           .setSequenceGaps(!request.hasPartition() || request.getSequenceGaps());
     }
-    return new PartitionAppend(router, topic, id, share, batch.build(), context, traces);
+    return batch.build();
+  }
+
+  private CompletableFuture<Ack> append(TopicInfo topic, PublishBatch batch, TraceSpan span) {
+    ProducerIdentity producer =
+        batch.hasProducer()
+            ? ProducerSessions.presented(batch.getProducer(), context.caller())
+            : null;
+    return new Retrying(context, producer != null)
+        .run(
+            () ->
+                new BatchAppend(
+                        sender, batch, producer, span, leader -> forward(leader, batch, span))
+                    .start(CompletableFuture.completedFuture(topic))
+                    .result);
+  }
+
+  /** Nodes of version 0.1 know no independent batches, so they get a unary call. */
+  private CompletableFuture<Ack> forward(int nodeId, PublishBatch batch, TraceSpan span) {
+    if (router.image().featureLevel() >= MetadataLimits.INDEPENDENT_BATCHES_LEVEL) {
+      return proxies.send(nodeId, context, batch);
+    }
+    PublishRequest.Builder request =
+        PublishRequest.newBuilder()
+            .setTopic(batch.getTopic())
+            .setTopicId(batch.getTopicId())
+            .setPartition(batch.getPartition())
+            .addAllEvents(BatchCodec.decode(batch.getEncoded(), limits))
+            .setSequenceGaps(batch.getSequenceGaps());
+    if (batch.hasProducer()) {
+      request.setProducer(batch.getProducer()).setFirstSequence(batch.getFirstSequence());
+    }
+    var stub = ProducerServiceGrpc.newFutureStub(router.channels().to(nodeId, context.payer()));
+    return PeerCalls.future(
+            RequestContext.traced(context.toPeer(stub), span.context()).publish(request.build()))
+        .thenApply(
+            response ->
+                Ack.newBuilder()
+                    .setPartition(batch.getPartition())
+                    .setFirstOffset(response.getPositions(0).getOffset())
+                    .setDuplicate(response.getDuplicate())
+                    .build());
   }
 
   private static PublishResponse responseFor(
-      TopicInfo topic,
-      int[] placed,
-      List<Integer> partitions,
-      List<CompletableFuture<Appended>> done) {
-    Map<Integer, Long> next = new LinkedHashMap<>();
+      TopicInfo topic, int[] placed, List<CompletableFuture<Ack>> done) {
+    Map<Integer, Long> next = new HashMap<>();
     boolean duplicate = false;
-    for (int i = 0; i < done.size(); i++) {
-      Appended appended = done.get(i).join();
-      next.put(partitions.get(i), appended.firstOffset());
-      duplicate |= appended.duplicate();
+    for (CompletableFuture<Ack> each : done) {
+      Ack ack = each.join();
+      next.put(ack.getPartition(), ack.getFirstOffset());
+      duplicate |= ack.getDuplicate();
     }
     PublishResponse.Builder response =
         PublishResponse.newBuilder().setTopicId(topic.topicId()).setDuplicate(duplicate);

@@ -36,7 +36,17 @@ final class PublishChecks {
   }
 
   /** Validates a batch. Encoded events are checked by {@link #content} instead. */
-  static void check(PublishBatch batch) {
+  static void check(PublishBatch batch, boolean independent) {
+    if (!independent && (batch.hasProducer() || batch.getSequenceGaps())) {
+      throw FlotillaException.invalid("producer and sequence_gaps require independent_batches");
+    }
+    if (independent && batch.hasProducer() != batch.hasFirstSequence()) {
+      throw FlotillaException.invalid(
+          "an independent batch needs both producer and first_sequence, or neither");
+    }
+    if (batch.hasProducer()) {
+      session(batch.getProducer());
+    }
     if (batch.getContentCase() == PublishBatch.ContentCase.CONTENT_NOT_SET) {
       throw FlotillaException.invalid("a batch needs events or an encoded batch");
     }

@@ -1,17 +1,19 @@
 package io.flotilla.node.broker.publish;
 
+import com.google.protobuf.CodedOutputStream;
+import io.flotilla.node.broker.request.CallAccount;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
+import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Retry;
+import io.flotilla.proto.v1.Ack;
 import io.flotilla.proto.v1.OpenPublish;
 import io.flotilla.proto.v1.ProducerServiceGrpc;
-import io.flotilla.proto.v1.ProducerSession;
 import io.flotilla.proto.v1.PublishBatch;
 import io.flotilla.proto.v1.PublishStreamRequest;
 import io.flotilla.proto.v1.PublishStreamResponse;
-import io.flotilla.proto.v1.Reject;
 import io.flotilla.proto.v1.Window;
 import io.flotilla.retry.ErrorCatalogue;
 import io.grpc.Channel;
@@ -21,209 +23,203 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards batches of a publish stream to another node, which leads their partitions. It uses a
- * second stream, as the same producer, and respects that node's window. The client's window bounds
- * the batches queued here. If the stream breaks, sent batches have an unknown outcome, and the
- * others were not written. Confined to the serial executor of the client's stream.
+ * A publish stream to another node, which leads the partitions of the batches that it forwards. It
+ * respects that node's window. The calls of the batches bound those that are queued here. If the
+ * stream breaks, sent batches have an unknown outcome, and the others were not written.
+ * Thread-safe. gRPC's callbacks run on the channel's event loop.
  */
-final class PublishProxy {
+final class PublishProxy
+    implements ClientResponseObserver<PublishStreamRequest, PublishStreamResponse> {
 
-  /** Callbacks to the stream that owns the proxy, on its serial executor. */
-  interface Owner {
-    void answered(OrderedResponses.Pending pending, PublishStreamResponse reply);
+  /** A stream of independent batches ends after a whole period without one. */
+  private static final Executor AFTER_IDLE_PERIOD =
+      CompletableFuture.delayedExecutor(10, TimeUnit.SECONDS, Runnable::run);
 
-    void refused(OrderedResponses.Pending pending, FlotillaException rejection);
+  /** How many independent batches may wait for the other node to grant a window. */
+  private static final Window EXPECTED =
+      Window.newBuilder().setBatches(256).setBytes(GrpcConfig.PUBLISH_WINDOW_BYTES).build();
 
-    /** Called when the proxy must no longer be used for sending. */
-    void gone(PublishProxy proxy);
-  }
+  /** A batch, and the call that waits for its result. */
+  record Forwarded(PublishBatch batch, CallAccount call, CompletableFuture<Ack> result) {}
 
-  private record Sent(OrderedResponses.Pending pending, PublishBatch batch) {
-    long bytes() {
-      return batch.getSerializedSize();
-    }
-  }
-
-  private final Owner owner;
-  private final Executor serial;
   private final int nodeId;
-  private final Deque<Sent> waiting = new ArrayDeque<>();
-  private final Map<Long, Sent> sent = new HashMap<>();
+  private final OpenPublish open;
+  private final Consumer<PublishProxy> gone;
+  private final Deque<Forwarded> waiting = new ArrayDeque<>();
+  private final Map<Long, Forwarded> sent = new HashMap<>();
   private @Nullable ClientCallStreamObserver<PublishStreamRequest> requests;
-  private Window window = Window.getDefaultInstance();
+  private @Nullable Window window;
   private long lastId;
-  private long bytesInFlight;
+  private long waitingBytes;
+  private long sentBytes;
   private boolean leaving;
   private boolean over;
 
-  PublishProxy(Owner owner, Executor serial, int nodeId) {
-    this.owner = owner;
-    this.serial = serial;
+  /**
+   * @param gone called when the stream has ended
+   */
+  PublishProxy(int nodeId, OpenPublish open, Forwarded first, Consumer<PublishProxy> gone) {
     this.nodeId = nodeId;
+    this.open = open;
+    this.gone = gone;
+    waiting.add(first);
+    waitingBytes = bytes(first);
   }
 
-  int nodeId() {
-    return nodeId;
+  synchronized void open(Channel channel) {
+    RequestContext.direct(ProducerServiceGrpc.newStub(channel).withExecutor(Runnable::run))
+        .publishStream(this)
+        .onNext(PublishStreamRequest.newBuilder().setOpen(open).build());
+    if (open.getIndependentBatches()) {
+      leaveIfIdle(-1);
+    }
   }
 
-  void open(Channel channel, ProducerSession producer) {
-    var unused =
-        RequestContext.direct(ProducerServiceGrpc.newStub(channel)).publishStream(new Responses());
-    requests()
-        .onNext(
+  private synchronized void leaveIfIdle(long lastIdBefore) {
+    if (lastId == lastIdBefore && waiting.isEmpty() && sent.isEmpty()) {
+      close();
+    } else if (!over) {
+      long now = lastId;
+      AFTER_IDLE_PERIOD.execute(() -> leaveIfIdle(now));
+    }
+  }
+
+  /** Takes the batch, unless the stream is ending. Independent batches must also fit the window. */
+  synchronized boolean offer(Forwarded next) {
+    Window granted = window == null ? EXPECTED : window;
+    if (leaving
+        || over
+        || (open.getIndependentBatches()
+            && !fits(next, granted, waiting.size() + sent.size(), waitingBytes + sentBytes))) {
+      return false;
+    }
+    waiting.add(next);
+    waitingBytes += bytes(next);
+    pump();
+    return true;
+  }
+
+  /** Ends the stream. Cancels it if batches have no response yet. */
+  synchronized void close() {
+    leaving = true;
+    if (waiting.isEmpty() && sent.isEmpty()) {
+      pump();
+    } else if (requests != null) {
+      requests.cancel("the client is gone", null);
+    }
+  }
+
+  private synchronized void pump() {
+    ClientCallStreamObserver<PublishStreamRequest> stream = requests;
+    if (stream == null || over) {
+      return;
+    }
+    while (window != null
+        && !waiting.isEmpty()
+        && stream.isReady()
+        && fits(waiting.element(), window, sent.size(), sentBytes)) {
+      Forwarded next = waiting.remove();
+      waitingBytes -= bytes(next);
+      if (next.call.isOver()) {
+        next.result.completeExceptionally(BatchAppend.callEnded());
+      } else {
+        sent.put(++lastId, next);
+        sentBytes += bytes(next);
+        stream.onNext(
             PublishStreamRequest.newBuilder()
-                .setOpen(OpenPublish.newBuilder().setResume(producer))
+                .setBatch(next.batch.toBuilder().setBatchId(lastId))
                 .build());
+      }
+    }
+    if (!over && leaving && waiting.isEmpty() && sent.isEmpty()) {
+      over = true;
+      stream.onCompleted();
+    }
   }
 
-  void send(OrderedResponses.Pending pending) {
-    waiting.add(new Sent(pending, pending.batch.toBuilder().setBatchId(++lastId).build()));
+  private static boolean fits(Forwarded next, Window window, int batches, long bytes) {
+    return batches < window.getBatches()
+        && (batches == 0 || bytes + bytes(next) <= window.getBytes());
+  }
+
+  /** The size of a batch with the longest id. */
+  private static long bytes(Forwarded forwarded) {
+    return (long) forwarded.batch.getSerializedSize()
+        + CodedOutputStream.computeInt64Size(PublishBatch.BATCH_ID_FIELD_NUMBER, Long.MAX_VALUE);
+  }
+
+  @Override
+  public synchronized void beforeStart(ClientCallStreamObserver<PublishStreamRequest> stream) {
+    requests = stream;
+    stream.setOnReadyHandler(this::pump);
+  }
+
+  @Override
+  public void onNext(PublishStreamResponse response) {
+    switch (response.getResponseCase()) {
+      case OPENED -> granted(response.getOpened().getWindow());
+      case WINDOW -> granted(response.getWindow());
+      case ACK -> answered(response.getAck().getBatchId()).complete(response.getAck());
+      case REJECT ->
+          answered(response.getReject().getBatchId())
+              .completeExceptionally(StatusMapper.fromFailure(response.getReject().getFailure()));
+      case GO_AWAY -> leave();
+      case RESPONSE_NOT_SET -> {}
+    }
+  }
+
+  private synchronized void granted(Window next) {
+    window = next;
     pump();
   }
 
-  /** Called when the owner has no more batches. */
-  void finish() {
+  private synchronized void leave() {
     leaving = true;
     pump();
   }
 
-  /** Called when the owner's stream has ended. */
-  void cancel() {
-    if (!over) {
-      over = true;
-      requests().cancel("the client is gone", null);
-    }
-  }
-
-  private ClientCallStreamObserver<PublishStreamRequest> requests() {
-    ClientCallStreamObserver<PublishStreamRequest> opened = requests;
-    if (opened == null) {
-      throw new IllegalStateException("the stream to node " + nodeId + " is not open");
-    }
-    return opened;
-  }
-
-  private void pump() {
-    while (!over && !waiting.isEmpty() && requests().isReady() && fits(waiting.element())) {
-      Sent next = waiting.remove();
-      sent.put(next.batch().getBatchId(), next);
-      bytesInFlight += next.bytes();
-      requests().onNext(PublishStreamRequest.newBuilder().setBatch(next.batch()).build());
-    }
-    if (!over && leaving && waiting.isEmpty() && sent.isEmpty()) {
-      over = true;
-      requests().onCompleted();
-    }
-  }
-
-  private boolean fits(Sent next) {
-    return sent.size() < window.getBatches()
-        && (sent.isEmpty() || bytesInFlight + next.bytes() <= window.getBytes());
-  }
-
-  private void receive(PublishStreamResponse response) {
-    switch (response.getResponseCase()) {
-      case OPENED -> window = response.getOpened().getWindow();
-      case WINDOW -> window = response.getWindow();
-      case ACK -> {
-        OrderedResponses.Pending done = done(response.getAck().getBatchId());
-        owner.answered(
-            done,
-            PublishStreamResponse.newBuilder()
-                .setAck(response.getAck().toBuilder().setBatchId(done.batch.getBatchId()))
-                .build());
-      }
-      case REJECT -> {
-        Reject reject = response.getReject();
-        OrderedResponses.Pending done = done(reject.getBatchId());
-        owner.answered(
-            done,
-            PublishStreamResponse.newBuilder()
-                .setReject(reject.toBuilder().setBatchId(done.batch.getBatchId()))
-                .build());
-      }
-      case GO_AWAY -> {
-        leaving = true;
-        owner.gone(this);
-      }
-      case RESPONSE_NOT_SET -> {}
-    }
-    pump();
-  }
-
-  private OrderedResponses.Pending done(long id) {
-    Sent done = sent.remove(id);
+  private synchronized CompletableFuture<Ack> answered(long id) {
+    Forwarded done = sent.remove(id);
     if (done == null) {
       throw new IllegalStateException(
           "node " + nodeId + " answered batch " + id + ", which is not in flight");
     }
-    bytesInFlight -= done.bytes();
-    return done.pending();
+    sentBytes -= bytes(done);
+    pump();
+    return done.result;
   }
 
-  private void broken(FlotillaException why) {
+  @Override
+  public void onError(Throwable thrown) {
+    ended(StatusMapper.fromPeer(thrown));
+  }
+
+  @Override
+  public void onCompleted() {
+    ended(
+        new FlotillaException(ErrorReason.ERROR_REASON_SHUTTING_DOWN, "the node ended the stream"));
+  }
+
+  private synchronized void ended(FlotillaException why) {
     over = true;
+    String broke = "the stream to the leader, node " + nodeId + ", broke: " + why.getMessage();
     FlotillaException unknown =
-        new FlotillaException(
-            ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN,
-            "the stream to the leader, node " + nodeId + ", broke: " + why.getMessage());
+        new FlotillaException(ErrorReason.ERROR_REASON_OUTCOME_UNKNOWN, broke);
     FlotillaException unsent =
         ErrorCatalogue.retry(why.reason()) == Retry.RETRY_ELSEWHERE
             ? why
-            : new FlotillaException(
-                ErrorReason.ERROR_REASON_NODE_UNREACHABLE,
-                "the stream to the leader, node " + nodeId + ", broke: " + why.getMessage());
-    sent.values().forEach(lost -> owner.refused(lost.pending(), unknown));
+            : new FlotillaException(ErrorReason.ERROR_REASON_NODE_UNREACHABLE, broke);
+    sent.values().forEach(lost -> lost.result.completeExceptionally(unknown));
     sent.clear();
-    waiting.forEach(lost -> owner.refused(lost.pending(), unsent));
+    waiting.forEach(lost -> lost.result.completeExceptionally(unsent));
     waiting.clear();
-    owner.gone(this);
-  }
-
-  /** Runs on the channel's threads; hands off to the serial executor. */
-  private final class Responses
-      implements ClientResponseObserver<PublishStreamRequest, PublishStreamResponse> {
-
-    @Override
-    public void beforeStart(ClientCallStreamObserver<PublishStreamRequest> stream) {
-      requests = stream;
-      stream.setOnReadyHandler(() -> serial.execute(PublishProxy.this::pump));
-    }
-
-    @Override
-    public void onNext(PublishStreamResponse response) {
-      serial.execute(
-          () -> {
-            if (!over) {
-              receive(response);
-            }
-          });
-    }
-
-    @Override
-    public void onError(Throwable thrown) {
-      serial.execute(
-          () -> {
-            if (!over) {
-              broken(StatusMapper.fromPeer(thrown));
-            }
-          });
-    }
-
-    @Override
-    public void onCompleted() {
-      serial.execute(
-          () -> {
-            if (!over) {
-              broken(
-                  new FlotillaException(
-                      ErrorReason.ERROR_REASON_SHUTTING_DOWN, "the node ended the stream"));
-            }
-          });
-    }
+    gone.accept(this);
   }
 }

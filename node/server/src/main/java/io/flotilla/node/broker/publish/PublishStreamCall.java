@@ -1,6 +1,5 @@
 package io.flotilla.node.broker.publish;
 
-import io.flotilla.batch.BatchLimits;
 import io.flotilla.node.broker.request.CallAccount;
 import io.flotilla.node.broker.stream.AdmittedStream;
 import io.flotilla.node.broker.stream.CallThreads;
@@ -14,7 +13,6 @@ import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.metrics.RequestMeters;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.router.ProducerIdentity;
-import io.flotilla.node.router.Router;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
@@ -52,18 +50,17 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
   /** A batch, and the heap that is charged for it until its response. */
   private record Received(PublishBatch batch, long heapBytes, boolean fits) {}
 
+  private final PublishContext node;
   private final GrpcConfig config;
   private final PublishWindows windows;
   private final RequestMeters requests;
-  private final BatchLimits limits;
-  private final Router router;
   private final QuotaMeter quota;
   private final OrderedResponses responses;
-  private final BatchRouting routing;
   private final Deque<Received> received = new ArrayDeque<>();
   private final Runnable windowChanged = this::windowChanged;
   private Alarm alarm = () -> {};
-  private @Nullable ProducerIdentity producer;
+  private @Nullable BatchRouting routing; // null until the stream is open
+  private boolean independent;
   private boolean opening;
   private boolean windowDue;
   private boolean halfClosed;
@@ -72,16 +69,14 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
 
   PublishStreamCall(PublishContext node, AdmittedStream<PublishStreamResponse> stream) {
     super(stream);
+    this.node = node;
     this.config = node.config();
     this.windows = node.windows();
     this.requests = node.meters();
     this.quota = stream.quota();
-    this.limits = node.limits();
-    this.router = node.router();
     this.responses =
         new OrderedResponses(
             config.publishWindowBatches(), GrpcConfig.PUBLISH_WINDOW_BYTES, this::respond);
-    this.routing = new BatchRouting(node, context, serial, responses, this::pump);
   }
 
   RequestStream<PublishStreamRequest> begin() {
@@ -124,7 +119,7 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
     switch (request.getRequestCase()) {
       case OPEN -> open(request.getOpen());
       case BATCH -> {
-        if (producer == null) {
+        if (routing == null) {
           throw FlotillaException.invalid("the first request of the stream must be open");
         }
         received.add(new Received(request.getBatch(), heapBytes, fits));
@@ -139,6 +134,15 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
     }
     opening = true;
     alarm.cancel();
+    independent = open.getIndependentBatches();
+    if (independent) {
+      if (!context.direct() || open.hasResume() || !open.getProducerName().isEmpty()) {
+        throw FlotillaException.invalid(
+            "independent_batches needs \"flotilla-route: direct\", and excludes a producer");
+      }
+      opened(null);
+      return;
+    }
     PublishChecks.producerName(open.getProducerName());
     if (!open.getProducerName().isEmpty()) {
       context
@@ -156,7 +160,7 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
             .setExplicitPartitions(true)
             .build();
     var unused =
-        ProducerSessions.open(router.producerIds(), request, context)
+        ProducerSessions.open(node.router().producerIds(), request, context)
             .whenComplete(
                 (identity, thrown) ->
                     serial.execute(
@@ -170,22 +174,22 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
                         }));
   }
 
-  private void opened(ProducerIdentity session) {
-    producer = session;
-    writer.send(
-        PublishStreamResponse.newBuilder()
-            .setOpened(
-                Opened.newBuilder()
-                    .setProducer(ProducerSessions.session(session))
-                    .setBatchBytesMax(limits.batchBytesMax())
-                    .setWindow(windows.current(context.caller().name())))
-            .build());
+  private void opened(@Nullable ProducerIdentity producer) {
+    routing = new BatchRouting(node, context, producer, serial, responses, this::pump);
+    Opened.Builder opened =
+        Opened.newBuilder()
+            .setBatchBytesMax(node.limits().batchBytesMax())
+            .setWindow(windows.current(context.caller().name()));
+    if (producer != null) {
+      opened.setProducer(ProducerSessions.session(producer));
+    }
+    writer.send(PublishStreamResponse.newBuilder().setOpened(opened).build());
   }
 
   private void windowChanged() {
     serial.execute(
         () -> {
-          if (producer != null && !writer.ended()) {
+          if (routing != null && !writer.ended()) {
             windowDue = true;
             pump();
           }
@@ -206,19 +210,16 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
               .setWindow(windows.current(context.caller().name()))
               .build());
     }
-    ProducerIdentity session = producer;
-    while (session != null && !received.isEmpty() && !routing.holding() && !writer.ended()) {
-      route(received.remove(), session);
+    BatchRouting open = routing;
+    while (open != null && !received.isEmpty() && !open.holding() && !writer.ended()) {
+      route(received.remove(), open);
     }
     if (writer.ended()) {
       return;
     }
-    if (halfClosed
-        && received.isEmpty()
-        && responses.size() == 0
-        && !(opening && session == null)) {
+    if (halfClosed && received.isEmpty() && responses.size() == 0 && !(opening && open == null)) {
       complete();
-    } else if (session != null && !halfClosed && mayAsk()) {
+    } else if (open != null && !open.holding() && !halfClosed && mayAsk()) {
       if (throttle.allows()) {
         ask(ASKED_MAX - asked);
       } else {
@@ -239,16 +240,16 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
     }
   }
 
-  private void route(Received next, ProducerIdentity session) {
-    OrderedResponses.Pending pending = responses.take(next.batch);
+  private void route(Received next, BatchRouting open) {
+    OrderedResponses.Pending pending = responses.take(next.batch, independent);
     pending.released = () -> charged.release(next.heapBytes);
 
     if (!next.fits) {
-      routing.refused(pending, CallAccount.full());
+      open.reject(pending, CallAccount.full());
     } else if (pending.counted()) {
-      routing.route(pending, session);
+      open.route(pending);
     } else {
-      routing.refused(
+      open.reject(
           pending,
           new FlotillaException(
               ErrorReason.ERROR_REASON_STREAM_LIMIT,
@@ -269,8 +270,7 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
   }
 
   private boolean mayAsk() {
-    return !routing.holding()
-        && !writer.behind()
+    return !writer.behind()
         && responses.size() < 2 * config.publishWindowBatches()
         && responses.bytes() < windows.current(context.caller().name()).getBytes()
         && asked < ASKED_MAX
@@ -302,6 +302,8 @@ final class PublishStreamCall extends StreamCall<PublishStreamResponse>
     alarm.cancel();
     unregister();
     windows.leave(context.caller().name(), windowChanged);
-    routing.end();
+    if (routing != null) {
+      routing.end();
+    }
   }
 }

@@ -33,9 +33,9 @@ class OrderedResponsesTest {
 
   @Test
   void answersOfOnePartitionLeaveInOrderAndPartitionsDoNotWaitForEachOther() {
-    var first = lanes.take(batch(1, 0));
-    var second = lanes.take(batch(2, 0));
-    var other = lanes.take(batch(3, 1));
+    var first = lanes.take(batch(1, 0), false);
+    var second = lanes.take(batch(2, 0), false);
+    var other = lanes.take(batch(3, 1), false);
 
     ack(second);
     ack(other);
@@ -50,7 +50,7 @@ class OrderedResponsesTest {
   void aBatchBeyondTheWindowIsNotCountedAndRoomComesBack() {
     List<OrderedResponses.Pending> taken = new ArrayList<>();
     for (int id = 0; id < 4; id++) {
-      taken.add(lanes.take(batch(id, 0)));
+      taken.add(lanes.take(batch(id, 0), false));
     }
 
     assertThat(taken)
@@ -58,6 +58,6 @@ class OrderedResponsesTest {
         .containsExactly(true, true, true, false);
     taken.forEach(this::ack);
 
-    assertThat(lanes.take(batch(9, 0)).counted()).isTrue();
+    assertThat(lanes.take(batch(9, 0), false).counted()).isTrue();
   }
 }

@@ -1,0 +1,223 @@
+package io.flotilla.node.broker.publish;
+
+import io.flotilla.batch.BatchLimits;
+import io.flotilla.node.broker.request.RequestContext;
+import io.flotilla.node.broker.request.StatusMapper;
+import io.flotilla.node.core.metadata.MetadataLimits;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.partition.Appended;
+import io.flotilla.node.partition.Partition;
+import io.flotilla.node.router.LeaderCall;
+import io.flotilla.node.router.ProducerIdentity;
+import io.flotilla.node.router.Router;
+import io.flotilla.node.trace.TraceSpan;
+import io.flotilla.proto.state.v1.AppendBatch;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.EventBatch;
+import io.flotilla.proto.v1.Ack;
+import io.flotilla.proto.v1.PublishBatch;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One attempt to append a batch on its partition's leader, for unary calls and streams alike. The
+ * leader checks the batch, compresses it and proposes it. Another node forwards it. The batch first
+ * waits while its topic or producer is looked up, and while its partition opens or changes its
+ * leader. Its steps run one after the other on the sender's executor.
+ */
+final class BatchAppend {
+
+  /**
+   * How long a batch waits for each step of a leader change, from its start. Waiting is faster than
+   * a rejection and the client's backoff. But it also delays a stream's other partitions.
+   */
+  private static final Duration LEADER_WAIT_MAX = Duration.ofMillis(250);
+
+  private static final long LEADER_POLL_MS = 5;
+
+  /** A leader opens a new partition just after its topic is ready. A batch waits up to 2 s. */
+  private static final int OPEN_POLLS_MAX = 400;
+
+  /**
+   * The call that a batch belongs to.
+   *
+   * @param waitsForRoom whether a batch waits while too many bytes are in flight to its partition;
+   *     otherwise it fails with THROTTLED
+   */
+  record Sender(
+      PublishContext node, RequestContext context, Executor executor, boolean waitsForRoom) {}
+
+  /**
+   * Completes when the batch is proposed, forwarded or rejected. The next one cannot overtake it.
+   */
+  final CompletableFuture<@Nullable Void> sent = new CompletableFuture<>();
+
+  /** Has no valid batch id. Completes on any thread, so callbacks must not block. */
+  final CompletableFuture<Ack> result = new CompletableFuture<>();
+
+  private final Sender sender;
+  private final Router router;
+  private final PublishBatch batch;
+  private final @Nullable ProducerIdentity producer;
+  private final TraceSpan span;
+  private final IntFunction<CompletableFuture<Ack>> forward;
+  private @Nullable AppendBatch command;
+  private int openPolls;
+
+  /**
+   * @param span the span of the publish
+   * @param forward sends the batch to the node with this id
+   */
+  BatchAppend(
+      Sender sender,
+      PublishBatch batch,
+      @Nullable ProducerIdentity producer,
+      TraceSpan span,
+      IntFunction<CompletableFuture<Ack>> forward) {
+    this.sender = sender;
+    this.router = sender.node.router();
+    this.batch = batch;
+    this.producer = producer;
+    this.span = span;
+    this.forward = forward;
+  }
+
+  static int events(PublishBatch batch) {
+    return batch.hasEvents()
+        ? batch.getEvents().getEventsCount()
+        : batch.getEncoded().getEventCount();
+  }
+
+  static FlotillaException callEnded() {
+    return new FlotillaException(ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED, "the call has ended");
+  }
+
+  BatchAppend start(CompletableFuture<TopicInfo> topic) {
+    after(topic, this::attempt);
+    return this;
+  }
+
+  /** Runs the next step when the future is done: at once, or later on the sender's executor. */
+  private <T> void after(CompletableFuture<T> ready, Consumer<T> step) {
+    if (ready.isDone()) {
+      try {
+        step.accept(ready.join());
+      } catch (RuntimeException e) {
+        end(CompletableFuture.failedFuture(e));
+      }
+      return;
+    }
+    sender.context.account().keepUntil(ready);
+    var unused =
+        ready.whenComplete((done, thrown) -> sender.executor.execute(() -> after(ready, step)));
+  }
+
+  private void attempt(TopicInfo topic) {
+    if (sender.context.account().isOver()) {
+      throw callEnded();
+    }
+    // Checked after each wait, since the producer may have been fenced meanwhile.
+    if (producer != null && !router.producerIds().isValid(producer)) {
+      after(router.producerIds().check(producer), valid -> route(topic));
+    } else {
+      route(topic);
+    }
+  }
+
+  private void route(TopicInfo topic) {
+    PartitionId id = topic.partition(batch.getPartition());
+    if (router.isChangingLeader(id, LEADER_WAIT_MAX)
+        || (router.isOpening(id) && openPolls++ < OPEN_POLLS_MAX)) {
+      after(
+          new CompletableFuture<TopicInfo>()
+              .completeOnTimeout(topic, LEADER_POLL_MS, TimeUnit.MILLISECONDS),
+          this::attempt);
+      return;
+    }
+    new LeaderCall(router, sender.context.direct())
+        .toLeader(id, led -> append(topic, led), node -> end(forward.apply(node)));
+  }
+
+  private void append(TopicInfo topic, Partition partition) {
+    if (command == null) {
+      command = command(content(topic, partition));
+    }
+    String user = sender.context.user();
+    TraceSpan appending =
+        sender.node.traces().append(span, topic.name(), batch.getPartition(), events(batch));
+    CompletableFuture<Ack> appended =
+        partition.append(command, user).thenApply(done -> ack(partition.id(), done));
+    AppendTrace.endWith(appending, appended);
+    if (sender.waitsForRoom && isThrottled(appended)) {
+      CompletableFuture<TopicInfo> room = new CompletableFuture<>();
+      after(room, this::attempt);
+      partition.awaitRoom(command, user, () -> room.complete(topic));
+    } else {
+      end(appended);
+    }
+  }
+
+  private static Ack ack(PartitionId id, Appended appended) {
+    return Ack.newBuilder()
+        .setTopicId(id.topicId())
+        .setPartition(id.partition())
+        .setFirstOffset(appended.firstOffset())
+        .setAppendTimeUnixMs(appended.appendTimeMs())
+        .setDuplicate(appended.duplicate())
+        .build();
+  }
+
+  private static boolean isThrottled(CompletableFuture<Ack> appended) {
+    return appended.isCompletedExceptionally()
+        && appended.handle((ok, thrown) -> StatusMapper.rejection(thrown).reason()).join()
+            == ErrorReason.ERROR_REASON_THROTTLED;
+  }
+
+  /** Checks the events, which decompresses them. Returns them as they are to be stored. */
+  private EventBatch content(TopicInfo topic, Partition partition) {
+    BatchLimits limits = sender.node.limits();
+    boolean compresses =
+        topic.compresses() && router.image().featureLevel() >= MetadataLimits.COMPRESSION_LEVEL;
+    int plainBytes = batch.getEncoded().getUncompressedBytes();
+    return sender.context.during(
+        plainBytes > limits.uncompressedBytesMax() ? 0 : plainBytes, // The check rejects it.
+        () -> {
+          PublishChecks.content(topic, batch, limits);
+          EventBatch content = Encoding.of(batch, limits);
+          return compresses ? partition.compression().compress(content) : content;
+        });
+  }
+
+  private AppendBatch command(EventBatch content) {
+    AppendBatch.Builder append = AppendBatch.newBuilder().setBatch(content).setFirstSequence(-1);
+    if (producer != null && batch.hasFirstSequence()) {
+      append
+          .setProducerId(producer.id())
+          .setProducerEpoch(producer.epoch())
+          .setOwner(producer.owner())
+          .setFirstSequence(batch.getFirstSequence())
+          .setSequenceGaps(batch.getSequenceGaps());
+    }
+    return append.build();
+  }
+
+  private void end(CompletableFuture<Ack> outcome) {
+    var unused =
+        outcome.whenComplete(
+            (ack, thrown) -> {
+              if (thrown == null) {
+                result.complete(ack);
+              } else {
+                result.completeExceptionally(thrown);
+              }
+            });
+    sent.complete(null);
+  }
+}

@@ -47,7 +47,9 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  *   <li>servers, topic, partitions, replication; pids of the brokers
  *   <li>fsync=true: each append to the topic is synced
  *   <li>evict: a command that evicts a folder from the page cache; folder: the brokers' folder
- *   <li>size of a value in bytes; 0: the lines of the file are the values
+ *   <li>size of a value in bytes; 0: the lines of the file are the values; random=true: random
+ *       bytes
+ *   <li>topic-compression: the topic's compression.type
  *   <li>compression, linger in ms, bytes of a batch; compression=default: Kafka's defaults for all
  *   <li>keys: the number of distinct keys, 0: none; skew: the percentage of events with the first
  *       key
@@ -69,9 +71,11 @@ public final class KafkaLoad {
       options.put(arg.substring(0, equals), arg.substring(equals + 1));
     }
     Payloads even =
-        number("size") > 0
-            ? Payloads.random(number("size"), number("keys"))
-            : Payloads.ofFile(text("file"), number("keys"), Terminal.system());
+        Boolean.parseBoolean(text("random"))
+            ? Payloads.incompressible(number("size"), number("keys"))
+            : number("size") > 0
+                ? Payloads.random(number("size"), number("keys"))
+                : Payloads.ofFile(text("file"), number("keys"), Terminal.system());
     payloads = even.skewed(number("skew"));
     brokers = Processes.of(Stream.of(text("pids").split(",")).map(Long::valueOf).toList());
   }
@@ -105,6 +109,7 @@ public final class KafkaLoad {
       short replication = (short) number("replication");
       Map<String, String> configs = new TreeMap<>();
       configs.put("min.insync.replicas", replication > 1 ? "2" : "1");
+      configs.put("compression.type", text("topic-compression"));
       if (Boolean.parseBoolean(text("fsync"))) {
         configs.put("flush.messages", "1");
       }

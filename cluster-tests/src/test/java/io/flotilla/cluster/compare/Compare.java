@@ -16,9 +16,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Compares Flotilla with Kafka, with and without fsync. Starts and warms up each cluster, then
- * loads them in turn for several rounds, so that noise affects all of them. The cluster that is not
- * being measured is suspended (SIGSTOP), because an idle cluster uses CPU too.
+ * Compares Flotilla with Kafka, with and without fsync, and with etcd. Starts and warms up each
+ * cluster, then loads them in turn for several rounds, so that noise affects all of them. The
+ * cluster that is not being measured is suspended (SIGSTOP), because an idle cluster uses CPU too.
  */
 public final class Compare {
 
@@ -34,6 +34,8 @@ public final class Compare {
   /** A thousand of Kafka's producers take half a minute to connect. */
   private static final int CROWD_WARM_SECONDS = 30;
 
+  private static final int CROWD_MIN = 100;
+
   /** A node releases memory after a whole idle minute, and may do so again a minute later. */
   private static final int SETTLE_SECONDS = 150;
 
@@ -41,36 +43,39 @@ public final class Compare {
 
   private static final int SMOKE_CLIENTS_MAX = 10;
 
-  private final Path home;
+  /** The Java systems compile other code for small requests than for large ones. */
+  private static final int PYTHON_WARM_SECONDS = 75;
+
+  private final Path home = Path.of(System.getProperty("flotilla.home"));
   private final boolean smoke;
   private final boolean fsyncOnly;
   private final int rounds;
-  private final Set<String> only = new TreeSet<>();
+  private final int seconds;
+  private final String before;
+  private final Set<String> only;
 
-  private Compare(Path home, boolean smoke, boolean fsyncOnly, int rounds) {
-    this.home = home;
-    this.smoke = smoke;
-    this.fsyncOnly = fsyncOnly;
-    this.rounds = rounds;
+  private Compare(List<String> words) {
+    smoke = words.remove("--smoke");
+    fsyncOnly = words.remove("--fsync");
+    rounds = Integer.parseInt(option(words, "--rounds", smoke ? "1" : "3"));
+    seconds = Integer.parseInt(option(words, "--seconds", "15"));
+    before = option(words, "--before", "");
+    only = new TreeSet<>(words);
   }
 
-  /**
-   * Options: --smoke, --rounds N (3), --fsync (Kafka without fsync only where defaults are
-   * compared), and names of loads to measure only these.
-   */
-  public static void main(String[] args) throws IOException, InterruptedException {
-    List<String> words = new ArrayList<>(Arrays.asList(args));
-    boolean smoke = words.remove("--smoke");
-    boolean fsyncOnly = words.remove("--fsync");
-    int rounds = smoke ? 1 : 3;
-    int at = words.indexOf("--rounds");
-    if (at >= 0) {
-      rounds = Integer.parseInt(words.get(at + 1));
-      words.subList(at, at + 2).clear();
+  /** Removes an option from the words, and returns its value. */
+  private static String option(List<String> words, String name, String otherwise) {
+    int at = words.indexOf(name);
+    if (at < 0) {
+      return otherwise;
     }
-    Path home = Path.of(System.getProperty("flotilla.home"));
-    Compare compare = new Compare(home, smoke, fsyncOnly, rounds);
-    compare.only.addAll(words);
+    words.remove(at);
+    return words.remove(at);
+  }
+
+  /** The script compare-kafka explains the arguments. */
+  public static void main(String[] args) throws IOException, InterruptedException {
+    Compare compare = new Compare(new ArrayList<>(Arrays.asList(args)));
     Set<String> known = new TreeSet<>();
     Workload.ALL.forEach(load -> known.add(load.name()));
     if (!known.containsAll(compare.only)) {
@@ -81,11 +86,16 @@ public final class Compare {
 
   private void run() throws IOException, InterruptedException {
     Path data = Files.createTempDirectory("compare-");
-    Peer flotilla = new FlotillaPeer(home, data.resolve("flotilla"));
+    Peer flotilla = new FlotillaPeer("Flotilla", home, home, data.resolve("flotilla"));
     KafkaPeer kafka = new KafkaPeer(29_092, home, data.resolve("kafka"));
-    List<Peer> clusters = List.of(flotilla, kafka);
     Peer withoutFsync = kafka.withoutFsync();
-    List<Peer> all = List.of(flotilla, kafka, withoutFsync);
+    Peer etcd = new EtcdPeer(23_790, home, data.resolve("etcd"));
+    List<Peer> clusters = new ArrayList<>(List.of(flotilla, kafka));
+    if (!before.isEmpty()) {
+      clusters.add(1, new FlotillaPeer("before", home, Path.of(before), data.resolve("before")));
+    }
+    List<Peer> all = new ArrayList<>(clusters);
+    all.addAll(List.of(withoutFsync, etcd));
     Results results = new Results(all.stream().map(Peer::name).toList());
     boolean finished = false;
     try {
@@ -94,19 +104,32 @@ public final class Compare {
         double gb = warm(peer, 0, YOUNG_GB, YOUNG_CHUNK_SECONDS);
         measure(0, Workload.YOUNG, peer, results);
         warm(peer, gb, WARM_GB, WARM_CHUNK_SECONDS);
+        warmForPython(peer, PYTHON_WARM_SECONDS);
+      }
+      if (loads().contains(Workload.PYTHON_1)) {
+        etcd.start();
+        warmForPython(etcd, 3);
       }
       for (int round = 1; round <= rounds; round++) {
         for (Workload load : loads()) {
-          List<Peer> few = load.isWithDefaults() ? List.of(flotilla, withoutFsync) : clusters;
-          for (Peer peer : fsyncOnly ? few : all) {
+          List<Peer> peers = new ArrayList<>(all);
+          if (fsyncOnly) {
+            peers.remove(load.isWithDefaults() ? kafka : withoutFsync);
+          }
+          if (!load.equals(Workload.PYTHON_1)) {
+            peers.remove(etcd);
+          }
+          for (Peer peer : peers) {
             measure(round, load, peer, results);
           }
         }
       }
-      measureIdle(flotilla);
+      if (only.isEmpty()) {
+        measureIdle(flotilla);
+      }
       finished = true;
     } finally {
-      for (Peer peer : clusters) {
+      for (Peer peer : all) {
         Commands.signal("-CONT", peer.pids());
         peer.close();
       }
@@ -143,13 +166,21 @@ public final class Compare {
     Commands.signal("-CONT", peer.pids());
     double gb = fromGb;
     while (gb < (smoke ? 0.01 : toGb)) {
-      int seconds = smoke ? 3 : chunkSeconds;
-      JsonNode run = peer.run(Workload.WARM_UP, 0, seconds);
-      gb += run.at("/throughput/mb_per_second").asDouble() * seconds / 1e3;
+      int chunk = smoke ? 3 : chunkSeconds;
+      JsonNode run = peer.run(Workload.WARM_UP, 0, chunk);
+      gb += run.at("/throughput/mb_per_second").asDouble() * chunk / 1e3;
       System.out.printf("%s: warmed with %.2f GB%n", peer.name(), gb);
     }
     Commands.signal("-STOP", peer.pids());
     return gb;
+  }
+
+  private void warmForPython(Peer peer, int warmSeconds) {
+    if (loads().stream().anyMatch(Workload::isFromPython)) {
+      Commands.signal("-CONT", peer.pids());
+      peer.run(Workload.PYTHON_1, 0, smoke ? 3 : warmSeconds);
+      Commands.signal("-STOP", peer.pids());
+    }
   }
 
   private void measure(int round, Workload load, Peer peer, Results results) {
@@ -160,7 +191,8 @@ public final class Compare {
     JsonNode run =
         smoke
             ? peer.run(load.atMost(SMOKE_CLIENTS_MAX), 3, 3)
-            : peer.run(load, load.clients() > SMOKE_CLIENTS_MAX ? CROWD_WARM_SECONDS : 10, 15);
+            : peer.run(
+                load, load.clients() > CROWD_MIN ? CROWD_WARM_SECONDS : seconds * 2 / 3, seconds);
     Commands.signal("-STOP", peer.pids());
     if (peer.pids().stream().anyMatch(pid -> ProcessHandle.of(pid).isEmpty())) {
       throw new IllegalStateException(

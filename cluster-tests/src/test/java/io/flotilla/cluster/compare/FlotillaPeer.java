@@ -26,27 +26,40 @@ final class FlotillaPeer implements Peer {
   private static final String READY = "ready: ";
   private static final long STOP_SECONDS = 30;
 
+  private final String name;
   private final Path home;
+  private final Path build;
   private final Path folder;
   private final List<Long> pids = new ArrayList<>();
   private @Nullable Process up;
   private String servers = "";
 
-  FlotillaPeer(Path home, Path folder) {
+  /**
+   * @param build the source tree or installation whose nodes run; the load is always that of home
+   */
+  FlotillaPeer(String name, Path home, Path build, Path folder) {
+    this.name = name;
+    this.build = build;
     this.home = home;
     this.folder = folder;
   }
 
   @Override
   public String name() {
-    return "Flotilla";
+    return name;
   }
 
   @Override
   public void start() {
     try {
       ProcessBuilder builder =
-          new ProcessBuilder(command(), "up", "--data", folder.toString())
+          new ProcessBuilder(
+                  build.resolve("flotilla").toString(),
+                  "up",
+                  "--base-port",
+                  "0",
+                  "--data",
+                  folder.toString())
               .redirectError(ProcessBuilder.Redirect.INHERIT);
       builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
       Process started = builder.start();
@@ -82,6 +95,9 @@ final class FlotillaPeer implements Peer {
 
   @Override
   public JsonNode run(Workload load, int warmSeconds, int seconds) {
+    if (load.isFromPython()) {
+      return PythonLoad.run(home, "flotilla", servers, pids, load, warmSeconds, seconds);
+    }
     JsonNode measured =
         load.mode() == Workload.Mode.READ
             ? read(load, warmSeconds + seconds)
@@ -98,6 +114,9 @@ final class FlotillaPeer implements Peer {
       options.addAll(List.of("--file", home.resolve(Workload.REAL_EVENTS).toString()));
     } else {
       options.addAll(List.of("--size", Integer.toString(load.size())));
+    }
+    if (load.isRandom()) {
+      options.add("--random");
     }
     if (!load.isWithDefaults()) {
       options.addAll(List.of("--compression", load.compression()));

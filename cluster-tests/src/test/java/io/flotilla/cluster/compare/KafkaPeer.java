@@ -193,6 +193,10 @@ final class KafkaPeer implements Peer {
   }
 
   private JsonNode run(Workload load, int warmSeconds, int seconds, boolean fsync) {
+    if (load.isFromPython()) {
+      return PythonLoad.run(
+          home, fsync ? "kafka-fsync" : "kafka", servers(), pids(), load, warmSeconds, seconds);
+    }
     String output =
         tool(
             classPathOfLoad(),
@@ -209,6 +213,8 @@ final class KafkaPeer implements Peer {
             "size=" + load.size(),
             "file=" + home.resolve(Workload.REAL_EVENTS),
             "compression=" + load.compression(),
+            "topic-compression=" + load.compressionOfKafkaTopic(),
+            "random=" + load.isRandom(),
             "linger=" + load.lingerMs(),
             "batch=" + load.batchBytes(),
             "keys=" + (load.skew() > 0 ? Workload.KEYS : 0),

@@ -30,6 +30,12 @@ final class Results {
           new Figure("nodes' CPU", "s/GB", "/nodes/cpu_seconds_per_gb", false),
           new Figure("client's CPU", "s/GB", "/client/cpu_seconds_per_gb", false));
 
+  private static final List<Figure> OF_PYTHON =
+      List.of(
+          new Figure("throughput", "events/s", "/throughput/events_per_second", true),
+          new Figure("nodes' CPU", "µs/event", "/nodes/cpu_micros_per_event", false),
+          new Figure("client's CPU", "µs/event", "/client/cpu_micros_per_event", false));
+
   private static final Figure FROM_DISK =
       new Figure("first, from disk", "MB/s", "/from_disk/mb_per_second", true);
 
@@ -50,6 +56,9 @@ final class Results {
   }
 
   private static List<Figure> figures(Workload load) {
+    if (load.isFromPython()) {
+      return OF_PYTHON;
+    }
     if (load.mode() == Workload.Mode.READ) {
       return Stream.concat(Stream.of(FROM_DISK), OF_PUBLISH.stream()).toList();
     }

@@ -9,12 +9,14 @@ import java.util.Locale;
  * @param name the name of its topic
  * @param title its title in the report
  * @param mode publish (closed loop), lone (one event in flight per producer), end-to-end (open
- *     loop), read (previously published events, from the beginning)
+ *     loop), read (previously published events, from the beginning); the modes of {@link
+ *     PythonLoad}
  * @param size bytes of a value; 0: real events, see {@link #REAL_EVENTS}
  * @param compression by its Kafka name; {@link #DEFAULTS}: each client uses its default
  *     compression, linger and batch size
  * @param rate events per second; 0: as fast as acknowledgements arrive
- * @param clients the number of producers, or of readers that each read everything
+ * @param clients the number of producers, or of readers that each read everything; for Python, of
+ *     requests in flight
  * @param batchBytes the target size of a batch, unless the defaults are measured
  * @param skew the percentage of events with the same key, while the others use a thousand keys; 0:
  *     no keys
@@ -35,7 +37,10 @@ record Workload(
     PUBLISH,
     LONE,
     END_TO_END,
-    READ;
+    READ,
+    PYTHON_PUBLISH,
+    PYTHON_SUBSCRIBE,
+    PYTHON_CONSUME;
 
     @Override
     public String toString() {
@@ -57,6 +62,9 @@ record Workload(
   private static final int IN_FLIGHT_OF_MANY = 2_000;
 
   private static final String CROWD = "crowd";
+  private static final String RANDOM = "random";
+  private static final String TOPIC_ZSTD = "topic-zstd";
+  private static final String PYTHON_500 = "python-500";
   private static final int PARTITIONS = 6;
   private static final int BATCH_BYTES = 128 << 10;
 
@@ -74,6 +82,9 @@ record Workload(
   static final Workload YOUNG =
       publish("young", "1,000-byte events, young nodes, measured once", 1_000, "none");
 
+  static final Workload PYTHON_1 =
+      python("python-1", "Python, 64 single events in flight", Mode.PYTHON_PUBLISH, 64);
+
   /** A script that evicts a folder's files from the page cache. */
   static final String EVICT = "cluster-tests/bench/evict-page-cache";
 
@@ -82,6 +93,12 @@ record Workload(
           publish("publish-1000", "1,000-byte events", 1_000, "none"),
           publish("publish-1000-lz4", "1,000-byte events, lz4", 1_000, "lz4"),
           publish("publish-1000-zstd", "1,000-byte events, zstd", 1_000, "zstd"),
+          publish(RANDOM, "1,000 random bytes", 1_000, "none"),
+          publish(
+              TOPIC_ZSTD,
+              "1,000-byte events, Kafka's topic has compression.type=zstd",
+              1_000,
+              "none"),
           publish("publish-100", "100-byte events", 100, "none"),
           publish("publish-100-lz4", "100-byte events, lz4", 100, "lz4"),
           publish("publish-20000", "20,000-byte events", 20_000, "none"),
@@ -102,7 +119,16 @@ record Workload(
           of(CROWD, "1,000 producers, one publish under way each", Mode.LONE, 0, 1_000),
           of("end-to-end", "1,000 events/s, from when due to delivery", Mode.END_TO_END, 1_000, 1),
           of("read-1", "read back, one reader", Mode.READ, FILL_RATE, 1),
-          of("read-3", "read back, 3 readers", Mode.READ, FILL_RATE, 3));
+          of("read-3", "read back, 3 readers", Mode.READ, FILL_RATE, 3),
+          PYTHON_1,
+          python(PYTHON_500, "Python, 4 requests of 500 events in flight", Mode.PYTHON_PUBLISH, 4),
+          python("python-subscribe", "Python, Subscribe", Mode.PYTHON_SUBSCRIBE, 1),
+          python("python-consume", "Python, Consume", Mode.PYTHON_CONSUME, 1));
+
+  /** Real events from one Python process. */
+  private static Workload python(String name, String title, Mode mode, int inFlight) {
+    return new Workload(name, title, mode, 0, "none", 0, inFlight, PARTITIONS, BATCH_BYTES, 0);
+  }
 
   /** Events of one producer. */
   private static Workload publish(String name, String title, int size, String compression) {
@@ -130,6 +156,24 @@ record Workload(
         name, title, mode, size, compression, rate, fewer, partitions, batchBytes, skew);
   }
 
+  boolean isFromPython() {
+    return mode.name().startsWith("PYTHON");
+  }
+
+  int eventsPerRequest() {
+    return name.equals(PYTHON_500) ? 500 : 1;
+  }
+
+  /** Whether the values are random bytes, which cannot be compressed. */
+  boolean isRandom() {
+    return name.equals(RANDOM);
+  }
+
+  /** The compression.type of Kafka's topic. Flotilla's topics always have their default. */
+  String compressionOfKafkaTopic() {
+    return name.equals(TOPIC_ZSTD) ? "zstd" : "producer";
+  }
+
   boolean isWithDefaults() {
     return compression.equals(DEFAULTS);
   }
@@ -148,6 +192,6 @@ record Workload(
 
   /** Whether it measures throughput rather than latency. */
   boolean isAboutThroughput() {
-    return mode == Mode.PUBLISH || mode == Mode.READ || name.equals(CROWD);
+    return mode == Mode.PUBLISH || mode == Mode.READ || name.equals(CROWD) || isFromPython();
   }
 }

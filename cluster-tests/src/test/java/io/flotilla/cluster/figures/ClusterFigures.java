@@ -37,7 +37,8 @@ import java.util.concurrent.TimeUnit;
  *       rolling restart under load).
  *   <li>The following figures must run alone. {@code grow} adds two nodes and removes two. {@code
  *       watch} measures the cost of metrics, console and traces. {@code drain} empties a node that
- *       holds gigabytes. {@code secure} measures the cost of TLS, tokens and rules.
+ *       holds gigabytes. {@code secure} measures the cost of TLS, tokens and rules. {@code store}
+ *       compares a node that holds a terabyte with an empty one.
  * </ul>
  */
 public final class ClusterFigures {
@@ -64,6 +65,10 @@ public final class ClusterFigures {
     }
     if (List.of(args).contains("secure")) {
       SecureFigures.run(nodes);
+      return;
+    }
+    if (List.of(args).contains("store")) {
+      StoreFigures.run(nodes);
       return;
     }
     String settings = List.of(args).contains("drain") ? DiskFigures.NO_BALANCING : "";

@@ -23,6 +23,11 @@ final class EventFlags {
   int size = 1000;
 
   @Option(
+      names = "--random",
+      description = "Values are random bytes, which cannot be compressed, like encrypted data.")
+  boolean random;
+
+  @Option(
       names = "--keys",
       paramLabel = "N",
       description = "Number of distinct keys; 0: events have no key. Default: 0.")

@@ -6,16 +6,22 @@ import io.flotilla.cli.publish.Input;
 import io.flotilla.client.Event;
 import java.io.IOException;
 import java.io.InputStream;
+import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Random;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The events of a measurement, generated before it starts. Immutable. */
 public final class Payloads {
 
-  /** The number of distinct values: enough that compression cannot exploit repeats. */
-  private static final int VALUES = 2_000;
+  /** Distinct values: so many, and so many bytes, that compression cannot exploit repeats. */
+  private static final int VALUES_MIN = 2_000;
+
+  private static final int VALUES_MAX = 100_000;
+  private static final int BYTES_MIN = 2 << 20;
 
   /** The limit for all values together. Reading a file briefly needs three times as much. */
   private static final int BYTES_MAX =
@@ -35,7 +41,9 @@ public final class Payloads {
     flags.check();
     String file = flags.file;
     Payloads even =
-        file == null ? random(flags.size, flags.keys) : ofFile(file, flags.keys, terminal);
+        file == null
+            ? generate(flags.size, flags.keys, flags.random ? Payloads::noise : Payloads::value)
+            : ofFile(file, flags.keys, terminal);
     return even.skewed(flags.skew);
   }
 
@@ -50,20 +58,34 @@ public final class Payloads {
   }
 
   /**
-   * Random payloads, the same in each run.
+   * JSON-like text with random numbers, the same in each run.
    *
    * @param bytes the size of a value
    * @param keys the number of distinct keys; 0: events have no key
    */
   public static Payloads random(int bytes, int keys) {
+    return generate(bytes, keys, Payloads::value);
+  }
+
+  /** Like {@link #random}, but random bytes, which cannot be compressed. */
+  public static Payloads incompressible(int bytes, int keys) {
+    return generate(bytes, keys, Payloads::noise);
+  }
+
+  private static Payloads generate(int bytes, int keys, BiFunction<Integer, Random, byte[]> value) {
+    int wanted =
+        Math.min(Math.max(VALUES_MIN, BYTES_MIN / bytes), Math.min(VALUES_MAX, BYTES_MAX / bytes));
+    // A prime, so that a producer or partition that gets every n-th value gets all of them.
+    int count = BigInteger.valueOf(wanted).nextProbablePrime().intValue();
     Random random = new Random(1);
     return new Payloads(
-        random
-            .ints(Math.min(VALUES, BYTES_MAX / bytes))
-            .mapToObj(any -> value(bytes, random))
-            .toList(),
-        keys(keys),
-        0);
+        Stream.generate(() -> value.apply(bytes, random)).limit(count).toList(), keys(keys), 0);
+  }
+
+  private static byte[] noise(int bytes, Random random) {
+    byte[] value = new byte[bytes];
+    random.nextBytes(value);
+    return value;
   }
 
   private static List<byte[]> keys(int count) {

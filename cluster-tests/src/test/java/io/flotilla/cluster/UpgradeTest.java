@@ -199,6 +199,7 @@ class UpgradeTest {
             () -> features(cluster).supported() == NEWER);
         awaitMetrics(cluster, OLDER, NEWER);
         run(cluster, 1, "FEATURE_LEVEL", "topic", "alter", "orders", "--set", "compress=false");
+        run(cluster, 1, "FEATURE_LEVEL", "topic", "alter", "orders", "--reset", "compress");
         run(cluster, 3, "Nothing changed.", "cluster", "upgrade", "--dry-run");
         run(cluster, 0, "can be used now", "cluster", "upgrade");
         awaitMetrics(cluster, NEWER, NEWER);

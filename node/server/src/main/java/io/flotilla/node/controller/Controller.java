@@ -289,7 +289,10 @@ public final class Controller {
     if (replicas < 0 || replicas > topic.replicationFactor()) {
       var unused = replicas(now, replicas); // Throws if invalid
     }
-    AlterTopic complete = placed(now, topic, change);
+    // An older node refuses more names than it has settings.
+    List<String> reset = change.getResetList().stream().distinct().toList();
+    AlterTopic complete =
+        placed(now, topic, change).toBuilder().clearReset().addAllReset(reset).build();
     FeatureLevel.require(complete, now.featureLevel());
     return validateOnly
         ? CompletableFuture.completedFuture(validated(now, topic))

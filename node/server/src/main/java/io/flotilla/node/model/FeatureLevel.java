@@ -2,7 +2,9 @@ package io.flotilla.node.model;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
+import io.flotilla.proto.state.v1.AlterTopic;
 import io.flotilla.proto.state.v1.LevelProto;
+import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.List;
 import java.util.Map;
@@ -63,11 +65,21 @@ public final class FeatureLevel {
     }
   }
 
+  private static int level(FieldDescriptor field) {
+    return field.getOptions().getExtension(LevelProto.sinceLevel);
+  }
+
   /** The highest level that any set field requires. */
   static int needed(Message message) {
     int needed = OLDEST;
+    if (message instanceof AlterTopic change) { // It also names fields, which it resets.
+      for (FieldDescriptor field : StoredTopicSettings.getDescriptor().getFields()) {
+        needed =
+            Math.max(needed, change.getResetList().contains(field.getName()) ? level(field) : 0);
+      }
+    }
     for (Map.Entry<FieldDescriptor, Object> each : message.getAllFields().entrySet()) {
-      needed = Math.max(needed, each.getKey().getOptions().getExtension(LevelProto.sinceLevel));
+      needed = Math.max(needed, level(each.getKey()));
       List<?> values = each.getValue() instanceof List<?> all ? all : List.of(each.getValue());
       for (Object value : values) {
         needed = value instanceof Message inner ? Math.max(needed, needed(inner)) : needed;

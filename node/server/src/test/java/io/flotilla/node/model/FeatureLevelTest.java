@@ -50,6 +50,11 @@ class FeatureLevelTest {
     checkAtEachLevel(
         "StoredTopicSettings.compress",
         MetadataCommand.newBuilder()
+            .setAlterTopic(AlterTopic.newBuilder().addReset("compress"))
+            .build());
+    checkAtEachLevel(
+        "StoredTopicSettings.compress",
+        MetadataCommand.newBuilder()
             .setAlterTopic(
                 AlterTopic.newBuilder().setSet(StoredTopicSettings.newBuilder().setCompress(false)))
             .build());

@@ -25,7 +25,17 @@ class TopicSizesTest {
         FlotillaClient client = FlotillaClient.connect(String.join(",", cluster.servers()))) {
       Admin admin = client.admin();
       cluster.flotilla(
-          0, "topic", "create", "empty", "large", "--partitions", "3", "--replicas", "1");
+          0,
+          "topic",
+          "create",
+          "empty",
+          "large",
+          "--partitions",
+          "3",
+          "--replicas",
+          "1",
+          "--set",
+          "compress=false");
       Producer producer =
           client.producer(ProducerOptions.builder().compression(Compression.NONE).build());
       for (int partition = 0; partition < 3; partition++) {

@@ -25,8 +25,10 @@ import io.flotilla.proto.v1.Topic;
 import io.flotilla.proto.v1.TopicSettings;
 import io.flotilla.proto.v1.TrimPartitionRequest;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -126,7 +128,9 @@ class TrimAndAlterTest extends ClusterFixture {
   @Test
   void aReaderOvertakenByRetentionIsToldAndGoesOnAtTheOldestEventKept() {
     Topic topic = topic();
-    String large = "x".repeat(900_000);
+    byte[] noise = new byte[675_000]; // Compressed, all events would fit into one read.
+    new Random(1).nextBytes(noise);
+    String large = Base64.getEncoder().encodeToString(noise);
     for (int i = 0; i < 40; i++) {
       publish(1, topic, 0, large);
     }

@@ -182,10 +182,11 @@ final class BatchReader {
 
   private void openNext(List<Skipped> skipped) {
     eventBytes = Math.min(inflatedBytes(stored.element()), limits.uncompressedBytesMax());
-    if (eventBytes > 0) {
+    // What the leader compressed gets no larger than it was sent. Like that, it needs no room.
+    if (eventBytes > 0 && !stored.element().getBatch().getCompressedByLeader()) {
       reserve.accept(eventBytes);
-      decodedBytes += eventBytes;
     }
+    decodedBytes += eventBytes;
     StoredBatch batch = stored.remove();
     history = batch.getHistory();
     try {

@@ -41,6 +41,7 @@ class RatisClassChangesTest {
           entry("server.raftlog.segmented.BufferedWriteChannel", "a7094b93"),
           entry("server.raftlog.segmented.LogSegment", "cccb9b4b"),
           entry("server.raftlog.segmented.SegmentedRaftLog", "bbb7a595"),
+          entry("server.raftlog.segmented.SegmentedRaftLogOutputStream", "d4bc8bf0"),
           entry("server.raftlog.segmented.SegmentedRaftLogWorker", "49b9b9eb"),
           entry("util.AtomicFileOutputStream", "77ab1183"),
           entry("util.PeerProxyMap", "b1efe27f"),

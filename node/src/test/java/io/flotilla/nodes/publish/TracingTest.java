@@ -168,6 +168,28 @@ class TracingTest {
         .containsEntry("flotilla.offset", "0");
   }
 
+  /** Spans wait on the heap for their export, and nobody is charged for them. */
+  @Test
+  void aBatchWithAHugeTopicNameGetsNoSpan() {
+    Topic topic = topic();
+    Responses<PublishStreamRequest, PublishStreamResponse> responses = new Responses<>();
+    var stream =
+        ProducerServiceGrpc.newStub(cluster.channel(leader(topic))).publishStream(responses);
+    stream.onNext(
+        PublishStreamRequest.newBuilder().setOpen(OpenPublish.getDefaultInstance()).build());
+    responses.await(1);
+    PublishStreamRequest.Builder huge = PublishStreamRequest.newBuilder();
+    huge.getBatchBuilder().setTopic("x".repeat(100_000)).setTraceparent(parent).getEncodedBuilder();
+    stream.onNext(huge.build());
+    stream.onCompleted();
+    assertThat(responses.awaitEnd().get(1).hasReject()).isTrue();
+
+    publish(leader(topic), topic, parent, ClusterFixture.event("hello"));
+
+    assertThat(collector.await(trace, 2))
+        .allMatch(span -> span.attributes().containsValue(topic.getName()));
+  }
+
   @Test
   void anEncodedBatchCarriesItsTraceContext() {
     Topic topic = topic();

@@ -5,6 +5,7 @@ import com.sun.management.OperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.function.DoubleSupplier;
+import org.slf4j.LoggerFactory;
 
 /**
  * How long a Raft group waits for more commands before it proposes a small entry. An entry costs as
@@ -36,7 +37,12 @@ record CommitDelay(DoubleSupplier cpuLoad) {
   private static final double LOAD_HIGH = 0.8;
 
   private static double machineLoad() {
-    return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getCpuLoad();
+    try {
+      return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getCpuLoad();
+    } catch (RuntimeException e) { // Java reads it from files of the control group.
+      LoggerFactory.getLogger(CommitDelay.class).debug("the CPU load cannot be read", e);
+      return -1;
+    }
   }
 
   /**

@@ -1,5 +1,7 @@
 package io.flotilla.node.partition;
 
+import io.flotilla.proto.state.v1.AppendBatch;
+import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.task.Slots;
 
 /**
@@ -9,6 +11,12 @@ import io.flotilla.task.Slots;
  * @param node the limit for all partitions of this node
  */
 record InFlightBytes(Slots partition, Slots node) {
+
+  /** The size of a batch as it arrived. Its request stays on the heap until it is applied. */
+  static long of(AppendBatch append) {
+    EventBatch batch = append.getBatch();
+    return batch.getCompressedByLeader() ? batch.getUncompressedBytes() : batch.getPayload().size();
+  }
 
   /** Reserves the bytes if they fit. A batch always fits if nothing else is reserved. */
   boolean tryTake(String user, long bytes) {

@@ -128,7 +128,7 @@ public final class Partition {
     if (!leads()) {
       return notLeader();
     }
-    long bytes = batch.getBatch().getPayload().size();
+    long bytes = InFlightBytes.of(batch);
     if (!inFlight.tryTake(user, bytes)) {
       return CompletableFuture.failedFuture(
           FlotillaException.throttled(
@@ -236,7 +236,7 @@ public final class Partition {
 
   /** After THROTTLED: runs the signal once when there is capacity. It must only hand work off. */
   public void awaitRoom(AppendBatch batch, String user, Runnable signal) {
-    inFlight.awaitRoom(user, batch.getBatch().getPayload().size(), signal);
+    inFlight.awaitRoom(user, InFlightBytes.of(batch), signal);
   }
 
   /**

@@ -7,8 +7,14 @@ import io.flotilla.node.raft.group.AddressBook;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc;
 import io.flotilla.proto.internal.v1.PeerServiceGrpc.PeerServiceFutureStub;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
+import io.grpc.Context;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import org.jspecify.annotations.Nullable;
 
 /** The channels to the client ports of nodes, by node id. Thread-safe. */
@@ -24,6 +30,24 @@ public record NodeChannels(AddressBook addresses, PeerChannels channels) {
   public Channel to(int node, @Nullable Payer payer) {
     ClusterNode at = address(node);
     return payer == null ? to(node) : channels.to(at.host(), at.grpcPort(), payer);
+  }
+
+  /** Like {@link #to(int, Payer)}, for calls that must outlive the call that starts them. */
+  public Channel detached(int node, @Nullable Payer payer) {
+    return ClientInterceptors.intercept(
+        to(node, payer),
+        new ClientInterceptor() {
+          @Override
+          public <Q, A> ClientCall<Q, A> interceptCall(
+              MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+            Context caller = Context.ROOT.attach();
+            try {
+              return next.newCall(method, options);
+            } finally {
+              Context.ROOT.detach(caller);
+            }
+          }
+        });
   }
 
   /** A stub for unary calls to a node's PeerService. */

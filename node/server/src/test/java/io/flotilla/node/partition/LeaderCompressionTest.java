@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchCompaction;
 import io.flotilla.batch.BatchLimits;
+import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.EventBatch;
@@ -46,6 +47,15 @@ class LeaderCompressionTest {
     assertThat(BatchCodec.decode(stored, BatchLimits.defaults()))
         .isEqualTo(BatchCodec.decode(sent, BatchLimits.defaults()));
     assertThat(BatchCodec.asSent(stored)).isEqualTo(sent);
+  }
+
+  /** Otherwise cancelled streams of zeros could fill the heap while a partition stalls. */
+  @Test
+  void inFlightItCountsAsItWasSent() {
+    EventBatch sent = batch(TEXT, Compression.COMPRESSION_NONE);
+    AppendBatch append = AppendBatch.newBuilder().setBatch(leader.compress(sent)).build();
+
+    assertThat(InFlightBytes.of(append)).isEqualTo(sent.getPayload().size());
   }
 
   @Test

@@ -125,7 +125,12 @@ final class BatchAppend {
     }
     // Checked after each wait, since the producer may have been fenced meanwhile.
     if (producer != null && !router.producerIds().isValid(producer)) {
-      after(router.producerIds().check(producer), valid -> route(topic));
+      after(
+          router
+              .producerIds()
+              .check(producer)
+              .thenApplyAsync(valid -> topic, sender.context.account()),
+          this::attempt);
     } else {
       route(topic);
     }

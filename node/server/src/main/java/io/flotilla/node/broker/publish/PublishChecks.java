@@ -37,6 +37,7 @@ final class PublishChecks {
 
   /** Validates a batch. Encoded events are checked by {@link #content} instead. */
   static void check(PublishBatch batch, boolean independent) {
+    TopicName.check(batch.getTopic()); // A span keeps the name, and is not charged to the caller.
     if (!independent && (batch.hasProducer() || batch.getSequenceGaps())) {
       throw FlotillaException.invalid("producer and sequence_gaps require independent_batches");
     }

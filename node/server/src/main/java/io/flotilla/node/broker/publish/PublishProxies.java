@@ -8,7 +8,6 @@ import io.flotilla.proto.v1.Ack;
 import io.flotilla.proto.v1.OpenPublish;
 import io.flotilla.proto.v1.PublishBatch;
 import io.grpc.Channel;
-import io.grpc.Context;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +22,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class PublishProxies {
 
-  private record Target(int nodeId, @Nullable Payer payer) {}
+  /**
+   * @param shared the node's own channel, which is replaced when its address or encryption changes
+   */
+  private record Target(int nodeId, @Nullable Payer payer, @Nullable Channel shared) {}
 
   private final NodeChannels channels;
   private final OpenPublish request;
@@ -42,18 +44,21 @@ final class PublishProxies {
 
   /** Forwards a batch. Completes on the channel's event loop, so callbacks must not block. */
   CompletableFuture<Ack> send(int nodeId, RequestContext context, PublishBatch batch) {
-    Target target = new Target(nodeId, context.payer());
+    Target target =
+        request.getIndependentBatches()
+            ? new Target(nodeId, context.payer(), channels.to(nodeId))
+            : new Target(nodeId, null, null);
     var forwarded = new PublishProxy.Forwarded(batch, context.account(), new CompletableFuture<>());
     for (PublishProxy proxy : open.getOrDefault(target, List.of())) {
       if (proxy.offer(forwarded)) {
         return forwarded.result();
       }
     }
-    Channel channel = channels.to(nodeId, context.payer());
+    Channel channel = channels.detached(nodeId, context.payer());
     PublishProxy added = new PublishProxy(nodeId, request, forwarded, gone -> remove(target, gone));
     open.merge(
         target, List.of(added), (some, one) -> Stream.concat(some.stream(), one.stream()).toList());
-    Context.ROOT.run(() -> added.open(channel)); // The stream must outlive the call that opens it.
+    added.open(channel);
     return forwarded.result();
   }
 

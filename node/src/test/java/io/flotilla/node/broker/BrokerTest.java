@@ -16,6 +16,7 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.nodes.fixture.AuditLines;
 import io.flotilla.nodes.fixture.SecuredNodes;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.v1.Ack;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.CreateTopicRequest;
 import io.flotilla.proto.v1.FetchOffsetsRequest;
@@ -208,6 +209,23 @@ class BrokerTest {
           .until(() -> !fetching.responses.isEmpty() && publishing.responses.size() > 1);
       assertThat(List.of(subscribing, fetching, publishing))
           .allSatisfy(call -> assertThat(call.kept).isNotEmpty());
+    }
+  }
+
+  /** The limit on bytes in flight counts only payloads, and a request can be far larger. */
+  @Test
+  void aStreamKeepsABatchChargedUntilItIsApplied() {
+    String gil = user("gil", "admin");
+    publish(gil, "t", "x"); // From now on, a batch waits for nothing else.
+    var batch =
+        DirectCall.parse(PublishStreamRequest.class, "batch { topic: 't' events { events {} } }");
+    try (DirectCall call = new DirectCall(broker, gil, batch)) {
+      var batches = broker.publish().publishStream(call.admission, call.stream());
+      call.deliver(batches, DirectCall.parse(PublishStreamRequest.class, "open {}"));
+      call.deliver(batches, batch);
+
+      await().atMost(DirectCall.SOON).until(() -> call.responses.size() > 1);
+      assertThat(call.kept).anyMatch(kept -> kept.getNow(null) instanceof Ack);
     }
   }
 

@@ -214,6 +214,10 @@ final class BatchAppend {
   }
 
   private void end(CompletableFuture<Ack> outcome) {
+    sender
+        .context
+        .account()
+        .keepUntil(outcome); // The callbacks keep the request, even if it is cancelled.
     var unused =
         outcome.whenComplete(
             (ack, thrown) -> {

@@ -69,7 +69,9 @@ final class BlobCollector {
   /** Files are small below this size, and below a quarter of the size of new files. */
   private static final long SMALL_BYTES = 16 << 20;
 
-  private static final int MERGED_FILES_MAX = 4096;
+  /** One merge takes this share of the allowed number of files. */
+  private static final int MERGED_SHARE = 8;
+
   private static final long MERGE_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(15);
 
   private final RocksDB database;
@@ -153,12 +155,14 @@ final class BlobCollector {
         && database.getLongProperty(table, "rocksdb.num-blob-files") > filesMax) {
       nextMergeNanos = System.nanoTime() + MERGE_PAUSE_NANOS;
       long small = Math.min(SMALL_BYTES, BlobFileSize.of(all) / 4);
-      Stream<BlobFile> smallest =
+      List<BlobFile> smallest =
           files()
               .filter(file -> file.bytes() < small)
               .sorted(Comparator.comparingLong(BlobFile::bytes))
-              .limit(MERGED_FILES_MAX);
-      return writeAgain(smallest, room);
+              .limit(filesMax / MERGED_SHARE)
+              .toList();
+      // A merge may compact all keys, so a few small files are not worth one.
+      return smallest.size() == filesMax / MERGED_SHARE && writeAgain(smallest.stream(), room);
     }
     return false;
   }

@@ -33,9 +33,9 @@ class BlobFileCountTest {
 
   @Test
   void theTinyFilesOfManyFlushesAreMergedAndEveryRowStays() {
-    RocksSettings settings = new RocksSettings(8 * MIB, MIB, 512, 10);
+    RocksSettings settings = new RocksSettings(8 * MIB, MIB, 512, 80);
     try (Store store = RocksStore.open(directory, RocksSettings.defaults(), (what, cause) -> {})) {
-      for (int i = 0; i < 30; i++) {
+      for (int i = 0; i < 85; i++) {
         WriteBatch batch = store.newBatch();
         batch.put(Table.EVENTS, Keys.of(i % 3, i), value(i));
         store.commit(batch);
@@ -43,10 +43,10 @@ class BlobFileCountTest {
       }
     }
     try (Store store = RocksStore.open(directory, settings, (what, cause) -> {})) {
-      await().atMost(Duration.ofSeconds(30)).until(() -> blobFiles() <= 10);
+      await().atMost(Duration.ofSeconds(30)).until(() -> blobFiles() <= 80);
     }
     try (Store store = RocksStore.open(directory, settings, (what, cause) -> {})) {
-      for (int i = 0; i < 30; i++) {
+      for (int i = 0; i < 85; i++) {
         assertThat(store.get(Table.EVENTS, Keys.of(i % 3, i))).isEqualTo(value(i));
       }
     }

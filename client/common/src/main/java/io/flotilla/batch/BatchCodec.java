@@ -47,6 +47,13 @@ public final class BatchCodec {
     return batch.setCrc32C(BatchChecksum.of(batch)).build();
   }
 
+  /** By how many bytes {@link #asSent} makes the batch larger. */
+  public static int savedBytes(EventBatch stored) {
+    return stored.getCompressedByLeader()
+        ? stored.getUncompressedBytes() - stored.getPayload().size()
+        : 0;
+  }
+
   /** Undoes {@link #compressForStorage}. The caller has verified the checksum. */
   public static EventBatch asSent(EventBatch stored) {
     if (!stored.getCompressedByLeader()) {

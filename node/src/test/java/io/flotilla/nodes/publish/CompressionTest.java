@@ -92,6 +92,25 @@ class CompressionTest extends ClusterFixture {
   }
 
   @Test
+  void theLimitOfAReadHoldsForBatchesAsTheyWereSent() {
+    Topic topic = topic();
+    int node = leader(topic, 0);
+    // The first five are read from the store. After those reads, the next five are cached.
+    for (long first : List.of(0L, 5L)) {
+      for (int i = 0; i < 5; i++) {
+        publish(node, topic, 0, TEXT);
+      }
+      var read =
+          consumer(node)
+              .fetch(encoded(topic).setOffset(first).setMaxBytes(TEXT.length() * 5 / 2).build());
+
+      assertThat(read.getBatchesCount()).isEqualTo(2);
+      assertThat(read.getNextOffset()).isEqualTo(first + 2);
+      assertThat(stored(node, topic, first + 4).getCompressedByLeader()).isTrue();
+    }
+  }
+
+  @Test
   void aStubPublishesAndSubscribesWithoutKnowingOfIt() {
     Topic topic = topic();
     int node = stranger(topic, 0);

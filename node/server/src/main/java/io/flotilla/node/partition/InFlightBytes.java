@@ -1,5 +1,6 @@
 package io.flotilla.node.partition;
 
+import io.flotilla.batch.BatchCodec;
 import io.flotilla.proto.state.v1.AppendBatch;
 import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.task.Slots;
@@ -15,7 +16,7 @@ record InFlightBytes(Slots partition, Slots node) {
   /** The size of a batch as it arrived. Its request stays on the heap until it is applied. */
   static long of(AppendBatch append) {
     EventBatch batch = append.getBatch();
-    return batch.getCompressedByLeader() ? batch.getUncompressedBytes() : batch.getPayload().size();
+    return (long) batch.getPayload().size() + BatchCodec.savedBytes(batch);
   }
 
   /** Reserves the bytes if they fit. A batch always fits if nothing else is reserved. */

@@ -1,6 +1,7 @@
 package io.flotilla.node.partition;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.core.log.BatchRows;
 import io.flotilla.node.model.PartitionId;
@@ -111,7 +112,7 @@ final class TailCache {
       long size = 0;
       long next = holder.getKey();
       for (StoredBatch batch : batches.subMap(holder.getKey(), end).values()) {
-        size += batch.getSerializedSize();
+        size += batch.getSerializedSize() + BatchCodec.savedBytes(batch.getBatch());
         // The iteration misses batches that are evicted meanwhile. Stop at such a gap.
         if (batch.getBaseOffset() != next || (size > maxBytes && !found.isEmpty())) {
           break;

@@ -14,7 +14,6 @@ import io.flotilla.proto.types.v1.StoredBatch;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** The leader compresses what shrinks, and a reader can get it back as it was sent. */
@@ -108,20 +107,5 @@ class LeaderCompressionTest {
     EventBatch sent = BatchCodec.asSent(Objects.requireNonNull(compacted).getBatch());
     assertThat(sent.getCompression()).isEqualTo(Compression.COMPRESSION_NONE);
     assertThat(BatchCodec.decode(sent, BatchLimits.defaults())).hasSize(1);
-  }
-
-  @Test
-  void aReadThatIsDecompressedKeepsItsLimitAndContinuesWhereItEnds() {
-    EventBatch stored = leader.compress(batch(TEXT, Compression.COMPRESSION_NONE));
-    List<StoredBatch> batches =
-        LongStream.of(0, 2, 4)
-            .mapToObj(at -> StoredBatch.newBuilder().setBaseOffset(at).setBatch(stored).build())
-            .toList();
-    ReadResult read = new ReadResult(batches, 6, 6, 0);
-
-    assertThat(read.asSent(1).nextOffset()).isEqualTo(2);
-    assertThat(read.asSent(50_000).nextOffset()).isEqualTo(4);
-    assertThat(read.asSent(50_000).batches()).hasSize(2);
-    assertThat(read.asSent(70_000).nextOffset()).isEqualTo(6);
   }
 }

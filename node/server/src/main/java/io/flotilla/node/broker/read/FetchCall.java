@@ -117,7 +117,7 @@ record FetchCall(
     context.account().reserve(bytesMax);
     ReadResult read = local.read(request.getOffset(), bytesMax);
     if (request.getEncoded() && !request.getAcceptLeaderCompression()) {
-      read = read.asSent(bytesMax);
+      read = read.asSent();
     }
     context.account().release(bytesMax); // The response is charged with its true size.
     return read;

@@ -70,7 +70,7 @@ final class LocalFetch implements FetchSource {
     }
     ReadResult read = partition.read(position, bytesMax);
     if (asSent) {
-      read = read.asSent(bytesMax);
+      read = read.asSent();
     }
     long bytes = FetchRelay.bytes(read.batches());
     if (bytes - bytesMax - announcedBytes > excessBytesMax) {

@@ -1,5 +1,6 @@
 package io.flotilla.node.core.log;
 
+import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.store.Keys;
@@ -29,7 +30,8 @@ final class BatchRangeReader {
 
   /**
    * @param from the first batch is the one that contains this offset
-   * @param maxBytes limit on the total stored bytes; the first batch is read even if it is larger
+   * @param maxBytes limit on the total bytes, before the leader's compression; the first batch is
+   *     read even if it is larger
    * @param mayLackBelow called with an offset that no batch contains. Returns the offset below
    *     which gaps are legitimate, as after compaction; may throw
    */
@@ -115,12 +117,15 @@ final class BatchRangeReader {
   }
 
   private void add(long offset, byte[] row) {
-    if (batches.isEmpty() || bytes + row.length <= maxBytes) {
-      StoredBatch batch = BatchRows.checked(place.partition(), offset, row);
-      batches.add(batch);
-      next = BatchOffsets.next(batch);
-    }
     lastBytes = row.length;
+    if (hasRoom()) {
+      StoredBatch batch = BatchRows.checked(place.partition(), offset, row);
+      lastBytes += BatchCodec.savedBytes(batch.getBatch());
+      if (hasRoom()) {
+        batches.add(batch);
+        next = BatchOffsets.next(batch);
+      }
+    }
     bytes += lastBytes;
   }
 

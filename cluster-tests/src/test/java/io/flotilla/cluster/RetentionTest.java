@@ -3,6 +3,7 @@ package io.flotilla.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.cli.bench.Payloads;
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Script;
@@ -27,7 +28,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("long")
 class RetentionTest {
   private static final Duration SOON = Duration.ofSeconds(60);
-  private static final ByteString VALUE = ByteString.copyFrom(new byte[200_000]);
+  private static final ByteString VALUE =
+      ByteString.copyFrom(Payloads.incompressible(200_000, 0).event(0).value());
 
   @RegisterExtension
   static final TestCluster cluster = TestCluster.of(3).with("topics:\n  cleanup-interval: 500ms");

@@ -3,6 +3,7 @@ package io.flotilla.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.cli.bench.Payloads;
 import io.flotilla.cluster.harness.Await;
 import io.flotilla.cluster.harness.NodeProcess;
 import io.flotilla.cluster.harness.Script;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class SpaceTest {
   private static final Duration MINUTE = Duration.ofSeconds(60);
   private static final long MIB = 1 << 20;
-  private static final ByteString VALUE = ByteString.copyFrom(new byte[100_000]);
+  private static final Payloads VALUES = Payloads.incompressible(100_000, 0);
 
   @RegisterExtension static final TestCluster cluster = TestCluster.of(1).onDisks(1024 * MIB);
 
@@ -99,7 +100,7 @@ class SpaceTest {
     PublishRequest.Builder request =
         PublishRequest.newBuilder().setTopic(topic).setPartition(partition);
     for (int i = 0; i < 10; i++) {
-      request.addEvents(Event.newBuilder().setValue(VALUE));
+      request.addEvents(Event.newBuilder().setValue(ByteString.copyFrom(VALUES.event(i).value())));
     }
     var unused = cluster.anyWire().producer().publish(request.build());
   }

@@ -61,7 +61,11 @@ class TrueNumbersTest {
     long bytes = 0;
     for (int partition = 0; partition < partitions; partition++) {
       FetchRequest.Builder request =
-          FetchRequest.newBuilder().setTopic(topic).setPartition(partition).setEncoded(true);
+          FetchRequest.newBuilder()
+              .setTopic(topic)
+              .setPartition(partition)
+              .setEncoded(true)
+              .setAcceptLeaderCompression(true);
       FetchResponse response;
       do {
         response = cluster.anyWire().consumer().fetch(request.build());

@@ -144,7 +144,19 @@ class Flotilla(System):
         self.producer = ProducerServiceStub(self.channel)
         self.earliest = Position(kind=START_FROM_EARLIEST)
         self.new_request = PublishRequest
-        self.admin.CreateTopic(CreateTopicRequest(topic=self.topic, partitions=PARTITIONS, replication_factor=REPLICAS))
+        self.create(CreateTopicRequest(
+            topic=self.topic, partitions=PARTITIONS, replication_factor=REPLICAS, request_id=self.topic))
+
+    def create(self, request):
+        """A cluster that was suspended first elects its leaders."""
+        until = time.monotonic() + WAIT_SECONDS
+        while True:
+            try:
+                return self.admin.CreateTopic(request)
+            except grpc.RpcError as error:
+                if error.code() != grpc.StatusCode.UNAVAILABLE or time.monotonic() > until:
+                    raise
+                time.sleep(0.2)
 
     def request_of(self, events):
         request = self.new_request(topic=self.topic)

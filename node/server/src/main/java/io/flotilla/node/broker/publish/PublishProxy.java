@@ -74,9 +74,13 @@ final class PublishProxy
   }
 
   synchronized void open(Channel channel) {
-    RequestContext.direct(ProducerServiceGrpc.newStub(channel).withExecutor(Runnable::run))
-        .publishStream(this)
-        .onNext(PublishStreamRequest.newBuilder().setOpen(open).build());
+    try {
+      RequestContext.direct(ProducerServiceGrpc.newStub(channel).withExecutor(Runnable::run))
+          .publishStream(this)
+          .onNext(PublishStreamRequest.newBuilder().setOpen(open).build());
+    } catch (RuntimeException e) { // Otherwise later batches would wait here forever.
+      ended(StatusMapper.rejection(e));
+    }
     if (open.getIndependentBatches()) {
       leaveIfIdle(-1);
     }
@@ -112,6 +116,7 @@ final class PublishProxy
     if (waiting.isEmpty() && sent.isEmpty()) {
       pump();
     } else if (requests != null) {
+      over = true;
       requests.cancel("the client is gone", null);
     }
   }
@@ -173,16 +178,15 @@ final class PublishProxy
       case GO_AWAY -> leave();
       case RESPONSE_NOT_SET -> {}
     }
+    pump();
   }
 
   private synchronized void granted(Window next) {
     window = next;
-    pump();
   }
 
   private synchronized void leave() {
     leaving = true;
-    pump();
   }
 
   private synchronized CompletableFuture<Ack> answered(long id) {
@@ -192,7 +196,6 @@ final class PublishProxy
           "node " + nodeId + " answered batch " + id + ", which is not in flight");
     }
     sentBytes -= bytes(done);
-    pump();
     return done.result;
   }
 

@@ -228,6 +228,10 @@ class Kafka(System):
         self.admin.create_topics([NewTopic(self.topic, PARTITIONS, REPLICAS, config=settings)])[self.topic].result()
         lone = options.load == "publish" and options.events == 1
         self.producer = Producer({**self.config, "acks": "all", "linger.ms": 0 if lone else 5})
+        if options.load == "publish":  # Brokers that were suspended need some seconds.
+            for key, value in self.events[:100]:
+                self.producer.produce(self.topic, value, key)
+            self.producer.flush(WAIT_SECONDS)
 
     def publish(self):
         """The client batches by itself. It has as many events in flight as a stub has."""
@@ -241,13 +245,15 @@ class Kafka(System):
             in_flight -= 1
             meter.add(1, message.latency())
 
-        for key, value in itertools.cycle(self.events):
-            while in_flight == self.options.in_flight * self.options.events:
-                self.producer.poll(WAIT_SECONDS)
+        # Events come in the same groups as a stub's. One at a time, they would make tiny batches.
+        for events in itertools.cycle(self.requests(self.options.events)):
+            while in_flight > (self.options.in_flight - 1) * self.options.events:
+                self.producer.poll(0.001)
             if not meter.running():
                 break
-            in_flight += 1
-            self.producer.produce(self.topic, value, key, on_delivery=delivered)
+            in_flight += len(events)
+            for key, value in events:
+                self.producer.produce(self.topic, value, key, on_delivery=delivered)
         figures = meter.figures()
         self.producer.flush(WAIT_SECONDS)
         return figures

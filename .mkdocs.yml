@@ -69,6 +69,7 @@ nav:
       - operating/cluster.md
       - operating/security.md
       - operating/quotas.md
+      - operating/sizing.md
       - operating/performance.md
       - operating/troubleshooting.md
       - operating/alerts.md

@@ -33,6 +33,7 @@
     <module>node/proto</module>
     <module>node/common</module>
     <module>node/ratis</module>
+    <module>node/kafka-wire</module>
     <module>node/server</module>
     <module>node/tools</module>
     <module>node</module>
@@ -51,6 +52,7 @@
     <module.name>io.flotilla</module.name>
 
     <ratis.version>3.3.0</ratis.version>
+    <kafka.version>4.3.1</kafka.version>
     <asm.version>9.9.1</asm.version>
     <grpc.version>1.85.1</grpc.version>
     <protobuf.version>4.36.2</protobuf.version>
@@ -201,6 +203,16 @@
         <groupId>io.flotilla</groupId>
         <artifactId>flotilla-node-common</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.flotilla</groupId>
+        <artifactId>flotilla-kafka-wire</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.kafka</groupId>
+        <artifactId>kafka-clients</artifactId>
+        <version>${kafka.version}</version>
       </dependency>
       <dependency>
         <groupId>io.flotilla</groupId>

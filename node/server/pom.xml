@@ -10,7 +10,7 @@
   </parent>
   <artifactId>flotilla-server</artifactId>
   <name>Flotilla server</name>
-  <description>The broker: replicated log, store, consumer groups and the gRPC listener.</description>
+  <description>The broker: replicated log, store, consumer groups and the listeners.</description>
 
   <properties>
     <module.name>io.flotilla.server</module.name>
@@ -28,6 +28,10 @@
     <dependency>
       <groupId>io.flotilla</groupId>
       <artifactId>flotilla-ratis</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.flotilla</groupId>
+      <artifactId>flotilla-kafka-wire</artifactId>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>

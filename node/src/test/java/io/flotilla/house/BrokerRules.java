@@ -11,6 +11,7 @@ import static io.flotilla.house.HouseTest.COORDINATOR;
 import static io.flotilla.house.HouseTest.CORE;
 import static io.flotilla.house.HouseTest.GRPC;
 import static io.flotilla.house.HouseTest.HTTP;
+import static io.flotilla.house.HouseTest.KAFKA;
 import static io.flotilla.house.HouseTest.NODE;
 import static io.flotilla.house.HouseTest.PARTITION;
 import static io.flotilla.house.HouseTest.PEERS;
@@ -28,11 +29,11 @@ final class BrokerRules {
 
   /** The services between nodes are exempt. Only nodes may call them. */
   private static final DescribedPredicate<JavaClass> LISTENERS =
-      resideInAPackage(GRPC).and(not(resideInAPackage(PEERS)));
+      resideInAnyPackage(GRPC, KAFKA).and(not(resideInAPackage(PEERS)));
 
   /** The entry classes, and the types that a listener passes to them or implements. */
   private static final String ENTRIES =
-      ".*\\.(Broker|\\w+Api|Admission|Arrival|Credentials|Caller|CallAccount"
+      ".*\\.(Broker|\\w+Api(\\$.*)?|Admission|Arrival|Credentials|Caller|CallAccount"
           + "|RequestStream|ResponseStream|StatusMapper)";
 
   @ArchTest
@@ -40,14 +41,14 @@ final class BrokerRules {
       noClasses()
           .that(resideInAPackage(NODE + ".membership.."))
           .should()
-          .dependOnClassesThat(resideInAnyPackage(BROKER, GRPC, NODE));
+          .dependOnClassesThat(resideInAnyPackage(BROKER, GRPC, KAFKA, NODE));
 
   @ArchTest
   static final ArchRule theBrokerKnowsNoListenerAndNothingBelowThePartitions =
       noClasses()
           .that(resideInAPackage(BROKER))
           .should()
-          .dependOnClassesThat(resideInAnyPackage(GRPC, HTTP, RAFT, STORE, NODE));
+          .dependOnClassesThat(resideInAnyPackage(GRPC, KAFKA, HTTP, RAFT, STORE, NODE));
 
   @ArchTest
   static final ArchRule theBrokerTakesNoCallerFromItsThread =
@@ -114,7 +115,7 @@ final class BrokerRules {
       noClasses()
           .that(resideInAPackage(NODE + ".."))
           .and()
-          .resideOutsideOfPackages(GRPC, BROKER)
+          .resideOutsideOfPackages(GRPC, KAFKA, BROKER)
           .should()
           .dependOnClassesThat(resideInAPackage("io.flotilla.proto.v1.."));
 

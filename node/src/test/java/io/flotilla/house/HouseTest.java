@@ -13,7 +13,7 @@ import com.tngtech.archunit.junit.ArchTests;
  * <pre>
  * 7  node (root)                          sees everything below
  * 6  observe                             → whatever has numbers to tell, the broker too
- * 6  grpc | http                          → the broker's entry classes; grpc.peer also lower layers
+ * 6  grpc | kafka | http                  → the broker's entry classes; grpc.peer also lower layers
  * 5  broker                               → membership, router, partition, controller, coordinator
  * 4  membership                           → router
  * 4  router                               → partition, controller, raft
@@ -39,16 +39,19 @@ import com.tngtech.archunit.junit.ArchTests;
     importOptions = {ImportOption.DoNotIncludeTests.class, HouseTest.NotGenerated.class})
 class HouseTest {
 
-  /** Skips the protobuf classes, which no rule inspects, and other modules' tests. */
+  /** Skips the protobuf and Kafka classes, which no rule inspects, and other modules' tests. */
   static final class NotGenerated implements ImportOption {
     @Override
     public boolean includes(Location location) {
-      return !location.contains("/io/flotilla/proto/") && !location.contains("-tests.jar");
+      return !location.contains("/io/flotilla/proto/")
+          && !location.contains("/io/flotilla/kafka/wire/")
+          && !location.contains("-tests.jar");
     }
   }
 
   static final String NODE = "io.flotilla.node";
   static final String GRPC = NODE + ".grpc..";
+  static final String KAFKA = NODE + ".kafka..";
   static final String ROUTER = NODE + ".router..";
   static final String PARTITION = NODE + ".partition..";
   static final String CONTROLLER = NODE + ".controller..";
@@ -67,7 +70,7 @@ class HouseTest {
   static final String CONSOLE = "io.flotilla.console..";
   static final String CLIENT = "io.flotilla.client.internal";
   static final String OBSERVE = NODE + ".observe..";
-  static final String ABOVE_ROUTER = NODE + ".[membership|broker|grpc]..";
+  static final String ABOVE_ROUTER = NODE + ".[membership|broker|grpc|kafka]..";
   static final String BROKER = NODE + ".broker..";
   static final String PEERS = NODE + ".grpc.peer..";
 

@@ -5,6 +5,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyP
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static io.flotilla.house.HouseTest.BATCH;
 import static io.flotilla.house.HouseTest.CONSOLE;
+import static io.flotilla.house.HouseTest.KAFKA;
 import static io.flotilla.house.HouseTest.METRICS;
 import static io.flotilla.house.HouseTest.NODE;
 import static io.flotilla.house.HouseTest.RAFT;
@@ -73,6 +74,23 @@ final class LibraryRules {
           .should()
           .dependOnClassesThat()
           .areAssignableTo(ScheduledExecutorService.class);
+
+  @ArchTest
+  static final ArchRule onlyTheKafkaListenerUsesKafkasMessages =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(KAFKA)
+          .should()
+          .dependOnClassesThat(resideInAPackage("io.flotilla.kafka.wire.."));
+
+  @ArchTest
+  static final ArchRule onlyTheSocketsOfTheKafkaListenerUseNetty =
+      noClasses()
+          .that(resideInAPackage(KAFKA))
+          .and()
+          .resideOutsideOfPackage(NODE + ".kafka.net..")
+          .should()
+          .dependOnClassesThat(resideInAPackage("io.grpc.netty.."));
 
   private LibraryRules() {}
 }

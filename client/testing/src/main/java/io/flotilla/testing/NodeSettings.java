@@ -8,6 +8,7 @@ import io.flotilla.node.config.FreePorts;
 import io.flotilla.node.config.GroupsConfig;
 import io.flotilla.node.config.GrpcConfig;
 import io.flotilla.node.config.HttpConfig;
+import io.flotilla.node.config.KafkaConfig;
 import io.flotilla.node.config.MemoryConfig;
 import io.flotilla.node.config.MetricsConfig;
 import io.flotilla.node.config.NodeConfig;
@@ -71,7 +72,8 @@ final class NodeSettings {
         GroupsConfig.defaults(),
         MetricsConfig.defaults(),
         security,
-        TracingConfig.defaults());
+        TracingConfig.defaults(),
+        KafkaConfig.defaults());
   }
 
   /** Short for one node. Longer for several, to avoid needless elections on a busy machine. */

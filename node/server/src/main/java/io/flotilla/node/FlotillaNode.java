@@ -102,6 +102,7 @@ public final class FlotillaNode implements AutoCloseable {
   private final Scrubber scrubber;
   private final Broker broker;
   private final GrpcServer grpc;
+  private final KafkaPorts kafka;
   private final NodeMeters meters;
   private final MetricsSetup metricsSetup;
   private final Web web;
@@ -205,13 +206,7 @@ public final class FlotillaNode implements AutoCloseable {
     raft.rebuildFrom(new PeerRaftGroupSource(router));
     membership.readiness().whenReady(this::becameReady);
     registration =
-        new Registration(
-            router,
-            membership.readiness(),
-            config.self(),
-            identity.self(),
-            config.rack(),
-            Version.get());
+        new Registration(router, membership.readiness(), config, identity.self(), Version.get());
     StoredTopicSettings defaults =
         SettingRules.defaults(config.topics().retentionTime(), config.topics().retentionBytes());
     cleaner = new LogCleaner(partitions, images::get, defaults, trusted);
@@ -234,6 +229,7 @@ public final class FlotillaNode implements AutoCloseable {
     var forPeers =
         new PeerService(router, identity, broker.self(), reports, membership, partitions.exports());
     grpc = new GrpcServer(calls, broker, identity, security, health, List.of(sessions, forPeers));
+    kafka = new KafkaPorts(config, broker);
     broker.budget().limitBuffers(() -> memory.bufferBytes(config, raft.groups().size()));
     metricsSetup =
         new MetricsSetup(
@@ -298,6 +294,7 @@ public final class FlotillaNode implements AutoCloseable {
     security.start();
     diskGuard.start();
     grpc.start();
+    kafka.start();
     broker.start();
     web.start();
     MetadataImage known = observer.stored();
@@ -366,9 +363,11 @@ public final class FlotillaNode implements AutoCloseable {
     stage = Stage.LEAVING;
     closing.step(killed ? balancer::close : () -> balancer.handOver(HAND_OVER_MAX));
     closing.step(broker::leave);
+    closing.step(() -> kafka.shutdown(killed));
     closing.step(killed ? grpc::cut : () -> grpc.shutdown(DRAIN_MAX));
     closing.step(broker::close);
     closing.step(grpc::close);
+    closing.step(kafka::close);
     closing.step(reports::close);
     closing.step(observer::close);
     closing.step(scrubber::close);

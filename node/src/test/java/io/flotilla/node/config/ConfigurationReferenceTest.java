@@ -49,7 +49,8 @@ class ConfigurationReferenceTest {
           MetricsConfig.class,
           SecurityConfig.class,
           OidcConfig.class,
-          TracingConfig.class);
+          TracingConfig.class,
+          KafkaConfig.class);
 
   private static final String TABLE =
       """

@@ -12,6 +12,7 @@ import io.flotilla.node.broker.access.SecurityReport;
 import io.flotilla.node.broker.cluster.ClusterApi;
 import io.flotilla.node.broker.cluster.ClusterConnectivity;
 import io.flotilla.node.broker.cluster.ClusterDependencies;
+import io.flotilla.node.broker.cluster.TopologyApi;
 import io.flotilla.node.broker.group.GroupApi;
 import io.flotilla.node.broker.group.GroupCalls;
 import io.flotilla.node.broker.group.GroupDependencies;
@@ -73,6 +74,7 @@ public final class Broker {
   private final JoinApi joins;
   private final TopicApi topics;
   private final ClusterApi cluster;
+  private final TopologyApi topology;
   private final PublishApi publish;
   private final ReadApi read;
   private final GroupApi groups;
@@ -135,6 +137,7 @@ public final class Broker {
     TopicsOnDemand onDemand = new TopicsOnDemand(topicCalls, audit, settings.autoCreate());
     topics = new TopicApi(topicCalls, onDemand, pages, self);
     cluster = new ClusterApi(router, settings, node, connectivity, self);
+    topology = new TopologyApi(router, node, onDemand);
     publish = new PublishApi(router, onDemand, settings, meters, traces);
     read = new ReadApi(router, settings, traces);
 
@@ -170,6 +173,10 @@ public final class Broker {
 
   public ClusterApi cluster() {
     return cluster;
+  }
+
+  public TopologyApi topology() {
+    return topology;
   }
 
   public PublishApi publish() {

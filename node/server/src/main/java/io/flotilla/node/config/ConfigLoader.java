@@ -114,7 +114,21 @@ public final class ConfigLoader {
         new GroupsConfig(s.duration("groups.offset-retention", Duration.ofDays(7))),
         metrics(s),
         security(s, self, http),
-        new TracingConfig(s.text("tracing.otlp-url", "")));
+        new TracingConfig(s.text("tracing.otlp-url", "")),
+        kafka(s, self));
+  }
+
+  private static KafkaConfig kafka(SettingsReader s, @Nullable ClusterNode self) {
+    return new KafkaConfig(
+        s.text(
+            "kafka.host",
+            s.text("grpc.host", self == null ? ClusterNode.ANY_HOST : self.listens())),
+        s.integer("kafka.port", 0),
+        s.text("kafka.advertised", ""),
+        s.integer("kafka.external-port", 0),
+        s.text("kafka.external-advertised", ""),
+        s.integer("kafka.single-port", 0),
+        s.text("kafka.single-advertised", ""));
   }
 
   /** A joining node's own entry. Its id and host may be unknown until the cluster responds. */
@@ -222,6 +236,7 @@ public final class ConfigLoader {
         Stream.of("grpc.host", "raft.host")
                 .map(key -> s.text(key, self == null ? ClusterNode.ANY_HOST : self.listens()))
                 .allMatch(ClusterNode::isLoopback)
+            && ClusterNode.isLoopback(s.text("kafka.host", "localhost"))
             && (!console || ClusterNode.isLoopback(http.host()));
     String certificate = s.text("security.certificate", "");
     boolean open = file.isEmpty() && certificate.isEmpty();

@@ -53,7 +53,8 @@ public record NodeConfig(
     GroupsConfig groups,
     MetricsConfig metrics,
     SecurityConfig security,
-    TracingConfig tracing) {
+    TracingConfig tracing,
+    KafkaConfig kafka) {
 
   public static final int BATCH_BYTES_MAX_DEFAULT = 1 << 20;
   private static final int ENTRY_OVERHEAD = 64 << 10;
@@ -79,7 +80,8 @@ public record NodeConfig(
         groups,
         metrics,
         security,
-        tracing);
+        tracing,
+        kafka);
   }
 
   /** This node's entry in the node list. */
@@ -138,6 +140,8 @@ public record NodeConfig(
     faults.addAll(metrics.validate());
     faults.addAll(security.validate());
     faults.addAll(tracing.validate());
+    faults.addAll(
+        kafka.validate(id, List.of(grpc.port(), raft.port(), http.port(), http.console().port())));
     return faults;
   }
 

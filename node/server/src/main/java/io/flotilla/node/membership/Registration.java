@@ -1,18 +1,23 @@
 package io.flotilla.node.membership;
 
 import io.flotilla.node.config.ClusterNode;
+import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.NodeInfo;
 import io.flotilla.node.model.FeatureLevel;
 import io.flotilla.node.model.NodeIdentity;
 import io.flotilla.node.router.Router;
+import io.flotilla.proto.state.v1.KafkaEndpoint;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.state.v1.RegisterNode;
 import io.flotilla.retry.Backoff;
 import io.flotilla.task.RetryLoop;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,6 +35,8 @@ public final class Registration implements AutoCloseable {
   private final Router router;
   private final Readiness readiness;
   private final RegisterNode self;
+  private final List<KafkaEndpoint> kafka;
+  private final AtomicBoolean addsEndpoints = new AtomicBoolean();
   private final CountDownLatch known = new CountDownLatch(1);
   private final AtomicInteger recoveries = new AtomicInteger();
   private volatile boolean closed;
@@ -37,10 +44,21 @@ public final class Registration implements AutoCloseable {
   public Registration(
       Router router,
       Readiness readiness,
-      ClusterNode node,
+      NodeConfig config,
       NodeIdentity identity,
-      String rack,
       String version) {
+    ClusterNode node = config.self();
+    this.kafka =
+        config.kafka().listeners(node).stream()
+            .filter(listener -> !listener.isSingle())
+            .map(
+                listener ->
+                    KafkaEndpoint.newBuilder()
+                        .setListener(listener.name())
+                        .setHost(listener.advertisedHost())
+                        .setPort(listener.advertisedPort())
+                        .build())
+            .toList();
     this.router = router;
     this.readiness = readiness;
     this.self =
@@ -50,7 +68,7 @@ public final class Registration implements AutoCloseable {
             .setHost(node.host())
             .setGrpcPort(node.grpcPort())
             .setRaftPort(node.raftPort())
-            .setRack(rack)
+            .setRack(config.rack())
             .setVersion(version)
             .setFeatureLevel(FeatureLevel.newest())
             .setFeatureLevelMin(FeatureLevel.oldest())
@@ -59,10 +77,11 @@ public final class Registration implements AutoCloseable {
 
   /** Returns when this node appears in the metadata, or is closed. */
   public void await() throws InterruptedException {
+    router.onImage(this::addEndpoints);
     Runnable forget = router.onImage(this::check);
     check();
     if (known.getCount() > 0) {
-      register();
+      var unusedResult = register();
     }
     known.await();
     forget.run();
@@ -102,7 +121,7 @@ public final class Registration implements AutoCloseable {
             .thenRun(
                 () -> {
                   if (!closed && !isKnown()) {
-                    register();
+                    var unusedResult = register();
                   }
                 });
   }
@@ -119,16 +138,35 @@ public final class Registration implements AutoCloseable {
         self.getVersion(),
         now.draining(),
         self.getFeatureLevel(),
-        now.observer());
+        now.observer(),
+        endpoints());
   }
 
-  private void register() {
-    var unused =
-        RetryLoop.until(
-                () -> closed,
-                PAUSE,
-                fault -> LOG.warn("this node is not registered yet; retrying: {}", fault + ""))
-            .run(() -> router.propose(command(), TRY, null));
+  private List<KafkaEndpoint> endpoints() {
+    return router.image().featureLevel() >= MetadataLimits.KAFKA_LEVEL ? kafka : List.of();
+  }
+
+  /** The Kafka endpoints can be registered only once the cluster has the feature level for them. */
+  private void addEndpoints() {
+    NodeInfo now = router.image().node(self.getNodeId());
+    if (now != null
+        && now.incarnation().equals(self.getIncarnation())
+        && now.kafka().isEmpty()
+        && !endpoints().isEmpty()
+        && addsEndpoints.compareAndSet(false, true)) {
+      var unused =
+          CompletableFuture.completedFuture(now)
+              .thenComposeAsync(due -> register())
+              .whenComplete((done, stopped) -> addsEndpoints.set(false));
+    }
+  }
+
+  private CompletableFuture<?> register() {
+    return RetryLoop.until(
+            () -> closed,
+            PAUSE,
+            fault -> LOG.warn("this node is not registered yet; retrying: {}", fault + ""))
+        .run(() -> router.propose(command(), TRY, null));
   }
 
   /** A node that the recovered metadata lacks joins again, with its id. */
@@ -136,7 +174,10 @@ public final class Registration implements AutoCloseable {
     MetadataImage image = router.image();
     boolean joins = image.recoveries() > 0 && image.node(self.getNodeId()) == null;
     return MetadataCommand.newBuilder()
-        .setRegisterNode(self.toBuilder().setJoinsAbove(joins ? self.getNodeId() : 0))
+        .setRegisterNode(
+            self.toBuilder()
+                .addAllKafkaEndpoints(endpoints())
+                .setJoinsAbove(joins ? self.getNodeId() : 0))
         .build();
   }
 

@@ -33,6 +33,7 @@ public final class ChargedSocket extends ChannelDuplexHandler {
   private volatile Account account;
   private boolean delayed;
   private boolean served;
+  private boolean paused;
 
   /**
    * @param firstReadWaits false if a connection's first bytes are cheap, and must never wait
@@ -73,6 +74,12 @@ public final class ChargedSocket extends ChannelDuplexHandler {
   public void chargeTo(Account other) {
     account = other;
     buffers.moveTo(other);
+  }
+
+  /** Stops or resumes reading, for a later handler that has no room. */
+  public void pause(Channel channel, boolean now) {
+    paused = now;
+    channel.config().setAutoRead(!paused && waiting.isEmpty());
   }
 
   @Override
@@ -132,7 +139,7 @@ public final class ChargedSocket extends ChannelDuplexHandler {
     pass(context, part, whole ? 0 : TURN_NANOS);
     context.fireChannelReadComplete();
     if (waiting.isEmpty()) {
-      context.channel().config().setAutoRead(true);
+      context.channel().config().setAutoRead(!paused);
     } else {
       awaitTurn(context);
     }
@@ -141,7 +148,7 @@ public final class ChargedSocket extends ChannelDuplexHandler {
   /** Decoders ask for more bytes by themselves when automatic reading is off. */
   @Override
   public void read(ChannelHandlerContext context) {
-    if (waiting.isEmpty()) {
+    if (waiting.isEmpty() && !paused) {
       context.read();
     }
   }

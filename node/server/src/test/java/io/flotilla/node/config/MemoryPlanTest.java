@@ -203,6 +203,7 @@ class MemoryPlanTest {
         GroupsConfig.defaults(),
         MetricsConfig.defaults(),
         SecurityConfig.defaults(),
-        TracingConfig.defaults());
+        TracingConfig.defaults(),
+        KafkaConfig.defaults());
   }
 }

@@ -56,7 +56,7 @@ class MovePlanTest {
   private void nodes(String... racks) {
     for (String rack : racks) {
       int id = nodes.size() + 1;
-      nodes.put(id, new NodeInfo(id, "a", "h", 1, 2, rack, "1", false, 1, false));
+      nodes.put(id, new NodeInfo(id, "a", "h", 1, 2, rack, "1", false, 1, false, List.of()));
       states.put(id, FIT);
     }
   }

@@ -70,7 +70,9 @@ class OperationsTest {
     TreeMap<Integer, NodeInfo> nodes = new TreeMap<>();
     states.forEach(
         (id, state) ->
-            nodes.put(id, new NodeInfo(id, "a", "h", 1, 2, "", "1", state.drained(), 1, false)));
+            nodes.put(
+                id,
+                new NodeInfo(id, "a", "h", 1, 2, "", "1", state.drained(), 1, false, List.of())));
     MetadataImage image = new MetadataImage(1, nodes, new TreeMap<>(), topics, groups, 1, 9_999);
     return new Operations(
         image, new MovePlan(image, states, PartitionConfig.defaults(), uses), uses);

@@ -190,7 +190,8 @@ final class RebuildCluster implements AutoCloseable {
         a ->
             infos.put(
                 a.id(),
-                new NodeInfo(a.id(), "aa", a.host(), 1, a.raftPort(), "", "", false, 1, false)));
+                new NodeInfo(
+                    a.id(), "aa", a.host(), 1, a.raftPort(), "", "", false, 1, false, List.of())));
     TopicInfo orders =
         new TopicInfo(
             1, "orders", 1, 0, List.of(GROUP), StoredTopicSettings.getDefaultInstance(), List.of());

@@ -12,6 +12,7 @@ import io.flotilla.node.broker.stream.ResponseStream;
 import io.flotilla.node.model.FlotillaException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -84,6 +85,21 @@ public final class Admission {
               }
             },
             started.isDone() ? Runnable::run : context.account());
+  }
+
+  /**
+   * Serves a request of another protocol whose parts fail alone, such as a Kafka request for many
+   * topics. The work must authorize each part, and count the bytes of events.
+   */
+  public <T> CompletableFuture<T> serveParts(
+      BiFunction<RequestContext, QuotaMeter, CompletableFuture<T>> work) {
+    try {
+      use(method.getInputType());
+      context.caller().requireValid();
+      return work.apply(context, quota);
+    } catch (RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
   }
 
   /** Opens a stream of requests. Its class authorizes each one, so that it can reject one alone. */

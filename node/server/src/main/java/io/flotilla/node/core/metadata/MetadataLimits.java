@@ -21,6 +21,9 @@ public final class MetadataLimits {
   /** The feature level from which unary publishes are forwarded on streams. */
   public static final int INDEPENDENT_BATCHES_LEVEL = 3;
 
+  /** The feature level from which nodes serve Kafka clients. */
+  public static final int KAFKA_LEVEL = 3;
+
   /** Maximum nodes per cluster below that feature level. */
   public static final int NODES_WITHOUT_OBSERVERS_MAX = 9;
 

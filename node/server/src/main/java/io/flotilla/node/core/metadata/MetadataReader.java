@@ -125,7 +125,8 @@ public final class MetadataReader {
         row.getVersion(),
         row.getDraining(),
         Math.max(1, row.getFeatureLevel()),
-        row.getObserver());
+        row.getObserver(),
+        row.getKafkaEndpointsList());
   }
 
   static TopicInfo topic(TopicState row) {

@@ -237,6 +237,7 @@ record NodeCommands(MetadataState state) {
         .setVersion(node.version())
         .setDraining(node.draining())
         .setObserver(node.observer())
+        .addAllKafkaEndpoints(node.kafka())
         .setFeatureLevel(node.featureLevel());
   }
 

@@ -1,7 +1,9 @@
 package io.flotilla.node.core.metadata;
 
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.state.v1.KafkaEndpoint;
 import io.flotilla.proto.types.v1.ErrorReason;
+import java.util.List;
 
 /**
  * A node's latest registration. Immutable.
@@ -13,6 +15,7 @@ import io.flotilla.proto.types.v1.ErrorReason;
  * @param draining its replicas must move to other nodes, and it gets no new ones
  * @param featureLevel the highest {@link io.flotilla.node.model.FeatureLevel} that it supports
  * @param observer it follows the metadata without a vote
+ * @param kafka where Kafka clients reach it
  */
 public record NodeInfo(
     int nodeId,
@@ -24,7 +27,8 @@ public record NodeInfo(
     String version,
     boolean draining,
     int featureLevel,
-    boolean observer) {
+    boolean observer,
+    List<KafkaEndpoint> kafka) {
 
   /** Throws if this node does not support the feature level. */
   public void requireLevel(int level) {

@@ -55,7 +55,8 @@ class MetadataMachineTest {
   void aRegisteredNodeIsInTheImage() {
     done(register(2, "x"));
     NodeInfo node = metadata.image().node(2);
-    assertThat(node).isEqualTo(new NodeInfo(2, "x", "host2", 9000, 9001, "", "1", false, 1, false));
+    assertThat(node)
+        .isEqualTo(new NodeInfo(2, "x", "host2", 9000, 9001, "", "1", false, 1, false, List.of()));
     assertThat(Objects.requireNonNull(node).peerId()).isEqualTo("2.x");
   }
 

@@ -1,0 +1,31 @@
+package io.flotilla.node;
+
+import io.flotilla.node.broker.Broker;
+import io.flotilla.node.config.NodeConfig;
+import io.flotilla.node.kafka.KafkaServer;
+import java.time.Duration;
+import java.util.Optional;
+
+/** The node's Kafka listener, if it has one. Otherwise none of its classes is loaded. */
+final class KafkaPorts {
+  private static final Duration DRAIN_MAX = Duration.ofSeconds(1);
+
+  private final Optional<KafkaServer> server;
+
+  KafkaPorts(NodeConfig config, Broker broker) {
+    boolean closed = config.kafka().listeners(config.self()).isEmpty();
+    server = closed ? Optional.empty() : Optional.of(new KafkaServer(config, broker));
+  }
+
+  void start() {
+    server.ifPresent(open -> open.start());
+  }
+
+  void shutdown(boolean killed) {
+    server.ifPresent(open -> open.shutdown(killed ? Duration.ZERO : DRAIN_MAX));
+  }
+
+  void close() {
+    server.ifPresent(open -> open.close());
+  }
+}

@@ -1,0 +1,200 @@
+package io.flotilla.node.broker.cluster;
+
+import io.flotilla.node.broker.access.Admission;
+import io.flotilla.node.broker.request.PeerCalls;
+import io.flotilla.node.broker.request.RequestContext;
+import io.flotilla.node.broker.request.StatusMapper;
+import io.flotilla.node.broker.topic.TopicsOnDemand;
+import io.flotilla.node.core.metadata.MetadataLimits;
+import io.flotilla.node.core.metadata.NodeInfo;
+import io.flotilla.node.core.metadata.RaftGroupInfo;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.model.TopicName;
+import io.flotilla.node.router.Router;
+import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.types.v1.Resource;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where the nodes and the leaders are, for Kafka clients. Answers from this node's metadata, and
+ * asks no other node unless a topic is missing. Thread-safe.
+ */
+public final class TopologyApi {
+  /** A node that has not reported for this long is left out. Nodes report every second. */
+  private static final Duration SILENCE_MAX = Duration.ofSeconds(4);
+
+  /** A node and the advertised address of one of its listeners. */
+  public record Endpoint(int nodeId, String host, int port, String rack) {}
+
+  /**
+   * Where a partition is.
+   *
+   * @param leader 0 if it has none
+   * @param silent the replicas whose nodes do not respond
+   */
+  public record Placement(int leader, List<Integer> replicas, List<Integer> silent) {}
+
+  /**
+   * A topic, or why it cannot be described.
+   *
+   * @param partitions by number
+   */
+  public record Topic(
+      String name, int topicId, List<Placement> partitions, @Nullable FlotillaException failure) {}
+
+  /**
+   * The answer.
+   *
+   * @param nodes those with this listener that respond or lead one of the partitions, by id
+   */
+  public record Topology(SortedMap<Integer, Endpoint> nodes, List<Topic> topics) {}
+
+  private final Router router;
+  private final ClusterDependencies node;
+  private final TopicsOnDemand onDemand;
+
+  public TopologyApi(Router router, ClusterDependencies node, TopicsOnDemand onDemand) {
+    this.router = router;
+    this.node = node;
+    this.onDemand = onDemand;
+  }
+
+  public int nodeId() {
+    return router.nodeId();
+  }
+
+  public String clusterId() {
+    return node.identity().self().clusterId();
+  }
+
+  /** Whether all nodes can store what Kafka clients send. */
+  public boolean allowsKafka() {
+    return router.image().featureLevel() >= MetadataLimits.KAFKA_LEVEL;
+  }
+
+  /**
+   * The name of a topic; null if this node knows none with this id. The caller may learn it only
+   * from a request that is authorized for it.
+   */
+  public @Nullable String nameOf(int topicId) {
+    TopicInfo topic = router.image().topic(topicId);
+    return topic == null ? null : topic.name();
+  }
+
+  /**
+   * Describes the nodes and some topics.
+   *
+   * @param names null for all topics that the caller may describe
+   * @param create whether to create missing ones, if {@code topics.auto-create} is on
+   */
+  public CompletableFuture<Topology> describe(
+      Admission call, String listener, @Nullable List<String> names, boolean create) {
+    return call.serveParts(
+        (context, quota) ->
+            (names == null ? all(context) : named(names, create, context))
+                .thenApply(topics -> new Topology(nodes(listener, topics), topics)));
+  }
+
+  private CompletableFuture<List<Topic>> all(RequestContext context) {
+    return context.compute(
+        router.topics().whole(context.account()),
+        image ->
+            image.topics().values().stream()
+                .filter(
+                    topic ->
+                        context
+                            .caller()
+                            .may(
+                                Operation.OPERATION_DESCRIBE,
+                                Resource.RESOURCE_TOPIC,
+                                topic.name()))
+                .map(topic -> placed(topic, context))
+                .toList());
+  }
+
+  private CompletableFuture<List<Topic>> named(
+      List<String> names, boolean create, RequestContext context) {
+    return PeerCalls.all(
+        names.stream()
+            .distinct()
+            .map(
+                name ->
+                    CompletableFuture.completedFuture(name)
+                        .thenCompose(same -> find(name, create, context))
+                        .thenApply(topic -> placed(topic, context))
+                        .exceptionally(
+                            thrown ->
+                                new Topic(name, 0, List.of(), StatusMapper.rejection(thrown))))
+            .toList());
+  }
+
+  private CompletableFuture<TopicInfo> find(String name, boolean create, RequestContext context) {
+    TopicName.check(name);
+    context.caller().require(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, name);
+    return (create ? onDemand.require(name, 0, context) : CompletableFuture.completedFuture(null))
+        .thenCompose(there -> router.topics().find(name, 0, 0, context.account()));
+  }
+
+  private Topic placed(TopicInfo topic, RequestContext context) {
+    context.account().reserve(topic.partitionCount() * 512L);
+    Map<Long, Placement> byRaftGroup = new HashMap<>();
+    List<Placement> partitions = new ArrayList<>();
+    for (int i = 0; i < topic.partitionCount(); i++) {
+      PartitionId id = topic.partition(i);
+      partitions.add(byRaftGroup.computeIfAbsent(topic.groups().get(i), any -> placement(id)));
+    }
+    return new Topic(topic.name(), topic.topicId(), partitions, null);
+  }
+
+  private Placement placement(PartitionId id) {
+    RaftGroupInfo group = router.group(id);
+    List<Integer> replicas = group == null ? List.of() : group.nodeIds();
+    // A leader that is about to open the partition holds its requests until then.
+    int leader =
+        router.isOpening(id) ? router.nodeId() : router.leaderOf(id).nodeId(router.nodeId());
+    return new Placement(
+        leader, replicas, replicas.stream().filter(one -> one != leader && isSilent(one)).toList());
+  }
+
+  private boolean isSilent(int nodeId) {
+    Duration silence = nodeId == router.nodeId() ? Duration.ZERO : node.silence().apply(nodeId);
+    return silence == null || silence.compareTo(SILENCE_MAX) > 0;
+  }
+
+  /** A node's address on a listener; null if it has none. */
+  public @Nullable Endpoint endpoint(int nodeId, String listener) {
+    NodeInfo known = router.image().node(nodeId);
+    return known == null
+        ? null
+        : known.kafka().stream()
+            .filter(one -> one.getListener().equals(listener))
+            .map(one -> new Endpoint(nodeId, one.getHost(), one.getPort(), known.rack()))
+            .findFirst()
+            .orElse(null);
+  }
+
+  private SortedMap<Integer, Endpoint> nodes(String listener, List<Topic> topics) {
+    Set<Integer> leaders = new HashSet<>();
+    topics.forEach(topic -> topic.partitions.forEach(one -> leaders.add(one.leader)));
+    SortedMap<Integer, Endpoint> nodes = new TreeMap<>();
+    for (int nodeId : router.image().nodes().keySet()) {
+      Endpoint at = endpoint(nodeId, listener);
+      if (at != null && (leaders.contains(nodeId) || !isSilent(nodeId))) {
+        nodes.put(nodeId, at);
+      }
+    }
+    return nodes;
+  }
+}

@@ -1,0 +1,49 @@
+package io.flotilla.node.kafka;
+
+import io.flotilla.node.broker.Broker;
+import io.flotilla.node.config.NodeConfig;
+import io.flotilla.node.kafka.call.Api;
+import io.flotilla.node.kafka.call.Apis;
+import io.flotilla.node.kafka.call.Connection;
+import io.flotilla.node.kafka.cluster.Metadata;
+import io.flotilla.node.kafka.net.KafkaSockets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The node's listener for Kafka clients, on all of its Kafka ports. Thread-safe. */
+public final class KafkaServer {
+  private final KafkaSockets sockets;
+
+  public KafkaServer(NodeConfig config, Broker broker) {
+    Apis apis = new Apis(apis(broker));
+    sockets =
+        new KafkaSockets(
+            config.kafka().host(),
+            config.kafka().listeners(config.self()),
+            broker,
+            (listener, transport) -> new Connection(broker, apis, listener, transport));
+  }
+
+  /** All APIs except ApiVersions, which lists them. */
+  private static List<Api<?>> apis(Broker broker) {
+    List<Api<?>> all = new ArrayList<>();
+    all.add(new Metadata(broker.topology()).api());
+    return all;
+  }
+
+  /** Opens the ports. Connections are closed at once until the cluster's feature level is known. */
+  public void start() {
+    sockets.start();
+  }
+
+  /** Takes no more requests. Those in progress may finish within the given time. Blocks. */
+  public void shutdown(Duration within) {
+    sockets.shutdown(within);
+  }
+
+  /** Stops the event loops. Call it when the call threads have ended. */
+  public void close() {
+    sockets.close();
+  }
+}

@@ -1,0 +1,63 @@
+package io.flotilla.node.kafka.call;
+
+import io.flotilla.kafka.wire.protocol.ApiKeys;
+import io.flotilla.kafka.wire.protocol.ApiMessage;
+import io.flotilla.kafka.wire.protocol.Errors;
+import io.flotilla.node.model.FlotillaException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One of Kafka's APIs, in the versions that a node offers. Immutable.
+ *
+ * @param errors the error for a request that fails as a whole
+ * @param <Q> the class of its requests
+ */
+public record Api<Q extends ApiMessage>(
+    ApiKeys key,
+    int oldest,
+    int newest,
+    Class<Q> type,
+    Handler<Q> handler,
+    Order order,
+    Function<FlotillaException, Errors> errors) {
+
+  /** Serves a request. Runs on a call thread, and must not block. */
+  public interface Handler<Q> {
+    /** Completes on any thread; with null if the request gets no response. */
+    CompletableFuture<? extends @Nullable ApiMessage> serve(Q request, Call call);
+  }
+
+  /** When a request begins. Responses are always sent in the order of the requests. */
+  public enum Order {
+    /** When all earlier requests of the connection are done, as in Kafka. */
+    SERIAL,
+    /** When each earlier one is done or has called {@link Call#allowNext}. */
+    PIPELINED,
+    /** When it arrives. */
+    IMMEDIATE
+  }
+
+  /** A serial API, with the errors of {@link KafkaErrors#of}. */
+  public static <Q extends ApiMessage> Api<Q> of(
+      ApiKeys key, int oldest, int newest, Class<Q> type, Handler<Q> handler) {
+    return new Api<>(key, oldest, newest, type, handler, Order.SERIAL, KafkaErrors::of);
+  }
+
+  public Api<Q> withOrder(Order other) {
+    return new Api<>(key, oldest, newest, type, handler, other, errors);
+  }
+
+  public Api<Q> withErrors(Function<FlotillaException, Errors> other) {
+    return new Api<>(key, oldest, newest, type, handler, order, other);
+  }
+
+  boolean offers(short version) {
+    return version >= oldest && version <= newest;
+  }
+
+  CompletableFuture<? extends @Nullable ApiMessage> serve(ApiMessage request, Call call) {
+    return handler.serve(type.cast(request), call);
+  }
+}

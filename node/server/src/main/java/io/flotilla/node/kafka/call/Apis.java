@@ -1,0 +1,46 @@
+package io.flotilla.node.kafka.call;
+
+import io.flotilla.kafka.wire.message.ApiVersionsRequestData;
+import io.flotilla.kafka.wire.message.ApiVersionsResponseData;
+import io.flotilla.kafka.wire.message.ApiVersionsResponseData.ApiVersion;
+import io.flotilla.kafka.wire.protocol.ApiKeys;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The APIs of a node, and ApiVersions, which lists them. Immutable. */
+public final class Apis {
+  private final SortedMap<Short, Api<?>> byKey = new TreeMap<>();
+
+  public Apis(List<Api<?>> others) {
+    others.forEach(api -> byKey.put(api.key().id, api));
+    byKey.put(
+        ApiKeys.API_VERSIONS.id,
+        Api.of(
+            ApiKeys.API_VERSIONS,
+            0,
+            4,
+            ApiVersionsRequestData.class,
+            (request, call) -> CompletableFuture.completedFuture(versions())));
+  }
+
+  @Nullable Api<?> get(short key) {
+    return byKey.get(key);
+  }
+
+  ApiVersionsResponseData versions() {
+    ApiVersionsResponseData response = new ApiVersionsResponseData();
+    for (Api<?> api : byKey.values()) {
+      response
+          .apiKeys()
+          .add(
+              new ApiVersion()
+                  .setApiKey(api.key().id)
+                  .setMinVersion((short) api.oldest())
+                  .setMaxVersion((short) api.newest()));
+    }
+    return response;
+  }
+}

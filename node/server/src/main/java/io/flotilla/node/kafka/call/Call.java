@@ -1,0 +1,189 @@
+package io.flotilla.node.kafka.call;
+
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.MethodDescriptor;
+import com.google.protobuf.Message;
+import io.flotilla.node.broker.access.Admission;
+import io.flotilla.node.broker.access.Arrival;
+import io.flotilla.node.broker.request.CallAccount;
+import io.flotilla.node.broker.request.Caller;
+import io.flotilla.node.budget.Account;
+import io.flotilla.node.budget.Holding;
+import io.flotilla.node.budget.Pool;
+import io.flotilla.node.budget.Rooms;
+import io.flotilla.node.model.FlotillaException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One request of a Kafka client, as its handler sees it. It is also the account of the broker's
+ * calls for it. It ends when its response is sent, or its connection closes. Thread-safe.
+ */
+public final class Call implements CallAccount {
+  private static final Map<Descriptor, MethodDescriptor> METHODS = new ConcurrentHashMap<>();
+
+  private final Connection connection;
+  private final Holding heap;
+  private final short version;
+  private final AtomicInteger owners = new AtomicInteger(1);
+  private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
+  private volatile String clientId = "";
+  private volatile @Nullable Caller caller;
+  volatile boolean allowsNext;
+
+  Call(Connection connection, Holding heap, short version) {
+    this.connection = connection;
+    this.heap = heap;
+    this.version = version;
+  }
+
+  /** The version of the request and its response. */
+  public short version() {
+    return version;
+  }
+
+  /** The name that the client gives itself; any text. */
+  public String clientId() {
+    return clientId;
+  }
+
+  void named(@Nullable String name) {
+    clientId = Objects.requireNonNullElse(name, "");
+  }
+
+  public Connection connection() {
+    return connection;
+  }
+
+  /** Lets the connection's next pipelined request begin, before this one is done. */
+  public void allowNext() {
+    allowsNext = true;
+    connection.wake();
+  }
+
+  /** Calls an entry method of the broker with a request of the gRPC protocol. */
+  public <Q extends Message, A> CompletableFuture<A> ask(
+      BiFunction<Admission, Q, CompletableFuture<A>> entry, Q request) {
+    return admit(request.getDescriptorForType())
+        .thenCompose(admission -> entry.apply(admission, request));
+  }
+
+  /**
+   * Has the broker admit one call. Over a quota it waits, since Kafka clients know no "busy". Call
+   * it on a call thread; the result completes on one.
+   *
+   * @param request the request of the gRPC method that the call counts as, for quotas and audit
+   */
+  public CompletableFuture<Admission> admit(Descriptor request) {
+    MethodDescriptor method = METHODS.computeIfAbsent(request, Call::method);
+    try {
+      return CompletableFuture.completedFuture(
+          connection.broker.admit(
+              new Arrival(method, connection.credentials(), /* direct= */ false, null, null, this),
+              this::loggedIn));
+    } catch (FlotillaException why) {
+      Duration delay = why.retryAfter();
+      if (delay == null || isOver()) {
+        connection.endAfterResponses(why); // The client logs in again, or tries another node.
+        return CompletableFuture.failedFuture(why);
+      }
+      return new CompletableFuture<Descriptor>()
+          .completeOnTimeout(request, delay.toMillis(), TimeUnit.MILLISECONDS)
+          .thenComposeAsync(this::admit, this);
+    }
+  }
+
+  private static MethodDescriptor method(Descriptor request) {
+    return request.getFile().getServices().stream()
+        .flatMap(service -> service.getMethods().stream())
+        .filter(method -> method.getInputType().equals(request))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  private void loggedIn(Caller who) {
+    caller = who;
+    connection.transport.loggedIn(who);
+    heap.moveTo(account());
+  }
+
+  private Account account() {
+    return connection.transport.account();
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    notePermission();
+    account().execute(task);
+  }
+
+  private void notePermission() {
+    Caller who = caller;
+    if (who != null && who.usesPermission()) {
+      account().permitted();
+    }
+  }
+
+  @Override
+  public void reserve(long bytes) {
+    if (!heap.tryAdd(bytes)) {
+      throw CallAccount.full();
+    }
+  }
+
+  @Override
+  public void add(long bytes) {
+    heap.add(bytes);
+  }
+
+  @Override
+  public Rooms rooms() {
+    return account().rooms();
+  }
+
+  @Override
+  public boolean holdsMost(Pool pool) {
+    return account().holdsMost(pool);
+  }
+
+  @Override
+  public boolean isDisconnected() {
+    return account().isClosed();
+  }
+
+  @Override
+  public boolean isOver() {
+    return ended.isDone() || isDisconnected();
+  }
+
+  @Override
+  public void keepUntil(CompletableFuture<?> work) {
+    owners.incrementAndGet();
+    var unused = work.whenComplete((done, thrown) -> disown());
+  }
+
+  @Override
+  public void whenEnded(Runnable task) {
+    var unused = ended.thenRun(task);
+  }
+
+  void end() {
+    if (ended.complete(null)) {
+      notePermission();
+      disown();
+    }
+  }
+
+  private void disown() {
+    if (owners.decrementAndGet() == 0) {
+      heap.close();
+    }
+  }
+}

@@ -1,0 +1,123 @@
+package io.flotilla.node.kafka.call;
+
+import io.flotilla.kafka.wire.message.RequestHeaderData;
+import io.flotilla.kafka.wire.protocol.ApiMessage;
+import io.flotilla.kafka.wire.protocol.Errors;
+import io.flotilla.kafka.wire.requests.AbstractRequest;
+import io.flotilla.kafka.wire.requests.AbstractResponse;
+import io.flotilla.node.broker.request.StatusMapper;
+import io.flotilla.node.metrics.RequestMeters;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.retry.ErrorCatalogue;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A request on its way from a frame to a response. Its work runs on call threads. */
+final class Exchange {
+  private static final Logger LOG = LoggerFactory.getLogger(Exchange.class);
+
+  final Api<?> api;
+  final Call call;
+  final int bytes;
+
+  /** The frame of the response; empty if there is none. Fails if the connection must close. */
+  final CompletableFuture<List<ByteBuffer>> response = new CompletableFuture<>();
+
+  /** Confined to the event loop. */
+  boolean begun;
+
+  private final ByteBuffer frame;
+  private final int correlationId;
+  private final RequestMeters.Rpc meter;
+  private final long arrivedNanos = System.nanoTime();
+
+  Exchange(Api<?> api, ByteBuffer frame, Call call) {
+    this.api = api;
+    this.frame = frame;
+    this.call = call;
+    this.bytes = frame.remaining();
+    this.correlationId = frame.getInt(Integer.BYTES);
+    this.meter = call.connection().broker.meters().rpc("Kafka/" + api.key().name);
+  }
+
+  void begin() {
+    begun = true;
+    call.keepUntil(response);
+    call.execute(this::serve);
+  }
+
+  private void serve() {
+    AbstractRequest request;
+    try {
+      request = parse();
+    } catch (RuntimeException e) {
+      FlotillaException why =
+          e instanceof FlotillaException known
+              ? known
+              : FlotillaException.invalid(
+                  "%s v%d cannot be parsed: %s".formatted(api.key().name, call.version(), e));
+      meter.ended(ErrorCatalogue.nameOf(why.reason()));
+      response.completeExceptionally(why);
+      return;
+    }
+    CompletableFuture<? extends @Nullable ApiMessage> served =
+        CompletableFuture.completedFuture(request.data())
+            .thenCompose(data -> api.serve(data, call));
+    var unused =
+        served.whenCompleteAsync(
+            (reply, thrown) -> finish(request, reply, thrown),
+            served.isDone() ? Runnable::run : call);
+  }
+
+  private AbstractRequest parse() {
+    if (call.isOver()) {
+      throw new FlotillaException(ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED, "the call has ended");
+    }
+    RequestReader reader = new RequestReader(frame, call::reserve);
+    short version = call.version();
+    call.named(new RequestHeaderData(reader, api.key().requestHeaderVersion(version)).clientId());
+    return AbstractRequest.parseRequest(api.key(), version, reader).request;
+  }
+
+  private void finish(
+      AbstractRequest request, @Nullable ApiMessage reply, @Nullable Throwable thrown) {
+    FlotillaException why = thrown == null ? null : StatusMapper.rejection(thrown);
+    meter.ended(why == null ? RequestMeters.OK : ErrorCatalogue.nameOf(why.reason()));
+    meter.took(System.nanoTime() - arrivedNanos);
+    try {
+      if (why != null && (call.connection().isEndedBy(why) || !respondWithError(request, why))) {
+        response.completeExceptionally(why);
+      } else if (why == null) {
+        respond(reply, call.version());
+      }
+    } catch (RuntimeException e) {
+      LOG.error("cannot write the response to {} v{}", api.key().name, call.version(), e);
+      response.completeExceptionally(e);
+    }
+  }
+
+  /** Returns false if the request has no response for an error. */
+  private boolean respondWithError(AbstractRequest request, FlotillaException why) {
+    AbstractResponse error =
+        request.getErrorResponse(api.errors().apply(why).exception(why.getMessage()));
+    if (error == null || error.errorCounts().keySet().stream().allMatch(Errors.NONE::equals)) {
+      return false; // An empty list of topics, for example, would look like an answer.
+    }
+    respond(error.data(), call.version());
+    return true;
+  }
+
+  void respond(@Nullable ApiMessage reply, short version) {
+    List<ByteBuffer> parts =
+        reply == null ? List.of() : ResponseWriter.frame(correlationId, reply, version);
+    if (!parts.isEmpty()) {
+      call.add(parts.get(0).array().length); // A handler charges its records itself.
+    }
+    response.complete(parts);
+  }
+}

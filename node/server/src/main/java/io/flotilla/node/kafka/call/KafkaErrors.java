@@ -1,0 +1,43 @@
+package io.flotilla.node.kafka.call;
+
+import io.flotilla.kafka.wire.protocol.Errors;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.retry.ErrorClass;
+
+/**
+ * The usual Kafka error for each reason. APIs whose clients expect others map those first.
+ * Stateless.
+ */
+public final class KafkaErrors {
+  private KafkaErrors() {}
+
+  public static Errors of(FlotillaException why) {
+    return switch (why.reason()) {
+      case ERROR_REASON_TOPIC_NOT_FOUND, ERROR_REASON_PARTITION_NOT_FOUND ->
+          Errors.UNKNOWN_TOPIC_OR_PARTITION;
+      case ERROR_REASON_WRONG_TOPIC_INCARNATION -> Errors.UNKNOWN_TOPIC_ID;
+      case ERROR_REASON_TOPIC_EXISTS -> Errors.TOPIC_ALREADY_EXISTS;
+      case ERROR_REASON_OFFSET_OUT_OF_RANGE -> Errors.OFFSET_OUT_OF_RANGE;
+      case ERROR_REASON_GROUP_NOT_FOUND -> Errors.GROUP_ID_NOT_FOUND;
+      case ERROR_REASON_GROUP_NOT_EMPTY -> Errors.NON_EMPTY_GROUP;
+      case ERROR_REASON_INVALID_ARGUMENT -> Errors.INVALID_REQUEST;
+      case ERROR_REASON_POLICY_VIOLATION, ERROR_REASON_PARTITION_LIMIT -> Errors.POLICY_VIOLATION;
+      case ERROR_REASON_DISK_FULL -> Errors.KAFKA_STORAGE_ERROR;
+      case ERROR_REASON_SECURITY_OFF -> Errors.SECURITY_DISABLED;
+      case ERROR_REASON_PERMISSION_DENIED -> denied(why);
+      default ->
+          ErrorClass.isTransient(why.reason())
+              ? Errors.REQUEST_TIMED_OUT
+              : Errors.UNKNOWN_SERVER_ERROR;
+    };
+  }
+
+  private static Errors denied(FlotillaException why) {
+    return switch (why.metadata().getOrDefault("resource", "")) {
+      case "topic" -> Errors.TOPIC_AUTHORIZATION_FAILED;
+      case "group" -> Errors.GROUP_AUTHORIZATION_FAILED;
+      case "producer" -> Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+      default -> Errors.CLUSTER_AUTHORIZATION_FAILED;
+    };
+  }
+}

@@ -1,0 +1,34 @@
+package io.flotilla.node.kafka.call;
+
+import io.flotilla.node.broker.request.Caller;
+import io.flotilla.node.budget.Account;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.Executor;
+
+/** The socket of a {@link Connection}. Its executor is the event loop. Thread-safe. */
+public interface Transport extends Executor {
+  /** The client's address, without the port. */
+  String host();
+
+  /** Sends a frame, with its length before it. Only on the event loop. */
+  void send(List<ByteBuffer> parts);
+
+  /** Whether earlier frames have mostly left. {@link Connection#pump} runs when they have. */
+  boolean isWritable();
+
+  /** Stops or resumes the delivery of frames. Only on the event loop. */
+  void pause(boolean paused);
+
+  /** The account that pays for the connection. */
+  Account account();
+
+  /**
+   * Charges a caller that has logged in from now on, and allows large frames. Throws
+   * CONNECTION_LIMIT if the connection is one too many. Later calls do nothing.
+   */
+  void loggedIn(Caller caller);
+
+  /** Closes the connection after the frames that were sent. */
+  void close();
+}

@@ -1,0 +1,148 @@
+package io.flotilla.node.kafka.net;
+
+import io.flotilla.node.broker.Broker;
+import io.flotilla.node.config.KafkaConfig;
+import io.flotilla.node.kafka.call.Connection;
+import io.flotilla.node.kafka.call.Transport;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.net.ChargedSocket;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.text.DisplayFormat;
+import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInitializer;
+import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.WriteBufferWaterMark;
+import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollServerSocketChannel;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Accepts connections on the Kafka ports. As on the gRPC port, a new connection replaces the oldest
+ * one without a login if there are too many. Thread-safe.
+ */
+public final class KafkaSockets {
+  private static final Logger LOG = LoggerFactory.getLogger(KafkaSockets.class);
+
+  /** The limit on connections that have not logged in. */
+  private static final int ANONYMOUS_MAX = 1_000;
+
+  /** No request begins while more than the upper size waits to be sent. */
+  private static final WriteBufferWaterMark UNSENT = new WriteBufferWaterMark(256 << 10, 512 << 10);
+
+  private static final long END_SECONDS_MAX = 1;
+
+  private final String host;
+  private final List<KafkaConfig.Listener> listeners;
+  private final Broker broker;
+  private final BiFunction<KafkaConfig.Listener, Transport, Connection> connections;
+  private final List<Channel> ports = new CopyOnWriteArrayList<>();
+  private final Map<Channel, Connection> open = new ConcurrentHashMap<>();
+  private final EventLoopGroup loops =
+      new MultiThreadIoEventLoopGroup(
+          Runtime.getRuntime().availableProcessors(),
+          new DefaultThreadFactory("flotilla-kafka-io", true),
+          Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+
+  public KafkaSockets(
+      String host,
+      List<KafkaConfig.Listener> listeners,
+      Broker broker,
+      BiFunction<KafkaConfig.Listener, Transport, Connection> connections) {
+    this.host = host;
+    this.listeners = listeners;
+    this.broker = broker;
+    this.connections = connections;
+  }
+
+  public void start() {
+    for (KafkaConfig.Listener listener : listeners) {
+      var bound =
+          new ServerBootstrap()
+              .group(loops)
+              .channel(
+                  Epoll.isAvailable()
+                      ? EpollServerSocketChannel.class
+                      : NioServerSocketChannel.class)
+              .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, UNSENT)
+              .childOption(ChannelOption.SO_KEEPALIVE, true)
+              .childHandler(
+                  new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                      accept(listener, channel);
+                    }
+                  })
+              .bind(host, listener.port())
+              .awaitUninterruptibly();
+      if (!bound.isSuccess()) {
+        String address = DisplayFormat.address(host, listener.port());
+        throw new UncheckedIOException(
+            "cannot listen for Kafka clients on " + address + ": " + bound.cause().getMessage(),
+            new IOException(bound.cause()));
+      }
+      ports.add(bound.channel());
+      LOG.info(
+          "listening for Kafka clients port={} advertised={}",
+          listener.port(),
+          DisplayFormat.address(listener.advertisedHost(), listener.advertisedPort()));
+    }
+  }
+
+  private void accept(KafkaConfig.Listener listener, Channel channel) {
+    if (!broker.topology().allowsKafka()) {
+      var unused = channel.close();
+      return;
+    }
+    FrameChannel frames = new FrameChannel(channel, broker.budget(), ANONYMOUS_MAX);
+    Connection connection = connections.apply(listener, frames);
+    frames.deliverTo(connection);
+    open.put(channel, connection);
+    broker.meters().connected();
+    var unused =
+        channel
+            .closeFuture()
+            .addListener(
+                closed -> {
+                  open.remove(channel);
+                  broker.meters().disconnected();
+                });
+  }
+
+  /** Closes the ports, and each connection when its requests are answered or the time is up. */
+  public void shutdown(Duration within) {
+    for (Channel port : ports) {
+      var unused = port.close().awaitUninterruptibly();
+    }
+    var why =
+        new FlotillaException(ErrorReason.ERROR_REASON_SHUTTING_DOWN, "the node is shutting down");
+    open.values().forEach(connection -> connection.endAfterResponses(why));
+    long endNanos = System.nanoTime() + within.toNanos();
+    for (Channel channel : open.keySet()) {
+      long left = Math.max(0, endNanos - System.nanoTime());
+      if (!channel.closeFuture().awaitUninterruptibly(left, TimeUnit.NANOSECONDS)) {
+        ChargedSocket.disconnect(channel);
+      }
+    }
+  }
+
+  public void close() {
+    var unused = loops.shutdownGracefully(0, END_SECONDS_MAX, TimeUnit.SECONDS);
+  }
+}

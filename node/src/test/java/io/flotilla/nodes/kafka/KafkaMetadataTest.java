@@ -1,0 +1,115 @@
+package io.flotilla.nodes.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** How a Kafka client finds the nodes and the leaders. */
+class KafkaMetadataTest {
+  private static KafkaCluster cluster;
+
+  @BeforeAll
+  static void start(@TempDir Path dir) throws Exception {
+    cluster = new KafkaCluster(3, dir);
+    cluster.nodes.flotilla(0, "topic", "create", "orders", "--partitions", "3");
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  private static MetadataRequestData ask(String... topics) {
+    return new MetadataRequestData()
+        .setTopics(
+            Stream.of(topics).map(name -> new MetadataRequestTopic().setName(name)).toList());
+  }
+
+  @Test
+  void everyVersionNamesAllNodesAndALeaderForEachPartition() throws IOException {
+    try (RawClient client = new RawClient(cluster.port(2))) {
+      for (int version : IntStream.rangeClosed(0, 12).toArray()) {
+        await()
+            .pollDelay(Duration.ZERO)
+            .untilAsserted(
+                () -> {
+                  var found = client.call(version, ask("orders"), MetadataResponseData.class);
+                  assertThat(found.brokers().stream().map(node -> node.port()))
+                      .containsExactly(cluster.port(1), cluster.port(2), cluster.port(3));
+                  assertThat(found.topics().find("orders").partitions())
+                      .hasSize(3)
+                      .allMatch(one -> one.leaderId() > 0 && one.leaderEpoch() == -1);
+                });
+      }
+    }
+  }
+
+  @Test
+  void eachTopicFailsAloneAndCanBeFoundByItsId() throws IOException {
+    try (RawClient client = new RawClient(cluster.port(1))) {
+      var found = client.call(12, ask("missing", "orders", "a b"), MetadataResponseData.class);
+      assertThat(found.topics().stream().map(topic -> Errors.forCode(topic.errorCode())))
+          .containsExactly(
+              Errors.UNKNOWN_TOPIC_OR_PARTITION, Errors.NONE, Errors.INVALID_TOPIC_EXCEPTION);
+
+      var byId =
+          Stream.of(found.topics().find("orders").topicId(), Uuid.randomUuid())
+              .map(id -> new MetadataRequestTopic().setName(null).setTopicId(id));
+      found = client.call(12, ask().setTopics(byId.toList()), MetadataResponseData.class);
+      assertThat(found.topics().stream().map(topic -> topic.name() + " " + topic.errorCode()))
+          .containsExactly("orders 0", "null " + Errors.UNKNOWN_TOPIC_ID.code());
+    }
+  }
+
+  @Test
+  void theSinglePortNamesOnlyItsOwnNode() throws IOException {
+    try (RawClient client = new RawClient(cluster.singlePort(3))) {
+      var found = client.call(12, ask("orders"), MetadataResponseData.class);
+      assertThat(found.brokers().stream().map(node -> node.host() + ":" + node.port()))
+          .containsExactly("localhost:" + cluster.singlePort(3));
+      assertThat(found.topics().find("orders").partitions()).allMatch(one -> one.leaderId() == 3);
+    }
+  }
+
+  @Test
+  void moreRequestsThanTheNodeReadsAheadAreAnsweredInOrder() throws IOException {
+    try (RawClient client = new RawClient(cluster.port(1))) {
+      for (int i = 0; i < 300; i++) {
+        client.send(12, ask(i % 100 == 0 ? "missing" : "orders"));
+      }
+      for (int i = 0; i < 300; i++) {
+        assertThat(client.receive(MetadataResponseData.class).topics()).hasSize(1);
+      }
+    }
+  }
+
+  @Test
+  void aClientFromTheFutureLearnsTheVersions() throws IOException {
+    try (RawClient client = new RawClient(cluster.port(1))) {
+      client.write(HexFormat.of().parseHex("0000000a" + "0012" + "0063" + "00000007" + "ffff"));
+      ByteBuffer frame = client.frame();
+      assertThat(frame.getInt()).isEqualTo(7);
+      var versions = new ApiVersionsResponseData(new ByteBufferAccessor(frame), (short) 0);
+      assertThat(versions.errorCode()).isEqualTo(Errors.UNSUPPORTED_VERSION.code());
+      assertThat(versions.apiKeys().find((short) 18).maxVersion()).isEqualTo((short) 4);
+    }
+  }
+}

@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
  * Garbage collection for blob files that hold both garbage and live rows. It rewrites the live
  * rows. Then nothing refers to the file, and RocksDB deletes it. Files with the largest share of
  * garbage come first. One step rewrites only up to a quarter of the free space, so it works on a
- * full disk. RocksDB's own garbage collection selects files only by age, and would rewrite nearly
- * everything.
+ * full disk. It may also rewrite one larger file, up to half of the free space. RocksDB's own
+ * garbage collection selects files only by age, and would rewrite nearly everything.
  *
  * <p>A file is collected when a quarter of it is garbage, or 1/32 when disk space is low. Small
  * files are merged in the same way if there are very many: each flush makes one, however little it
@@ -86,6 +86,7 @@ final class BlobCollector {
   // The state when the last step started. If it is unchanged, another step is useless.
   private long garbageThen;
   private int shareThen;
+  private long freeThen;
   private boolean foundThen;
 
   private long fileBytes = BlobFileSize.of(0);
@@ -138,12 +139,13 @@ final class BlobCollector {
     long garbage = database.getLongProperty(table, "rocksdb.live-blob-file-garbage-size");
     boolean changed = Math.abs(garbage - garbageThen) > (foundThen ? 0 : all / CHANGE_SHARE);
     if (garbage >= Math.max(GARBAGE_MIN, all / GARBAGE_SHARE_MIN)
-        && (changed || share != shareThen)) {
+        && (changed || share != shareThen || free / 2 > freeThen)) {
       garbageThen = garbage;
       shareThen = share;
+      freeThen = free;
       Stream<BlobFile> worst =
           files()
-              .filter(file -> file.garbage() * share >= file.bytes())
+              .filter(file -> file.garbage() * share >= file.bytes() && file.live() <= free / 2)
               .sorted(Comparator.comparingDouble(file -> (double) file.live() / file.bytes()));
       foundThen = writeAgain(worst, room);
       if (foundThen) {

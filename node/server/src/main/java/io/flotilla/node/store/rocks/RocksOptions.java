@@ -106,8 +106,8 @@ final class RocksOptions implements AutoCloseable {
         .setTableFormatConfig(format(table));
     if (table == Table.EVENTS || table == Table.TIMES || table == Table.MARKS) {
       // These grow with the stored data. A flush has a few keys of every partition, so compacting
-      // it
-      // rewrites the whole first level. By default that has up to 256 MiB: all keys of a terabyte.
+      // it rewrites the whole first level. By default that has up to 256 MiB: all keys of a
+      // terabyte.
       options
           .setMaxBytesForLevelBase(4 * MIB)
           .setTargetFileSizeBase(2 * MIB)

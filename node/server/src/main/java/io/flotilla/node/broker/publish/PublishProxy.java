@@ -22,6 +22,8 @@ import io.grpc.stub.ClientResponseObserver;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -74,6 +76,7 @@ final class PublishProxy
   }
 
   synchronized void open(Channel channel) {
+    List.copyOf(waiting).forEach(this::dropWhenEnded);
     try {
       RequestContext.direct(ProducerServiceGrpc.newStub(channel).withExecutor(Runnable::run))
           .publishStream(this)
@@ -107,7 +110,28 @@ final class PublishProxy
     waiting.add(next);
     waitingBytes += bytes(next);
     pump();
+    if (!waiting.isEmpty()) {
+      dropWhenEnded(next);
+    }
     return true;
+  }
+
+  /** A queued batch keeps its call's heap charged, and a paused node takes none for a long time. */
+  private void dropWhenEnded(Forwarded queued) {
+    if (open.getIndependentBatches()) { // A client's stream closes its own proxies.
+      queued.call.whenEnded(this::dropEnded);
+    }
+  }
+
+  private synchronized void dropEnded() {
+    for (Iterator<Forwarded> all = waiting.iterator(); all.hasNext(); ) {
+      Forwarded next = all.next();
+      if (next.call.isOver()) {
+        all.remove();
+        waitingBytes -= bytes(next);
+        next.result.completeExceptionally(BatchAppend.callEnded());
+      }
+    }
   }
 
   /** Ends the stream. Cancels it if batches have no response yet. */

@@ -203,6 +203,7 @@ public final class Controller {
   private CreateTopic placed(MetadataImage now, CreateTopic topic, Placement placement) {
     TopicName.check(topic.getName());
     SettingRules.check(topic.getSettings());
+    FeatureLevel.require(topic, now.featureLevel()); // Or the other topics would fail, too.
     int partitions = topic.getPartitions() == 0 ? 1 : topic.getPartitions();
     if (partitions < 1 || partitions > PARTITIONS_MAX) {
       throw FlotillaException.invalid(

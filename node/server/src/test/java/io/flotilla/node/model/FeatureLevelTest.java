@@ -25,21 +25,17 @@ class FeatureLevelTest {
 
   /** Written by hand, so that a lost option is noticed. All other fields have level 1. */
   private static final Map<String, Integer> LEVELS =
-      Map.of(
-          "MetadataCommand.alter_access",
-          2,
-          "MetadataCommand.alter_join_tokens",
-          2,
-          "MetadataCommand.add_join_token",
-          2,
-          "MetadataCommand.claim_join_token",
-          2,
-          "MetadataCommand.change_voters",
-          2,
-          "AlterTopic.replication_factor",
-          2,
-          "StoredTopicSettings.compress",
-          3);
+      Map.ofEntries(
+          Map.entry("MetadataCommand.alter_access", 2),
+          Map.entry("MetadataCommand.alter_join_tokens", 2),
+          Map.entry("MetadataCommand.add_join_token", 2),
+          Map.entry("MetadataCommand.claim_join_token", 2),
+          Map.entry("MetadataCommand.change_voters", 2),
+          Map.entry("AlterTopic.replication_factor", 2),
+          Map.entry("RegisterNode.kafka_endpoints", 3),
+          Map.entry("StoredTopicSettings.compress", 3),
+          Map.entry("StoredTopicSettings.message_bytes_max", 3),
+          Map.entry("StoredTopicSettings.kafka_settings", 3));
 
   @Test
   void eachCommandIsRefusedOnlyBelowItsLevel() {

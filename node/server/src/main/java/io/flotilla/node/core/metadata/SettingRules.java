@@ -7,6 +7,7 @@ import io.flotilla.proto.state.v1.Cleanup;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
+import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
@@ -28,6 +29,9 @@ public final class SettingRules {
   public static final long RETENTION_BYTES_MIN = 1L << 20;
 
   public static final long RETENTION_BYTES_MAX = 1L << 50;
+
+  private static final int KAFKA_SETTINGS_MAX = 40;
+  private static final int KAFKA_CHARS_MAX = 1_500;
 
   /** The default compaction settings. */
   public static final StoredTopicSettings COMPACTION_DEFAULTS =
@@ -62,7 +66,20 @@ public final class SettingRules {
           RETENTION_BYTES_MIN,
           RETENTION_BYTES_MAX);
     }
+    within("message_bytes_max", settings.getMessageBytesMax(), Integer.MAX_VALUE);
     checkCompaction(settings);
+    checkKafka(settings.getKafkaSettingsMap());
+  }
+
+  private static void checkKafka(Map<String, String> settings) {
+    String all = String.join("", settings.keySet()) + String.join("", settings.values());
+    if (settings.size() > KAFKA_SETTINGS_MAX
+        || all.length() > KAFKA_CHARS_MAX
+        || all.chars().anyMatch(each -> each < ' ' || each > '~')) {
+      throw FlotillaException.invalid(
+          "kafka_settings may have %d entries, with %d printable ASCII characters in all"
+              .formatted(KAFKA_SETTINGS_MAX, KAFKA_CHARS_MAX));
+    }
   }
 
   private static void checkCompaction(StoredTopicSettings settings) {
@@ -119,7 +136,12 @@ public final class SettingRules {
       }
       after.clearField(field);
     }
-    return after.mergeFrom(change.getSet()).build();
+    after.mergeFrom(change.getSet());
+    change.getSet().getKafkaSettingsMap().entrySet().stream()
+        .filter(entry -> entry.getValue().isEmpty())
+        .forEach(entry -> after.removeKafkaSettings(entry.getKey()));
+    checkKafka(after.getKafkaSettingsMap());
+    return after.build();
   }
 
   /** Returns how many partitions a change adds. Rejects an invalid partition count. */

@@ -57,6 +57,21 @@ public record TopicInfo(
     return !settings.hasCompress() || settings.getCompress();
   }
 
+  /** The largest event, or record batch of a Kafka client: Kafka's {@code max.message.bytes}. */
+  public int messageBytesMax() {
+    return settings.hasMessageBytesMax() ? settings.getMessageBytesMax() : Integer.MAX_VALUE;
+  }
+
+  /** Throws EVENT_TOO_LARGE if an event or a record batch exceeds {@link #messageBytesMax}. */
+  public void requireFits(int bytes) {
+    if (bytes > messageBytesMax()) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_EVENT_TOO_LARGE,
+          "%d bytes are too large for topic \"%s\", whose max.message.bytes is %d"
+              .formatted(bytes, name, messageBytesMax()));
+    }
+  }
+
   /** Whether old events are deleted, by retention time and size or on request. */
   public boolean deletes() {
     return settings.getCleanup() != Cleanup.CLEANUP_COMPACT;

@@ -11,6 +11,7 @@ import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
@@ -35,6 +36,25 @@ class TopicSettingsTest {
     assertThat(outcome.getError()).isEqualTo(reason);
     assertThat(outcome.getMessage()).contains(names);
     assertThat(StoreRows.of(metadata.store)).isEqualTo(before);
+  }
+
+  private static MetadataCommand.Builder kafka(Map<String, String> settings) {
+    return alter("a", StoredTopicSettings.newBuilder().putAllKafkaSettings(settings).build());
+  }
+
+  @Test
+  void kafkaSettingsChangeOneByOneAndAreBounded() {
+    metadata.apply(newTopic("a", 1, ""));
+    metadata.apply(kafka(Map.of("segment.ms", "1", "flush.ms", "2")));
+    metadata.apply(kafka(Map.of("segment.ms", "", "x", "x".repeat(1_000))));
+    metadata.apply(alter("a", settings(5_000, -1)));
+    metadata.reopen();
+
+    assertThat(own().getKafkaSettingsMap()).containsOnlyKeys("flush.ms", "x");
+    for (String value : List.of("y".repeat(1_000), "\n")) {
+      refused(
+          ErrorReason.ERROR_REASON_INVALID_ARGUMENT, "kafka_settings", kafka(Map.of("y", value)));
+    }
   }
 
   @Test

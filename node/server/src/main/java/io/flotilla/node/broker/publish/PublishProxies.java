@@ -49,16 +49,22 @@ final class PublishProxies {
             ? new Target(nodeId, context.payer(), channels.to(nodeId))
             : new Target(nodeId, null, null);
     var forwarded = new PublishProxy.Forwarded(batch, context.account(), new CompletableFuture<>());
-    for (PublishProxy proxy : open.getOrDefault(target, List.of())) {
+    List<PublishProxy> earlier = open.getOrDefault(target, List.of());
+    for (PublishProxy proxy : earlier) {
       if (proxy.offer(forwarded)) {
         return forwarded.result();
       }
     }
     Channel channel = channels.detached(nodeId, context.payer());
-    PublishProxy added = new PublishProxy(nodeId, request, forwarded, gone -> remove(target, gone));
+    PublishProxy added = new PublishProxy(nodeId, request, forwarded);
     open.merge(
         target, List.of(added), (some, one) -> Stream.concat(some.stream(), one.stream()).toList());
-    added.open(channel);
+    var unused = added.gone.thenRun(() -> remove(target, added));
+    if (request.getIndependentBatches() || earlier.isEmpty()) {
+      added.open(channel);
+    } else { // After GoAway. On a new stream, batches could overtake those of the old one.
+      unused = earlier.get(earlier.size() - 1).gone.thenRun(() -> added.open(channel));
+    }
     return forwarded.result();
   }
 

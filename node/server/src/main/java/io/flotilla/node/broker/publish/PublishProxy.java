@@ -28,7 +28,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,9 +50,11 @@ final class PublishProxy
   /** A batch, and the call that waits for its result. */
   record Forwarded(PublishBatch batch, CallAccount call, CompletableFuture<Ack> result) {}
 
+  /** Completes when the stream has ended, and all its batches have a result. */
+  final CompletableFuture<@Nullable Void> gone = new CompletableFuture<>();
+
   private final int nodeId;
   private final OpenPublish open;
-  private final Consumer<PublishProxy> gone;
   private final Deque<Forwarded> waiting = new ArrayDeque<>();
   private final Map<Long, Forwarded> sent = new HashMap<>();
   private @Nullable ClientCallStreamObserver<PublishStreamRequest> requests;
@@ -64,18 +65,17 @@ final class PublishProxy
   private boolean leaving;
   private boolean over;
 
-  /**
-   * @param gone called when the stream has ended
-   */
-  PublishProxy(int nodeId, OpenPublish open, Forwarded first, Consumer<PublishProxy> gone) {
+  PublishProxy(int nodeId, OpenPublish open, Forwarded first) {
     this.nodeId = nodeId;
     this.open = open;
-    this.gone = gone;
     waiting.add(first);
     waitingBytes = bytes(first);
   }
 
   synchronized void open(Channel channel) {
+    if (over) {
+      return;
+    }
     List.copyOf(waiting).forEach(this::dropWhenEnded);
     try {
       RequestContext.direct(ProducerServiceGrpc.newStub(channel).withExecutor(Runnable::run))
@@ -139,7 +139,9 @@ final class PublishProxy
     leaving = true;
     if (waiting.isEmpty() && sent.isEmpty()) {
       pump();
-    } else if (requests != null) {
+    } else if (requests == null) {
+      ended(BatchAppend.callEnded());
+    } else {
       over = true;
       requests.cancel("the client is gone", null);
     }
@@ -247,6 +249,6 @@ final class PublishProxy
     sent.clear();
     waiting.forEach(lost -> lost.result.completeExceptionally(unsent));
     waiting.clear();
-    gone.accept(this);
+    gone.complete(null);
   }
 }

@@ -43,7 +43,7 @@ class LargeBlobFilesTest {
       List<Path> large = blobFiles(files);
       writeFile(store, 6, MIB / 4, 2 * MIB);
       Path small = blobFiles(files).get(large.size());
-      disk.fill(8 * MIB);
+      disk.fill(18 * MIB);
 
       WriteBatch deletion = store.newBatch();
       deletion.deleteRange(Table.EVENTS, Keys.of(DELETED), Keys.of(KEPT));
@@ -55,7 +55,7 @@ class LargeBlobFilesTest {
       assertThat(blobFiles(files)).containsAll(large);
 
       disk.free();
-      disk.fill(64 * MIB); // Space is still low, but a large file fits.
+      disk.fill(32 * MIB); // Space is still low, but a large file fits.
       Await.until("a large file is collected", SOON, () -> !blobFiles(files).containsAll(large));
     }
   }

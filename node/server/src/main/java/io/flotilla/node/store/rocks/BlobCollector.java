@@ -42,7 +42,10 @@ final class BlobCollector {
 
   private static final Logger LOG = LoggerFactory.getLogger(BlobCollector.class);
 
-  /** Files are not inspected while garbage is below this size or below 1/64 of all blob bytes. */
+  /**
+   * Files are not inspected while garbage is below this size. While there is enough space, it must
+   * also be 1/64 of all blob bytes.
+   */
   private static final long GARBAGE_MIN = 16 << 20;
 
   private static final int GARBAGE_SHARE_MIN = 64;
@@ -138,8 +141,8 @@ final class BlobCollector {
     int share = free < disk.getTotalSpace() / SHORT ? SHARE_WHEN_SHORT : SHARE;
     long garbage = database.getLongProperty(table, "rocksdb.live-blob-file-garbage-size");
     boolean changed = Math.abs(garbage - garbageThen) > (foundThen ? 0 : all / CHANGE_SHARE);
-    if (garbage >= Math.max(GARBAGE_MIN, all / GARBAGE_SHARE_MIN)
-        && (changed || share != shareThen || free / 2 > freeThen)) {
+    if (garbage >= Math.max(GARBAGE_MIN, share == SHARE ? all / GARBAGE_SHARE_MIN : 0)
+        && (changed || share != shareThen || free - free / 8 > freeThen)) {
       garbageThen = garbage;
       shareThen = share;
       freeThen = free;

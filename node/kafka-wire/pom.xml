@@ -14,6 +14,8 @@
 
   <properties>
     <module.name>io.flotilla.kafka.wire</module.name>
+    <!-- The module has no classes of its own, which is an error for Javadoc. -->
+    <maven.javadoc.skip>true</maven.javadoc.skip>
   </properties>
 
   <dependencies>

@@ -32,6 +32,7 @@ class TidyTest {
           "client",
           "client/testing",
           "node/common",
+          "node/kafka-wire",
           "node/ratis",
           "node/server",
           "node/tools",

@@ -37,6 +37,9 @@ import java.util.stream.Stream;
  * The training run for a node's class data sharing archive (JEP 350), which halves the CPU time of
  * startup. It starts three nodes in a temporary folder and passes one event through them. One node
  * alone would not load the replication classes. Java writes the archive when the process exits.
+ *
+ * <p>No Kafka client connects. Kafka's message classes would enlarge the archive for all nodes,
+ * also for those without a Kafka port.
  */
 public final class ArchiveRun {
 
@@ -85,6 +88,7 @@ public final class ArchiveRun {
         cluster.nodes: "%s"
         disk.reserve-bytes: 0
         http: {port: %d}
+        kafka.port: %d
         raft.stop-wait-max: 0s
         security.cluster-file: "%s"
         """
@@ -92,6 +96,7 @@ public final class ArchiveRun {
                 id,
                 folder.resolve("data-" + id),
                 members,
+                FreePorts.take(),
                 FreePorts.take(),
                 folder.resolve(ClusterFile.NAME)));
     return ConfigLoader.load(file, Map.of());

@@ -3,6 +3,7 @@ package io.flotilla.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.flotilla.launcher.NodeMain;
 import io.flotilla.node.config.ConfigLoader;
@@ -12,6 +13,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -57,6 +59,61 @@ class FailedStartTest {
       assertThat(node.waitFor(SECONDS_MAX, TimeUnit.SECONDS)).isTrue();
       assertThat(node.exitValue()).isEqualTo(1);
     }
+  }
+
+  @Test
+  void aNodeWhoseKafkaPortIsTakenEndsAndNamesTheSetting() throws Exception {
+    try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      Process node = start(freeAddress(), "kafka.external-port: " + taken.getLocalPort());
+
+      assertThat(node.waitFor(SECONDS_MAX, TimeUnit.SECONDS)).isTrue();
+      assertThat(node.exitValue()).isEqualTo(1);
+      assertThat(folder.resolve("log.txt"))
+          .content()
+          .contains(
+              "cannot listen for Kafka clients on 127.0.0.1:%d (kafka.external-port)"
+                  .formatted(taken.getLocalPort()));
+    }
+  }
+
+  /** The cluster would otherwise add a node that cannot start. Nobody answers at cluster.join. */
+  @Test
+  void aNodeWhoseKafkaPortIsTakenDoesNotAskToJoin() throws Exception {
+    try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      Map<String, String> settings =
+          Map.of(
+              "FLOTILLA_NODE_DIR", folder.toString(),
+              "FLOTILLA_CLUSTER_JOIN", "127.0.0.1:" + FreePorts.take(),
+              "FLOTILLA_GRPC_PORT", "" + FreePorts.take(),
+              "FLOTILLA_RAFT_PORT", "" + FreePorts.take(),
+              "FLOTILLA_KAFKA_PORT", "" + taken.getLocalPort());
+
+      assertTimeoutPreemptively(
+          Duration.ofSeconds(SECONDS_MAX),
+          () ->
+              assertThatThrownBy(() -> Joining.complete(ConfigLoader.read(null, settings).config()))
+                  .hasMessageContainingAll(
+                      "kafka.port " + taken.getLocalPort(), "FLOTILLA_KAFKA_PORT"));
+    }
+  }
+
+  /** Development nodes and those of flotilla-testing have the port, and must start fast. */
+  @Test
+  void anOpenKafkaPortLoadsNoMessageClassBeforeAClientConnects() throws Exception {
+    Process node = start(freeAddress(), "kafka.port: " + FreePorts.take(), "-Xlog:class+load");
+    try {
+      awaitLog(node, "node serves");
+      assertThat(Files.readAllLines(folder.resolve("log.txt")))
+          .anyMatch(line -> line.contains("io.flotilla.node.kafka.KafkaServer source"))
+          .filteredOn(line -> line.contains("io.flotilla.kafka.wire.message."))
+          .isEmpty();
+    } finally {
+      node.destroyForcibly().waitFor();
+    }
+  }
+
+  private static String freeAddress() {
+    return "1@127.0.0.1:%d:%d".formatted(FreePorts.take(), FreePorts.take());
   }
 
   /**

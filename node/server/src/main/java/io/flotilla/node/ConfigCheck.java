@@ -11,6 +11,7 @@ import io.flotilla.node.config.MemoryPlan;
 import io.flotilla.node.config.MemoryPlan.Machine;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.security.NodeSecurity;
+import io.flotilla.text.DisplayFormat;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,7 @@ public final class ConfigCheck {
       String dir,
       String rack,
       List<String> nodes,
+      List<String> kafka,
       List<Given> settings,
       Memory memory,
       List<String> warnings) {}
@@ -82,8 +84,25 @@ public final class ConfigCheck {
         config.dir().toString(),
         config.rack(),
         config.nodes().stream().map(ClusterNode::toString).toList(),
+        kafka(config),
         loaded.given(),
         Memory.of(memory),
         memory.warnings(config));
+  }
+
+  /** The advertised Kafka addresses. A node that joins may learn its id and host only then. */
+  private static List<String> kafka(NodeConfig config) {
+    if (config.id() == 0 || config.self().host().isEmpty()) {
+      return List.of();
+    }
+    return config.kafka().listeners(config.self()).stream()
+        .map(
+            one ->
+                "%s for %s %d"
+                    .formatted(
+                        DisplayFormat.address(one.advertisedHost(), one.advertisedPort()),
+                        one.portKey(),
+                        one.port()))
+        .toList();
   }
 }

@@ -30,6 +30,9 @@ public record HostNames(NodeConfig config) {
     if (config.http().port() != 0) {
       await("http.host", config.http().host());
     }
+    if (!config.kafka().ports().isEmpty()) {
+      await("kafka.host", config.kafka().host());
+    }
     String doubt = reachabilityWarning();
     if (!doubt.isEmpty()) {
       LOG.warn("{}", doubt);

@@ -71,8 +71,9 @@ public final class Joining {
 
   private NodeConfig run() throws InterruptedException, IOException {
     NodeIdentity known = file.open(config.id());
-    requireFree("grpc", config.grpc().host(), config.grpc().port());
-    requireFree("raft", config.raft().host(), config.raft().port());
+    requireFree("grpc.port", config.grpc().host(), config.grpc().port());
+    requireFree("raft.port", config.raft().host(), config.raft().port());
+    config.kafka().ports().forEach((key, port) -> requireFree(key, config.kafka().host(), port));
     try (PeerChannels channels =
         new PeerChannels(config.grpc().messageBytesMax(), new NodeSecurity(config))) {
       JoinResponse response = ask(known, channels);
@@ -117,20 +118,19 @@ public final class Joining {
   }
 
   /** Fails if the port is in use. Otherwise the cluster would add a node that cannot start. */
-  private static void requireFree(String which, String host, int port) {
+  private static void requireFree(String key, String host, int port) {
     try (ServerSocket socket = new ServerSocket()) {
       socket.setReuseAddress(true);
       socket.bind(new InetSocketAddress(host, port));
     } catch (BindException e) {
       throw new IllegalStateException(
-          which
-              + ".port "
+          key
+              + " "
               + port
               + " cannot be used here ("
               + e.getMessage()
               + "): choose another one with FLOTILLA_"
-              + which.toUpperCase(Locale.ROOT)
-              + "_PORT",
+              + key.toUpperCase(Locale.ROOT).replaceAll("[.-]", "_"),
           e);
     } catch (IOException e) {
       LOG.debug("could not resolve {}; the start will wait for it", host, e);

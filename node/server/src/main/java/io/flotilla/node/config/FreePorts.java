@@ -35,6 +35,17 @@ public final class FreePorts {
     return IntStream.range(0, count).mapToObj(each -> take()).toList();
   }
 
+  /** Takes this many consecutive ports, and returns the first. */
+  public static synchronized int takeInARow(int count) {
+    for (int i = 0; i < BLOCK; i++) {
+      List<Integer> ports = take(count);
+      if (ports.get(count - 1) - ports.get(0) == count - 1) {
+        return ports.get(0);
+      }
+    }
+    throw new IllegalStateException("there are no " + count + " free ports in a row");
+  }
+
   /** Returns an unused port. It is reused only after all other ports of the block. */
   public static synchronized int take() {
     if (reservation == null) {

@@ -2,7 +2,9 @@ package io.flotilla.node.config;
 
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.regex.MatchResult;
@@ -52,6 +54,11 @@ public record KafkaConfig(
     public boolean isSingle() {
       return name.equals("single");
     }
+
+    /** The key that sets its port. */
+    public String portKey() {
+      return name.equals("main") ? "kafka.port" : "kafka." + name + "-port";
+    }
   }
 
   private record Keys(String name, String prefix, int port, String advertised) {}
@@ -72,6 +79,15 @@ public record KafkaConfig(
         new Keys("single", "kafka.single-", singlePort, singleAdvertised));
   }
 
+  /** The open ports by their keys. Unlike {@link #listeners}, this needs no node id. */
+  public Map<String, Integer> ports() {
+    Map<String, Integer> open = new LinkedHashMap<>();
+    keys().stream()
+        .filter(one -> one.port != 0)
+        .forEach(one -> open.put(one.prefix + "port", one.port));
+    return open;
+  }
+
   /** The open ports of this node. */
   public List<Listener> listeners(ClusterNode self) {
     return keys().stream().filter(one -> one.port != 0).map(one -> listener(one, self)).toList();
@@ -86,7 +102,8 @@ public record KafkaConfig(
         ADDRESS.matcher(ID.matcher(keys.advertised).replaceAll(id -> sum(id, self.id())));
     if (!address.matches()
         || Integer.parseInt(address.group(3)) > PORT_MAX
-        || ClusterNode.ANY_HOST.equals(address.group(1))) {
+        || ClusterNode.ANY_HOST.equals(address.group(1))
+        || "::".equals(address.group(2))) {
       throw new IllegalArgumentException(
           "%sadvertised is \"%s\"; expected the host:port to which clients connect"
               .formatted(keys.prefix, keys.advertised));
@@ -111,7 +128,8 @@ public record KafkaConfig(
         faults.add(one.prefix + "port is " + one.port + ", which this node uses already");
       }
       try {
-        var unused = listener(one, new ClusterNode(nodeId, "", 0, 0));
+        // A node that joins has no id yet.
+        var unused = listener(one, new ClusterNode(Math.max(1, nodeId), "", 0, 0));
       } catch (IllegalArgumentException e) {
         faults.add(String.valueOf(e.getMessage()));
       }

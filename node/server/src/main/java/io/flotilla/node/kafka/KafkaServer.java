@@ -1,5 +1,6 @@
 package io.flotilla.node.kafka;
 
+import com.google.common.base.Suppliers;
 import io.flotilla.node.broker.Broker;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.kafka.call.Api;
@@ -10,19 +11,21 @@ import io.flotilla.node.kafka.net.KafkaSockets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 
 /** The node's listener for Kafka clients, on all of its Kafka ports. Thread-safe. */
 public final class KafkaServer {
   private final KafkaSockets sockets;
 
   public KafkaServer(NodeConfig config, Broker broker) {
-    Apis apis = new Apis(apis(broker));
+    // Loading Kafka's message classes would delay the start, and many ports never see a client.
+    Supplier<Apis> apis = Suppliers.memoize(() -> new Apis(apis(broker)));
     sockets =
         new KafkaSockets(
             config.kafka().host(),
             config.kafka().listeners(config.self()),
             broker,
-            (listener, transport) -> new Connection(broker, apis, listener, transport));
+            (listener, transport) -> new Connection(broker, apis.get(), listener, transport));
   }
 
   /** All APIs except ApiVersions, which lists them. */

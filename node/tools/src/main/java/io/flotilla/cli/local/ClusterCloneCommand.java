@@ -49,7 +49,8 @@ public final class ClusterCloneCommand extends Action<ClusterCloneCommand.Cloned
     printer.one(
         new Cloned(id),
         "the new cluster id is " + id,
-        "give the copies their own addresses in cluster.nodes, and start them");
+        "give the copies their own addresses in cluster.nodes, and start them",
+        "if they advertise the original's Kafka addresses, change those, too");
     return ExitCode.DONE;
   }
 }

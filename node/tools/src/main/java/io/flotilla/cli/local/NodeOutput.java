@@ -13,6 +13,8 @@ record NodeOutput(
     @Doc("Its data folder, which is not checked.") String dir,
     @Doc("Its rack; empty if not set.") String rack,
     @Doc("The nodes of its cluster, id@host:grpcPort:raftPort.") List<String> nodes,
+    @Doc("What it would advertise to Kafka clients; empty if that is known only after joining.")
+        List<String> kafka,
     @Doc("The settings that are not left at their defaults.") List<Given> settings,
     @Doc("How the available memory would be divided.") Memory memory,
     @Doc("Warnings. They do not prevent the node from starting.") List<String> warnings) {
@@ -55,6 +57,7 @@ record NodeOutput(
     List<String> lines = new ArrayList<>();
     lines.add("the configuration is fine: " + config);
     lines.add("node      " + node + " of " + String.join(", ", nodes));
+    kafka.forEach(address -> lines.add("kafka     " + address));
     for (Given setting : settings) {
       lines.add("setting   " + setting.key + " = " + setting.value + " (" + setting.origin + ")");
     }

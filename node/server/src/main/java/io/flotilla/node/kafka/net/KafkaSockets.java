@@ -21,8 +21,8 @@ import io.grpc.netty.shaded.io.netty.channel.epoll.EpollServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
-import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.BindException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -93,9 +93,12 @@ public final class KafkaSockets {
               .awaitUninterruptibly();
       if (!bound.isSuccess()) {
         String address = DisplayFormat.address(host, listener.port());
+        BindException why = new BindException(bound.cause().getMessage());
+        why.initCause(bound.cause());
         throw new UncheckedIOException(
-            "cannot listen for Kafka clients on " + address + ": " + bound.cause().getMessage(),
-            new IOException(bound.cause()));
+            "cannot listen for Kafka clients on %s (%s): %s"
+                .formatted(address, listener.portKey(), why.getMessage()),
+            why);
       }
       ports.add(bound.channel());
       LOG.info(

@@ -43,6 +43,7 @@ export interface NodeRow {
   version: string;
   rack: string;
   metadataLeader: boolean;
+  kafka: { listener: string; address: string }[];
 }
 
 export interface TopicRow {

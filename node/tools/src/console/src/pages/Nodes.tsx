@@ -25,7 +25,19 @@ const NODES: Column<NodeRow>[] = [
     ),
   },
   { head: 'State', cell: (node) => <NodeState node={node} /> },
-  { head: 'Address', cell: (node) => <code>{node.address}</code> },
+  {
+    head: 'Address',
+    cell: (node) => (
+      <>
+        <code>{node.address}</code>
+        {node.kafka.map(({ listener, address }) => (
+          <div key={listener}>
+            <code>{address}</code> <span class="tag">{listener === 'main' ? 'Kafka' : `Kafka, ${listener}`}</span>
+          </div>
+        ))}
+      </>
+    ),
+  },
   { head: 'Rack', cell: (node) => node.rack || '-' },
   { head: 'Version', cell: (node) => node.version },
   { head: 'Disk', right: true, cell: (node) => <Disk node={node} /> },

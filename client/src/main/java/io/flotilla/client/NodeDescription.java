@@ -1,6 +1,7 @@
 package io.flotilla.client;
 
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  *     node is reachable, or the time is unknown
  * @param draining its replicas move to other nodes, and it gets no new ones
  * @param observer it follows the metadata without a vote, because five other nodes vote
+ * @param kafkaAddresses where Kafka clients reach it; its {@code kafka.single-port} is not listed
+ * @param kafkaAwaitsUpgrade it has a Kafka port that refuses clients until {@link
+ *     Admin#upgradeCluster}; reported only if replicas were requested
  */
 public record NodeDescription(
     int nodeId,
@@ -40,7 +44,62 @@ public record NodeDescription(
     @Nullable Load load,
     @Nullable Duration unreachableFor,
     boolean draining,
-    boolean observer) {
+    boolean observer,
+    List<KafkaAddress> kafkaAddresses,
+    boolean kafkaAwaitsUpgrade) {
+
+  public NodeDescription {
+    kafkaAddresses = List.copyOf(kafkaAddresses);
+  }
+
+  /** A node without a port for Kafka clients. */
+  public NodeDescription(
+      int nodeId,
+      String host,
+      int port,
+      State state,
+      String incarnation,
+      String version,
+      String rack,
+      int leaderCount,
+      int replicaCount,
+      DiskState diskState,
+      long diskFreeBytes,
+      long diskTotalBytes,
+      @Nullable Load load,
+      @Nullable Duration unreachableFor,
+      boolean draining,
+      boolean observer) {
+    this(
+        nodeId,
+        host,
+        port,
+        state,
+        incarnation,
+        version,
+        rack,
+        leaderCount,
+        replicaCount,
+        diskState,
+        diskFreeBytes,
+        diskTotalBytes,
+        load,
+        unreachableFor,
+        draining,
+        observer,
+        List.of(),
+        false);
+  }
+
+  /**
+   * The advertised address of one of a node's Kafka listeners.
+   *
+   * @param listener {@code main} for {@code kafka.port}, or {@code external} for {@code
+   *     kafka.external-port}
+   * @param host its host
+   * @param port its port
+   */
+  public record KafkaAddress(String listener, String host, int port) {}
 
   /**
    * A node's clock offset, resource usage, election counters and console address.

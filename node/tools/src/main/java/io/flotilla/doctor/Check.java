@@ -71,6 +71,11 @@ public enum Check {
       false,
       "delete topics, or raise partitions.*, -XX:MaxDirectMemorySize, ulimit -n, pids.max"),
   SECURITY("Security", false, "do what the message says; more: flotilla security status"),
+  KAFKA_ADDRESSES(
+      "KafkaAddresses",
+      false,
+      "give all nodes the same kinds of Kafka port, and each node its own advertised address;"
+          + " more: docs/kafka/addresses.md"),
   GROUP_LAGGING(
       "GroupLagging",
       true,

@@ -40,6 +40,7 @@ public final class Checks {
     findings.add(NodeChecks.versions(cluster));
     findings.add(NodeChecks.limits(cluster));
     findings.add(NodeChecks.security(cluster));
+    findings.add(KafkaCheck.addresses(cluster, evidence.nodes()));
     findings.add(GroupCheck.lagging(evidence));
     return findings;
   }

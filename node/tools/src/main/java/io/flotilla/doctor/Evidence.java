@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * The data that the checks examine, collected once. Immutable.
  *
  * @param servers the connection error of each given server, by {@code host:port}; null: it responds
- * @param nodes the connection error of each other address that the nodes advertise; null: it
- *     responds
+ * @param nodes the connection error of each other address that the nodes advertise, also to Kafka
+ *     clients; null: it responds
  * @param cluster the cluster with its replicas; null if no server could describe it
  * @param clockAhead how far the responding node's clock is ahead of the local clock; null if not
  *     reported

@@ -193,7 +193,13 @@ public final class Wire {
         load(node),
         node.getSilentMs() == 0 ? null : Duration.ofMillis(node.getSilentMs()),
         node.getDraining(),
-        node.getObserver());
+        node.getObserver(),
+        node.getKafkaAddressesList().stream()
+            .map(
+                at ->
+                    new NodeDescription.KafkaAddress(at.getListener(), at.getHost(), at.getPort()))
+            .toList(),
+        node.getKafkaAwaitsUpgrade());
   }
 
   private static NodeDescription.@Nullable Load load(Node node) {

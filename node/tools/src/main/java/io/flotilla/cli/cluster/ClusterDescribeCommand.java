@@ -1,5 +1,6 @@
 package io.flotilla.cli.cluster;
 
+import io.flotilla.cli.cluster.ClusterDetail.KafkaRow;
 import io.flotilla.cli.cluster.ClusterDetail.NodeRow;
 import io.flotilla.cli.cluster.ClusterDetail.ReplicaRow;
 import io.flotilla.cli.command.Examples;
@@ -10,6 +11,7 @@ import io.flotilla.cli.output.Text;
 import io.flotilla.client.FlotillaClient;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Collectors;
 
 /** {@code flotilla cluster describe}. */
@@ -45,6 +47,11 @@ final class ClusterDescribeCommand extends WatchableAction<ClusterDetail> {
     lines.add("answered   by node " + cluster.answeredBy());
     lines.add("");
     lines.addAll(nodes().render(cluster.nodes(), wide));
+    List<NodeRow> withKafka = cluster.nodes().stream().filter(n -> !n.kafka().isEmpty()).toList();
+    if (!withKafka.isEmpty()) {
+      lines.add("");
+      lines.addAll(kafka(withKafka).render(withKafka, wide));
+    }
     if (!cluster.replicas().isEmpty()) {
       lines.add("");
       lines.addAll(replicas().render(cluster.replicas(), wide));
@@ -78,6 +85,26 @@ final class ClusterDescribeCommand extends WatchableAction<ClusterDetail> {
         .text("VERSION", NodeRow::version)
         .wideText("RACK", NodeRow::rack)
         .wideText("INCARNATION", NodeRow::incarnation);
+  }
+
+  /** Has a column for each listener. */
+  private static Table<NodeRow> kafka(List<NodeRow> nodes) {
+    Table<NodeRow> table = new Table<NodeRow>().number("NODE", NodeRow::node);
+    for (String listener :
+        nodes.stream()
+            .flatMap(n -> n.kafka().stream())
+            .map(KafkaRow::listener)
+            .distinct()
+            .toList()) {
+      table.text(
+          "KAFKA " + listener.toUpperCase(Locale.ROOT),
+          node ->
+              node.kafka().stream()
+                  .filter(at -> at.listener().equals(listener))
+                  .map(KafkaRow::address)
+                  .collect(Collectors.joining()));
+    }
+    return table;
   }
 
   private static Table<ReplicaRow> replicas() {

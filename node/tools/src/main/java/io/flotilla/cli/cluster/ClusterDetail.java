@@ -43,7 +43,14 @@ record ClusterDetail(
       @Doc("Disk state: normal, warn or full; null if the node does not respond.")
           @Nullable String disk,
       @Doc("Free disk space, in bytes.") @Nullable Long diskFreeBytes,
-      @Doc("Disk size, in bytes.") @Nullable Long diskTotalBytes) {}
+      @Doc("Disk size, in bytes.") @Nullable Long diskTotalBytes,
+      @Doc("Where Kafka clients reach it.") List<KafkaRow> kafka) {}
+
+  /** One Kafka listener of one node. */
+  @Doc("A node's address for Kafka clients.")
+  record KafkaRow(
+      @Doc("The listener: main or external.") String listener,
+      @Doc("The advertised host and port.") String address) {}
 
   /** One replica of one partition. */
   @Doc("A partition replica, as its node reports it. Fields are null if the node does not respond.")
@@ -94,7 +101,10 @@ record ClusterDetail(
         node.rack().isEmpty() ? null : node.rack(),
         silent ? null : node.diskState().name().toLowerCase(Locale.ROOT),
         silent ? null : (Long) node.diskFreeBytes(),
-        silent ? null : (Long) node.diskTotalBytes());
+        silent ? null : (Long) node.diskTotalBytes(),
+        node.kafkaAddresses().stream()
+            .map(at -> new KafkaRow(at.listener(), DisplayFormat.address(at.host(), at.port())))
+            .toList());
   }
 
   private static ReplicaRow replica(ReplicaDescription replica) {

@@ -6,17 +6,27 @@ import io.flotilla.client.FlotillaClient;
 import io.flotilla.client.FlotillaClientException;
 import io.flotilla.client.GroupDescription;
 import io.flotilla.client.NodeDescription;
+import io.flotilla.client.NodeDescription.KafkaAddress;
 import io.flotilla.client.ServerAttempt;
 import io.flotilla.client.ServerAttempt.Reached;
 import io.flotilla.doctor.Evidence;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.task.TaskThread;
 import io.flotilla.text.DisplayFormat;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the data for the checks of {@code flotilla doctor}. Blocks. Not thread-safe. */
@@ -61,6 +71,7 @@ final class Examination {
         String at = DisplayFormat.address(node.host(), node.port());
         nodes.put(at, servers.containsKey(at) ? servers.get(at) : problem(at));
       }
+      tryKafkaAddresses(cluster, nodes);
     }
     List<GroupDescription> groups = new ArrayList<>();
     try {
@@ -68,6 +79,33 @@ final class Examination {
       return new Evidence(servers, nodes, cluster, ahead, groups, left, null);
     } catch (FlotillaClientException e) {
       return new Evidence(servers, nodes, cluster, ahead, groups, 0, e.getMessage());
+    }
+  }
+
+  /** Tries all at once, because each address in another network may take the whole timeout. */
+  private void tryKafkaAddresses(ClusterDescription cluster, Map<String, @Nullable String> into) {
+    Executor ownThread = task -> TaskThread.daemons("flotilla-doctor").newThread(task).start();
+    Map<String, CompletableFuture<Optional<String>>> problems = new LinkedHashMap<>();
+    for (NodeDescription node : cluster.nodes()) {
+      for (KafkaAddress at : node.kafkaAddresses()) {
+        problems.put(
+            DisplayFormat.address(at.host(), at.port()),
+            CompletableFuture.supplyAsync(() -> tcpProblem(at), ownThread)
+                .completeOnTimeout(
+                    Optional.of("no response"), serverMax.toMillis(), TimeUnit.MILLISECONDS));
+      }
+    }
+    problems.forEach((at, problem) -> into.put(at, problem.join().orElse(null)));
+  }
+
+  private Optional<String> tcpProblem(KafkaAddress at) {
+    try (Socket socket = new Socket()) {
+      socket.connect(new InetSocketAddress(at.host(), at.port()), (int) serverMax.toMillis());
+      return Optional.empty();
+    } catch (UnknownHostException e) {
+      return Optional.of(connectionSteps(Reached.NOTHING));
+    } catch (IOException e) {
+      return Optional.of(connectionSteps(Reached.NAME_RESOLVED) + ": " + e.getMessage());
     }
   }
 

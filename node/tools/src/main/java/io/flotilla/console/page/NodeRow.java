@@ -20,7 +20,11 @@ record NodeRow(
     long diskTotal,
     String version,
     String rack,
-    boolean metadataLeader) {
+    boolean metadataLeader,
+    List<Kafka> kafka) {
+
+  /** An address for Kafka clients. */
+  record Kafka(String listener, String address) {}
 
   static List<NodeRow> all(ClusterSample sample) {
     return sample.cluster().nodes().stream().map(node -> of(node, sample)).toList();
@@ -40,6 +44,9 @@ record NodeRow(
         node.diskTotalBytes(),
         node.version(),
         node.rack(),
-        node.nodeId() == sample.cluster().metadataLeader());
+        node.nodeId() == sample.cluster().metadataLeader(),
+        node.kafkaAddresses().stream()
+            .map(at -> new Kafka(at.listener(), DisplayFormat.address(at.host(), at.port())))
+            .toList());
   }
 }

@@ -9,6 +9,7 @@ import io.flotilla.client.GroupDescription;
 import io.flotilla.client.GroupPartitionDescription;
 import io.flotilla.client.NodeDescription;
 import io.flotilla.client.NodeDescription.DiskState;
+import io.flotilla.client.NodeDescription.KafkaAddress;
 import io.flotilla.client.NodeDescription.Load;
 import io.flotilla.client.NodeDescription.State;
 import io.flotilla.client.ReplicaDescription;
@@ -145,6 +146,62 @@ final class DiagnosisTest {
   void anAddressThatOnlyNodesReachIsReported() {
     reached.put("h:9002", "its name cannot be resolved");
     found(Check.NODE_DOWN, Verdict.WARN, "node 2 runs, but is not reachable from this machine");
+  }
+
+  /** Gives a node these Kafka addresses, as pairs of a listener and host:port. */
+  private void kafka(int id, boolean awaitsUpgrade, String... pairs) {
+    List<KafkaAddress> addresses = new ArrayList<>();
+    for (int i = 0; i < pairs.length; i += 2) {
+      String[] at = pairs[i + 1].split(":", 2);
+      addresses.add(new KafkaAddress(pairs[i], at[0], Integer.parseInt(at[1])));
+    }
+    nodes.set(
+        id - 1,
+        new NodeDescription(
+            id,
+            "h",
+            9000 + id,
+            State.UP,
+            "i",
+            "1",
+            "",
+            1,
+            1,
+            DiskState.NORMAL,
+            50,
+            100,
+            LIGHT,
+            null,
+            false,
+            false,
+            addresses,
+            awaitsUpgrade));
+  }
+
+  @Test
+  void kafkaListenersThatDoNotFitTogetherAreReported() {
+    kafka(1, true);
+    found(Check.KAFKA_ADDRESSES, Verdict.WARN, "node 1 refuses Kafka clients at feature level 1");
+
+    kafka(1, false, "main", "a:9092", "external", "x:1");
+    kafka(2, false, "main", "b:9092");
+    found(Check.KAFKA_ADDRESSES, Verdict.WARN, "node 2 lacks the listener external of node 1");
+
+    kafka(2, false, "main", "b:9092", "external", "x:1");
+    found(Check.KAFKA_ADDRESSES, Verdict.FAIL, "nodes 1 and 2 both advertise x:1");
+  }
+
+  @Test
+  void anUnreachableKafkaAddressIsAProblemOnlyInThisMachinesNetwork() {
+    kafka(1, false, "main", "a:9092", "external", "localhost:1");
+    kafka(2, false, "main", "b:9092", "external", "localhost:2");
+    List.of("a:9092", "b:9092", "localhost:2").forEach(at -> reached.put(at, "refused"));
+    reached.put("localhost:1", null); // As in the container of node 1.
+    assertThat(diagnose().result()).isEqualTo("ok");
+    assertThat(row(Check.KAFKA_ADDRESSES).findings().get(0)).contains("main: 0 of 2 reached");
+
+    reached.put("a:9092", null);
+    found(Check.KAFKA_ADDRESSES, Verdict.WARN, "node 2 advertises b:9092, which this machine");
   }
 
   @Test

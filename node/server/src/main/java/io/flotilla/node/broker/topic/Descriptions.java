@@ -13,9 +13,11 @@ import io.flotilla.node.core.metadata.RaftGroupInfo;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.proto.internal.v1.DescribeReplicasResponse;
 import io.flotilla.proto.internal.v1.NodeDisk;
+import io.flotilla.proto.state.v1.KafkaEndpoint;
 import io.flotilla.proto.state.v1.StoredTopicSettings;
 import io.flotilla.proto.types.v1.LeaderHint;
 import io.flotilla.proto.v1.DiskState;
+import io.flotilla.proto.v1.KafkaAddress;
 import io.flotilla.proto.v1.Node;
 import io.flotilla.proto.v1.NodeState;
 import io.flotilla.proto.v1.Partition;
@@ -114,12 +116,21 @@ public final class Descriptions {
               .setRack(node.rack())
               .setDraining(node.draining())
               .setObserver(node.observer())
+              .addAllKafkaAddresses(node.kafka().stream().map(Descriptions::address).toList())
               .setLeaderCount(leads.count(node.nodeId()))
               .setReplicaCount(holds.count(node.nodeId()))
               .setRaftGroupCount(groups.count(node.nodeId()))
               .build());
     }
     return nodes;
+  }
+
+  private static KafkaAddress address(KafkaEndpoint stored) {
+    return KafkaAddress.newBuilder()
+        .setListener(stored.getListener())
+        .setHost(stored.getHost())
+        .setPort(stored.getPort())
+        .build();
   }
 
   /** Describes a node that responded, including its report. */
@@ -133,6 +144,7 @@ public final class Descriptions {
         .setOpenFilesMax(response.getOpenFilesMax())
         .setElections(response.getElections())
         .setLeaderships(response.getLeaderships())
+        .setKafkaAwaitsUpgrade(response.getKafkaAwaitsUpgrade())
         .setConsoleAddress(response.getConsoleAddress())
         .setClockAheadMs(reported.clockAheadMs())
         .setState(NodeState.NODE_STATE_UP)

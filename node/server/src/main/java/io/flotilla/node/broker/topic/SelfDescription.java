@@ -3,6 +3,7 @@ package io.flotilla.node.broker.topic;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.flotilla.node.broker.access.SecurityReport;
 import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.disk.DiskStatus;
 import io.flotilla.node.membership.PeerReports;
@@ -62,6 +63,8 @@ public record SelfDescription(
             .setReplicaMax(partitions.limits().maxPerNode())
             .setElections(facts.elections().getAsLong())
             .setLeaderships(facts.leaderships().getAsLong())
+            .setKafkaAwaitsUpgrade(
+                facts.hasKafkaPort() && router.image().featureLevel() < MetadataLimits.KAFKA_LEVEL)
             .setConsoleAddress(facts.consoleAddress());
     description
         .getMismatchesBuilder()

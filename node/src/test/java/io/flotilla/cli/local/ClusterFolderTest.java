@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.flotilla.cli.error.CliException;
+import io.flotilla.node.config.FreePorts;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -35,9 +38,9 @@ final class ClusterFolderTest {
   void nodesLieTenPortsApart() {
     assertThat(Ports.choose(3, 9095))
         .containsExactly(
-            new NodeAddresses(1, "127.0.0.1", 9095, 9096, 9097, 9098),
-            new NodeAddresses(2, "127.0.0.1", 9105, 9106, 9107, 9108),
-            new NodeAddresses(3, "127.0.0.1", 9115, 9116, 9117, 9118));
+            new NodeAddresses(1, "127.0.0.1", 9095, 9096, 9097, 9098, 9092),
+            new NodeAddresses(2, "127.0.0.1", 9105, 9106, 9107, 9108, 9102),
+            new NodeAddresses(3, "127.0.0.1", 9115, 9116, 9117, 9118, 9112));
   }
 
   @Test
@@ -49,6 +52,65 @@ final class ClusterFolderTest {
           .hasMessageContaining("port " + taken.getLocalPort() + " is taken");
       assertThat(ClusterFolder.exists(dir)).isFalse();
     }
+  }
+
+  @Test
+  void aTakenKafkaPortIsReplacedUnlessItWasJustAskedFor() throws Exception {
+    try (ServerSocket kafka = new ServerSocket(FreePorts.take())) {
+      int taken = kafka.getLocalPort();
+      KafkaPortOption asked = KafkaPortOption.of(null, Map.of("FLOTILLA_KAFKA_PORT", "" + taken));
+      ClusterFolder folder = asked.saveIn(ClusterFolder.create(dir, 1, 0));
+      List<String> notes = new ArrayList<>();
+
+      assertThatThrownBy(() -> asked.usable(folder, folder.nodes(), notes::add))
+          .hasMessageContaining("its Kafka port " + taken + " is taken");
+
+      NodeAddresses node =
+          new KafkaPortOption(null).usable(folder, folder.nodes(), notes::add).get(0);
+      assertThat(node.kafkaPort()).isNotIn(0, taken);
+      assertThat(notes)
+          .singleElement()
+          .asString()
+          .contains(taken + " is taken", "port " + node.kafkaPort());
+      assertThat(folder.configure(node)).content().contains("\"localhost:" + node.kafkaPort());
+      assertThat(ClusterFolder.open(dir).node(1).kafkaPort()).as("tried again").isEqualTo(taken);
+    }
+  }
+
+  @Test
+  void aKafkaPortThatANodeNeedsOrThatDoesNotExistIsRefused() throws Exception {
+    ClusterFolder created = ClusterFolder.create(dir, 1, 0);
+    KafkaPortOption asked = new KafkaPortOption(created.node(1).raftPort());
+    ClusterFolder folder = asked.saveIn(created);
+
+    assertThatThrownBy(() -> asked.usable(folder, folder.nodes(), note -> {}))
+        .hasMessageContaining("is taken");
+    assertThatThrownBy(() -> KafkaPortOption.of(-1, Map.of()))
+        .hasMessageContaining("--kafka-port -1");
+    assertThatThrownBy(() -> KafkaPortOption.of(null, Map.of("FLOTILLA_KAFKA_PORT", "tcp://a")))
+        .hasMessageContaining("FLOTILLA_KAFKA_PORT tcp://a");
+  }
+
+  @Test
+  void aNodeThatIsAddedHasAKafkaPortIfTheOthersHaveOne() throws Exception {
+    ClusterFolder four = ClusterFolder.create(dir, 3, 0).withKafkaPort(19_092).grown();
+    assertThat(four.nodes())
+        .map(NodeAddresses::kafkaPort)
+        .containsExactly(19_092, 19_102, 19_112, 19_122);
+
+    ClusterFolder five = four.withKafkaPort(0).grown();
+    assertThat(KafkaPortOption.servers(five.nodes())).isNull();
+    assertThat(five.configure(five.node(5))).content().doesNotContain("kafka:");
+  }
+
+  @Test
+  void aFolderOfTheFirstReleaseHasNoKafkaPorts() throws Exception {
+    ClusterFolder.create(dir, 1, 0);
+    Path plan = dir.resolve("cluster.json");
+    Files.writeString(
+        plan, Files.readString(plan).replaceAll(",\\s*\"kafka_port\"\\s*:\\s*\\d+", ""));
+
+    assertThat(ClusterFolder.open(dir).node(1).kafkaPort()).isZero();
   }
 
   @Test

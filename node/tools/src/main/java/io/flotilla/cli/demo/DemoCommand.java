@@ -28,7 +28,7 @@ public final class DemoCommand extends Action<DemoOutput> {
   protected ExitCode run(Printer printer) throws Exception {
     LibraryLogs.turnOff();
     Path temporary = Files.createTempDirectory("flotilla-demo-");
-    ClusterFolder folder = ClusterFolder.create(temporary, NODES, 0);
+    ClusterFolder folder = ClusterFolder.create(temporary, NODES, 0).withKafkaPort(0);
     DemoOutput reply;
     try {
       reply = runDemo(folder, printer);

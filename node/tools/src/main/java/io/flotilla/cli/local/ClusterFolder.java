@@ -158,12 +158,24 @@ public final class ClusterFolder {
 
   /** Returns this folder with one more node, which will join the others. */
   ClusterFolder grown() throws IOException {
-    NodeAddresses more = Ports.next(nextId(), nodes.get(0).grpcPort());
+    NodeAddresses first = nodes.get(0);
+    NodeAddresses more =
+        Ports.next(nextId(), first.grpcPort())
+            .withKafkaPort(Ports.kafka(nextId(), first.id(), first.kafkaPort()));
     return change(
         now ->
             now.stream().anyMatch(node -> node.id() == more.id()) // Added by another process.
                 ? now
                 : Stream.concat(now.stream(), Stream.of(more)).toList());
+  }
+
+  /** Returns this folder with Kafka ports that begin at this one for node 1; 0 closes them. */
+  public ClusterFolder withKafkaPort(int first) throws IOException {
+    return change(
+        now ->
+            now.stream()
+                .map(node -> node.withKafkaPort(Ports.kafka(node.id(), 1, first)))
+                .toList());
   }
 
   /** Changes the node list under a file lock, because several {@code flotilla up} processes may. */
@@ -204,7 +216,8 @@ public final class ClusterFolder {
                 node.required("grpc_port").intValue(),
                 node.required("http_port").intValue(),
                 node.required("raft_port").intValue(),
-                node.required("console_port").intValue()));
+                node.required("console_port").intValue(),
+                node.path("kafka_port").intValue())); // Version 0.1.0 wrote none.
       }
       List<String> founders = new ArrayList<>();
       json.required("founders").forEach(founder -> founders.add(founder.textValue()));
@@ -295,7 +308,7 @@ public final class ClusterFolder {
         raft.port: %d
         raft.stop-wait-max: 3s
         http: {port: %d, console.port: %d}
-        %s%s"""
+        %s%s%s"""
             .formatted(
                 node.id(),
                 Json.line(data(node).toString()),
@@ -305,6 +318,10 @@ public final class ClusterFolder {
                 node.raftPort(),
                 node.httpPort(),
                 node.consolePort(),
+                node.kafkaPort() == 0
+                    ? ""
+                    : "kafka: {port: %d, advertised: \"%s\"}\n"
+                        .formatted(node.kafkaPort(), node.kafka()),
                 isSecured()
                     ? "security.cluster-file: " + Json.line(clusterFile().toString()) + "\n"
                     : "security.mode: none\n",

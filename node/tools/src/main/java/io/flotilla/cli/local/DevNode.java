@@ -42,6 +42,7 @@ final class DevNode {
   private final Printer printer;
   private final Terminal terminal;
   private final int basePort;
+  private final KafkaPortOption kafka;
   private final boolean secure;
   private volatile @Nullable LocalCluster cluster;
 
@@ -52,7 +53,8 @@ final class DevNode {
    * @param basePort the client port; 0: any free ports
    * @param secure enables TLS and authentication
    */
-  DevNode(Printer printer, int basePort, boolean secure) {
+  DevNode(Printer printer, int basePort, KafkaPortOption kafka, boolean secure) {
+    this.kafka = kafka;
     this.secure = secure;
     this.printer = printer;
     this.terminal = printer.terminal();
@@ -71,8 +73,9 @@ final class DevNode {
             ? ClusterFolder.open(dir)
             : ClusterFolder.create(dir, 1, basePort);
     requireOneNode(opened, dir);
-    NodeAddresses place = opened.nodes().get(0);
-    NodeProcess.refuseIfRunning(opened, place);
+    NodeProcess.refuseIfRunning(opened, opened.nodes().get(0));
+    opened = kafka.saveIn(opened);
+    NodeAddresses place = kafka.usable(opened, opened.nodes(), terminal::note).get(0);
     if (secure) {
       opened.secure();
     }
@@ -155,11 +158,15 @@ final class DevNode {
     String address = "localhost:" + place.grpcPort();
     String console = node.console().replace("127.0.0.1", "localhost").replaceFirst("/$", "");
     String server = place.grpcPort() == DEFAULT_PORT ? "" : " -s " + address;
+    String kafkaServers = KafkaPortOption.servers(List.of(place));
     if (printer.format().structured()) {
-      printer.one(new UpOutput(List.of(node), address, console));
+      printer.one(new UpOutput(List.of(node), address, console, kafkaServers));
       return;
     }
     terminal.line("ready: " + address + "   console: " + console + "   Ctrl-C stops");
+    if (kafkaServers != null) {
+      terminal.line("kafka: " + kafkaServers);
+    }
     String publish = System.getProperty("flotilla.script", "flotilla") + " publish notifications";
     terminal.line("next:  " + publish + server + " --key 1 --value hello");
     if (folder.isSecured()) {

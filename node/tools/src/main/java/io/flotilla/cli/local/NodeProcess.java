@@ -50,6 +50,7 @@ public final class NodeProcess {
     // This variable names the file of another cluster, which the user's commands connect to.
     builder.environment().remove(Logins.CLUSTER_FILE);
     Logins.NODE_FILES.forEach(builder.environment()::remove);
+    builder.environment().remove(KafkaPortOption.VARIABLE); // Each node has its own port.
     Process process = builder.start();
     process.getOutputStream().close();
     LogRotation.watch(log, process);

@@ -9,20 +9,24 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntPredicate;
 
 /** Chooses ports for nodes, and finds out whether they are free. Stateless. */
 final class Ports {
 
   /**
-   * A node has ten ports: +0 for clients, +1 for HTTP, +2 for Raft, +3 for an encrypted console;
-   * the rest is spare.
+   * A node has ten ports: -3 for Kafka clients, +0 for clients, +1 for HTTP, +2 for Raft, +3 for an
+   * encrypted console, +4 for Kafka clients if -3 is taken; the rest is spare.
    */
   private static final int STRIDE = 10;
 
+  private static final int KAFKA = -3;
   private static final int HTTP = 1;
   private static final int RAFT = 2;
   private static final int CONSOLE = 3;
 
+  private static final int KAFKA_INSTEAD = 4;
+  private static final int PORT_MAX = 65_535;
   private static final int CONNECT_MS_MAX = 500;
 
   private static final byte[] LOOPBACK = {127, 0, 0, 1};
@@ -39,7 +43,13 @@ final class Ports {
       int first = base + STRIDE * (id - 1);
       places.add(
           new NodeAddresses(
-              id, NodeAddresses.LOOPBACK, first, first + HTTP, first + RAFT, first + CONSOLE));
+              id,
+              NodeAddresses.LOOPBACK,
+              first,
+              first + HTTP,
+              first + RAFT,
+              first + CONSOLE,
+              Math.max(0, first + KAFKA)));
     }
     return places;
   }
@@ -55,6 +65,33 @@ final class Ports {
     }
   }
 
+  /** A node's Kafka port, given that of another node. If that has none, neither has this one. */
+  static int kafka(int id, int otherId, int otherPort) {
+    return otherPort == 0 ? 0 : otherPort + STRIDE * (id - otherId);
+  }
+
+  /** Another Kafka port for a node whose own is taken. It is the same at each start if possible. */
+  static int kafkaInstead(NodeAddresses place, IntPredicate usable) {
+    int port = place.grpcPort() + KAFKA_INSTEAD;
+    while (!usable.test(port)) {
+      port = free(1, 1).get(0).kafkaPort();
+    }
+    return port;
+  }
+
+  /** Whether a node can listen on the port, and clients of localhost would reach no other. */
+  static boolean isFree(int port) {
+    if (port > PORT_MAX || responds("::1", port) || responds(NodeAddresses.LOOPBACK, port)) {
+      return false;
+    }
+    try {
+      bind(port).close();
+      return true;
+    } catch (IOException taken) {
+      return false;
+    }
+  }
+
   /** Throws if one of the node's ports is in use. */
   static void requireFree(NodeAddresses place, String remedy) {
     requireFree(place, place.grpcPort(), remedy);
@@ -64,8 +101,12 @@ final class Ports {
 
   /** Whether the node's client port accepts connections. */
   static boolean responds(NodeAddresses place) {
+    return responds(place.host(), place.grpcPort());
+  }
+
+  private static boolean responds(String host, int port) {
     try (Socket socket = new Socket()) {
-      socket.connect(new InetSocketAddress(place.host(), place.grpcPort()), CONNECT_MS_MAX);
+      socket.connect(new InetSocketAddress(host, port), CONNECT_MS_MAX);
       return true;
     } catch (IOException nobody) {
       return false;
@@ -93,7 +134,8 @@ final class Ports {
         int http = hold(held);
         int raft = hold(held);
         int console = hold(held);
-        places.add(new NodeAddresses(id, NodeAddresses.LOOPBACK, grpc, http, raft, console));
+        places.add(
+            new NodeAddresses(id, NodeAddresses.LOOPBACK, grpc, http, raft, console, hold(held)));
       }
       return places;
     } catch (IOException e) {

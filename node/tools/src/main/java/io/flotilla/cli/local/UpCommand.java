@@ -58,6 +58,15 @@ public final class UpCommand extends Action<UpOutput> {
   @Nullable Integer basePort;
 
   @Option(
+      names = "--kafka-port",
+      paramLabel = "K",
+      description =
+          "Port of node 1 for Kafka clients. Node N uses K + 10 * (N - 1). 0: none. The data"
+              + " folder keeps it. Default: FLOTILLA_KAFKA_PORT, or 3 below the base port, which is"
+              + " 9092; if that port is taken, another one.")
+  @Nullable Integer kafkaPort;
+
+  @Option(
       names = "--node",
       paramLabel = "N",
       description =
@@ -86,18 +95,20 @@ public final class UpCommand extends Action<UpOutput> {
   protected ExitCode run(Printer printer) throws Exception {
     checkDev();
     Map<String, String> environment = printer.terminal().environment();
+    KafkaPortOption kafka = KafkaPortOption.of(kafkaPort, environment);
     return dev
-        ? new DevNode(printer, checkedBasePort(environment), secure).run(data)
-        : cluster(printer);
+        ? new DevNode(printer, checkedBasePort(environment), kafka, secure).run(data)
+        : cluster(printer, kafka);
   }
 
-  private ExitCode cluster(Printer printer) throws Exception {
-    ClusterFolder folder = folder(printer.terminal().environment());
+  private ExitCode cluster(Printer printer, KafkaPortOption kafka) throws Exception {
+    ClusterFolder folder = kafka.saveIn(folder(printer.terminal().environment()));
     List<NodeAddresses> places = node == null ? folder.nodes() : List.of(folder.node(node));
     for (NodeAddresses place : places) {
       NodeProcess.refuseIfRunning(folder, place);
     }
     Terminal terminal = printer.terminal();
+    places = kafka.usable(folder, places, terminal::note);
     secure(folder);
     try (LocalCluster cluster = new LocalCluster(folder, terminal.environment())) {
       List<Started> started = new ArrayList<>();
@@ -116,11 +127,15 @@ public final class UpCommand extends Action<UpOutput> {
       }
       printLine("ready: " + ClusterFolder.open(dir()).servers(), printer);
       printLine("console: " + started.get(0).console(), printer);
+      String kafkaServers = KafkaPortOption.servers(places);
+      if (kafkaServers != null) {
+        printLine("kafka: " + kafkaServers, printer);
+      }
       if (folder.isSecured()) {
         printLine(started.get(0).login(), printer);
       }
       if (printer.format().structured()) {
-        printer.one(new UpOutput(started, folder.servers(), null));
+        printer.one(new UpOutput(started, folder.servers(), null, kafkaServers));
       }
       return keep(cluster, terminal);
     }

@@ -9,7 +9,9 @@ import org.jspecify.annotations.Nullable;
 record UpOutput(
     @Doc("The nodes that were started.") List<Started> nodes,
     @Doc("The value for --server.") String ready,
-    @Doc("The console's URL; null if the node does not serve HTTP.") @Nullable String console) {
+    @Doc("The console's URL; null if the node does not serve HTTP.") @Nullable String console,
+    @Doc("The value for bootstrap.servers of Kafka clients; null without Kafka ports.")
+        @Nullable String kafka) {
 
   /** One process. */
   @Doc("A node that was started.")

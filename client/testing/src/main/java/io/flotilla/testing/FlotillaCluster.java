@@ -114,6 +114,11 @@ public final class FlotillaCluster {
     return nodes.stream().map(NodeHandle::server).collect(Collectors.joining(","));
   }
 
+  /** The value of {@code bootstrap.servers} for Kafka clients. */
+  public String kafkaServers() {
+    return nodes.stream().map(NodeHandle::kafkaServer).collect(Collectors.joining(","));
+  }
+
   /**
    * The certificate of a secured cluster's CA, for {@link FlotillaClient.Builder#trust}.
    *

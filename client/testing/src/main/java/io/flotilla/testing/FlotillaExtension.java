@@ -26,8 +26,8 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * FlotillaCluster}, {@link FlotillaClient}, {@link Producer}, {@link Admin}, a {@link
  * ManagedChannel} to node 1 for generated stubs, {@link TestNames}, {@link TopicHandle} and {@link
  * Subscriber} with {@link Topic}, {@link GroupHandle} with {@link Group}, and String with {@link
- * Server}. Each test method gets its own instances of all of these except the cluster. They are
- * closed after the test.
+ * Server} or {@link KafkaServers}. Each test method gets its own instances of all of these except
+ * the cluster. They are closed after the test.
  *
  * <p>When a test fails, the nodes' folder is kept and its path is printed. With Logback, the nodes'
  * last log lines are printed too. Otherwise nothing is printed, except by another SLF4J provider of
@@ -115,6 +115,11 @@ public final class FlotillaExtension
   /** The addresses of the nodes of {@link #cluster}, {@code host:port,host:port}. */
   public String servers() {
     return cluster().servers();
+  }
+
+  /** The value of {@code bootstrap.servers} for Kafka clients of {@link #cluster}. */
+  public String kafkaServers() {
+    return cluster().kafkaServers();
   }
 
   @Override
@@ -235,7 +240,8 @@ public final class FlotillaExtension
         || (parameter.isAnnotated(Topic.class)
             && (type == TopicHandle.class || type == Subscriber.class))
         || (parameter.isAnnotated(Group.class) && type == GroupHandle.class)
-        || (parameter.isAnnotated(Server.class) && type == String.class);
+        || ((parameter.isAnnotated(Server.class) || parameter.isAnnotated(KafkaServers.class))
+            && type == String.class);
   }
 
   @Override
@@ -247,7 +253,9 @@ public final class FlotillaExtension
       return byType.apply(scope);
     }
     if (type == String.class) {
-      return scope.cluster().servers();
+      return parameter.isAnnotated(KafkaServers.class)
+          ? scope.cluster().kafkaServers()
+          : scope.cluster().servers();
     }
     if (type == GroupHandle.class) {
       Group wanted = parameter.findAnnotation(Group.class).orElseThrow();

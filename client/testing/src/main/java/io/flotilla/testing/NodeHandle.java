@@ -34,6 +34,11 @@ public final class NodeHandle {
     return DisplayFormat.address(self.host(), self.grpcPort());
   }
 
+  /** Its address for Kafka clients, {@code host:port}. */
+  public String kafkaServer() {
+    return DisplayFormat.address(config.self().host(), config.kafka().port());
+  }
+
   /** Whether it was started, and neither stopped nor killed since. */
   public boolean running() {
     return running != null;

@@ -73,7 +73,7 @@ final class NodeSettings {
         MetricsConfig.defaults(),
         security,
         TracingConfig.defaults(),
-        KafkaConfig.defaults());
+        KafkaConfig.at(HOST, FreePorts.take()));
   }
 
   /** Short for one node. Longer for several, to avoid needless elections on a busy machine. */

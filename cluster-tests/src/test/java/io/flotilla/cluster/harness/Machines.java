@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +49,7 @@ final class Machines implements AutoCloseable {
    * @param httpPorts each node's HTTP port; none = the default
    * @param extraYaml text appended to each node's configuration
    * @param javaOptions more JVM options for each node
+   * @param kafka a port for Kafka clients on each node
    */
   record Wanted(
       boolean ownNetwork,
@@ -55,23 +57,24 @@ final class Machines implements AutoCloseable {
       long diskBytes,
       List<Integer> httpPorts,
       String extraYaml,
-      List<String> javaOptions) {
-    static final Wanted PLAIN = new Wanted(false, false, 0, List.of(), "", List.of());
+      List<String> javaOptions,
+      boolean kafka) {
+    static final Wanted PLAIN = new Wanted(false, false, 0, List.of(), "", List.of(), false);
 
     Wanted withNetwork() {
-      return new Wanted(true, ownClocks, diskBytes, httpPorts, extraYaml, javaOptions);
+      return new Wanted(true, ownClocks, diskBytes, httpPorts, extraYaml, javaOptions, kafka);
     }
 
     Wanted withClocks() {
-      return new Wanted(ownNetwork, true, diskBytes, httpPorts, extraYaml, javaOptions);
+      return new Wanted(ownNetwork, true, diskBytes, httpPorts, extraYaml, javaOptions, kafka);
     }
 
     Wanted withDisks(long bytes) {
-      return new Wanted(ownNetwork, ownClocks, bytes, httpPorts, extraYaml, javaOptions);
+      return new Wanted(ownNetwork, ownClocks, bytes, httpPorts, extraYaml, javaOptions, kafka);
     }
 
     Wanted withHttp(List<Integer> ports) {
-      return new Wanted(ownNetwork, ownClocks, diskBytes, ports, extraYaml, javaOptions);
+      return new Wanted(ownNetwork, ownClocks, diskBytes, ports, extraYaml, javaOptions, kafka);
     }
 
     /** The text for a node's configuration. */
@@ -83,11 +86,15 @@ final class Machines implements AutoCloseable {
 
     Wanted withYaml(String more) {
       return new Wanted(
-          ownNetwork, ownClocks, diskBytes, httpPorts, extraYaml + more + "\n", javaOptions);
+          ownNetwork, ownClocks, diskBytes, httpPorts, extraYaml + more + "\n", javaOptions, kafka);
     }
 
     Wanted withJava(List<String> options) {
-      return new Wanted(ownNetwork, ownClocks, diskBytes, httpPorts, extraYaml, options);
+      return new Wanted(ownNetwork, ownClocks, diskBytes, httpPorts, extraYaml, options, kafka);
+    }
+
+    Wanted withKafka() {
+      return new Wanted(ownNetwork, ownClocks, diskBytes, httpPorts, extraYaml, javaOptions, true);
     }
   }
 
@@ -123,6 +130,9 @@ final class Machines implements AutoCloseable {
     }
     for (NodeProcess node : nodes.values()) {
       node.configure(addresses, wanted.yaml(node.id()));
+      if (wanted.kafka) {
+        node.openKafkaPort();
+      }
       if (wanted.diskBytes > 0) {
         disks.put(node.id(), LoopDisk.create(node.data(), wanted.diskBytes));
       }
@@ -260,6 +270,16 @@ final class Machines implements AutoCloseable {
     disks.values().forEach(LoopDisk::close);
     if (network != null) {
       network.close();
+    }
+  }
+
+  static void delete(Path root) {
+    try (Stream<Path> paths = Files.walk(root)) {
+      for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
+        Files.deleteIfExists(path);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 }

@@ -41,6 +41,7 @@ public final class NodeProcess {
   private List<String> clusterNodes = List.of();
   private List<String> arguments = List.of();
   private String extraYaml = "";
+  private int kafkaPort;
   private volatile @Nullable Process process;
   private volatile boolean paused;
 
@@ -67,6 +68,17 @@ public final class NodeProcess {
         """
             .formatted(id, data(), nodes, clusterFile() == null ? "none" : "enforce", extraYaml);
     write(yaml);
+  }
+
+  /** Gives it a port for Kafka clients, from the next start on. */
+  void openKafkaPort() {
+    kafkaPort = FreePorts.take();
+  }
+
+  /** Its address for Kafka clients. */
+  public String kafkaServer() {
+    assertThat(kafkaPort).as("the Kafka port of node %d: call withKafka()", id).isPositive();
+    return host + ":" + kafkaPort;
   }
 
   /** The cluster file in its settings; null if the node is unsecured. */
@@ -130,6 +142,9 @@ public final class NodeProcess {
     joiner.write(
         "grpc.port: %d\nraft.port: %d\nsecurity.mode: none\n%s"
             .formatted(ports.get(0), ports.get(1), extraYaml));
+    if (kafkaPort != 0) {
+      joiner.openKafkaPort();
+    }
     return joiner;
   }
 
@@ -149,6 +164,9 @@ public final class NodeProcess {
     command.addAll(arguments);
     ProcessBuilder builder = new ProcessBuilder(command).directory(folder.toFile());
     builder.environment().putAll(launch.environment());
+    if (kafkaPort != 0) {
+      builder.environment().put("FLOTILLA_KAFKA_PORT", "" + kafkaPort);
+    }
     builder.redirectErrorStream(true);
     try {
       process = builder.redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile())).start();
@@ -235,7 +253,7 @@ public final class NodeProcess {
   /** Deletes its data; its configuration and its log stay. */
   void wipe() {
     assertThat(isRunning()).as("node %d runs: kill it first", id).isFalse();
-    TestCluster.delete(data());
+    Machines.delete(data());
   }
 
   /** Corrupts its data as a disk might. */

@@ -4,13 +4,9 @@ import io.flotilla.node.config.FreePorts;
 import io.flotilla.proto.v1.Node;
 import io.flotilla.proto.v1.Replica;
 import io.flotilla.proto.v1.Topic;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -111,6 +107,12 @@ public final class TestCluster
   public TestCluster withHttp() {
     httpPorts = FreePorts.take(size);
     wanted = wanted.withHttp(httpPorts);
+    return this;
+  }
+
+  /** Gives each node a port for Kafka clients, also those that join. */
+  public TestCluster withKafka() {
+    wanted = wanted.withKafka();
     return this;
   }
 
@@ -265,6 +267,11 @@ public final class TestCluster
     return ids().map(this::server).collect(Collectors.joining(","));
   }
 
+  /** The value of {@code bootstrap.servers}, after {@link #withKafka}. */
+  public String kafkaServers() {
+    return ids().map(id -> node(id).kafkaServer()).collect(Collectors.joining(","));
+  }
+
   /** Address of one node. */
   public String server(int node) {
     return node(node).host() + ":" + node(node).clientPort();
@@ -375,23 +382,13 @@ public final class TestCluster
     reap();
     Runtime.getRuntime().removeShutdownHook(reaper);
     if (machines != null && !keepFolder) {
-      delete(machines.folder());
+      Machines.delete(machines.folder());
     }
   }
 
   private void reap() {
     if (machines != null) {
       machines.close();
-    }
-  }
-
-  static void delete(Path root) {
-    try (Stream<Path> paths = Files.walk(root)) {
-      for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
-        Files.deleteIfExists(path);
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
     }
   }
 }

@@ -1,0 +1,72 @@
+package io.flotilla.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.cluster.harness.KafkaBrokers;
+import io.flotilla.cluster.harness.TestCluster;
+import io.flotilla.cluster.harness.Typed;
+import io.flotilla.node.config.FreePorts;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Kafka clients and operators find the Kafka ports of real processes. */
+@Tag("long")
+class KafkaAddressesTest {
+
+  private static final Duration SOON = Duration.ofMinutes(1);
+
+  @TempDir Path folder;
+
+  @Test
+  void theDevelopmentNodeStartsBesideARunningKafkaAndCreatesTopics() throws Exception {
+    int base = FreePorts.takeInARow(8) + 3;
+    try (ServerSocket kafka = new ServerSocket(base - 3);
+        Typed up = type("flotilla up --dev --base-port " + base)) {
+      String address = "localhost:" + (base + 4);
+      assertThat(up.awaitLine("kafka: ", SOON)).isEqualTo("kafka: " + address);
+      assertThat(up.said()).contains("port " + kafka.getLocalPort() + " is taken");
+
+      KafkaBrokers.awaitFound(List.of(address));
+      Map<String, Object> settings =
+          Map.of("bootstrap.servers", address, "enable.idempotence", false);
+      try (var producer =
+          new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+        assertThat(producer.partitionsFor("notifications")).isNotEmpty();
+      }
+    }
+  }
+
+  @Test
+  void nodesInNetworksOfTheirOwnAreFoundAndDescribed() {
+    try (TestCluster cluster = TestCluster.of(3).onNetwork().withKafka().start()) {
+      List<String> addresses = List.of(cluster.kafkaServers().split(",", -1));
+      KafkaBrokers.awaitFound(addresses);
+
+      String first = " -s " + cluster.server(1);
+      assertThat(said("flotilla cluster describe" + first))
+          .contains("KAFKA MAIN")
+          .contains(addresses);
+      assertThat(said("flotilla doctor --only KafkaAddresses" + first))
+          .contains("main: 3 of 3 reached");
+    }
+  }
+
+  private Typed type(String command) {
+    return Typed.in(folder, Map.of("XDG_CONFIG_HOME", folder.toString()), command);
+  }
+
+  private String said(String command) {
+    try (Typed typed = type(command)) {
+      assertThat(typed.awaitEnd(SOON)).as(typed::said).isZero();
+      return typed.said();
+    }
+  }
+}

@@ -28,6 +28,8 @@ USER 10001:10001
 VOLUME /var/lib/flotilla
 # gRPC for clients and nodes, HTTP for /live, /ready and /metrics, Raft between nodes, the console of a secured cluster.
 EXPOSE 9095 9096 9097 9098
+# Kafka clients, with "up" or FLOTILLA_KAFKA_PORT=9092.
+EXPOSE 9092
 STOPSIGNAL SIGTERM
 # Healthy when this node serves requests and its replicas have caught up. A new disk is rebuilt first.
 # Once the node has been ready, the check depends on no other node.

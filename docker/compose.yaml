@@ -2,6 +2,7 @@
 # then         docker compose -f docker/compose.yaml exec flotilla-1 flotilla topic create orders
 # Connections are encrypted, and clients need a token. Commands in the containers run as administrator. To add a user:
 #              docker compose -f docker/compose.yaml exec flotilla-1 flotilla user create billing --publish 'orders*'
+# Kafka clients connect to localhost:19092, or to flotilla-1:9092 from other containers.
 # Stop with "down". "down -v" also deletes the events and the cluster's CA. docs/operating/docker.md explains each step.
 # To also start Prometheus (port 9090) and Grafana (port 3000), add --profile monitoring
 x-node: &node
@@ -18,6 +19,10 @@ x-node: &node
 x-environment: &environment
   FLOTILLA_CLUSTER_NODES: 1@flotilla-1:9095:9097,2@flotilla-2:9095:9097,3@flotilla-3:9095:9097
   FLOTILLA_SECURITY_CLUSTER_FILE: /etc/flotilla-secret/cluster.pem
+  FLOTILLA_KAFKA_PORT: 9092
+  FLOTILLA_KAFKA_EXTERNAL_PORT: 9093
+  # Must be the address at which each node's port 9093 is published.
+  FLOTILLA_KAFKA_EXTERNAL_ADVERTISED: "localhost:{19091+id}"
 
 services:
   # Runs once. Creates the cluster file (cluster.pem), and the token that Prometheus uses to scrape metrics.
@@ -36,21 +41,21 @@ services:
     environment: {<<: *environment, FLOTILLA_NODE_ID: 1}
     depends_on: {secret: {condition: service_completed_successfully}}
     volumes: ["flotilla-1:/var/lib/flotilla", "secret:/etc/flotilla-secret:ro"]
-    ports: ["127.0.0.1:9095:9095", "127.0.0.1:9096:9096", "127.0.0.1:9098:9098"]
+    ports: ["127.0.0.1:9095:9095", "127.0.0.1:9096:9096", "127.0.0.1:9098:9098", "127.0.0.1:19092:9093"]
   flotilla-2:
     <<: *node
     hostname: flotilla-2
     environment: {<<: *environment, FLOTILLA_NODE_ID: 2}
     depends_on: {secret: {condition: service_completed_successfully}}
     volumes: ["flotilla-2:/var/lib/flotilla", "secret:/etc/flotilla-secret:ro"]
-    ports: ["127.0.0.1:9195:9095", "127.0.0.1:9196:9096", "127.0.0.1:9198:9098"]
+    ports: ["127.0.0.1:9195:9095", "127.0.0.1:9196:9096", "127.0.0.1:9198:9098", "127.0.0.1:19093:9093"]
   flotilla-3:
     <<: *node
     hostname: flotilla-3
     environment: {<<: *environment, FLOTILLA_NODE_ID: 3}
     depends_on: {secret: {condition: service_completed_successfully}}
     volumes: ["flotilla-3:/var/lib/flotilla", "secret:/etc/flotilla-secret:ro"]
-    ports: ["127.0.0.1:9295:9095", "127.0.0.1:9296:9096", "127.0.0.1:9298:9098"]
+    ports: ["127.0.0.1:9295:9095", "127.0.0.1:9296:9096", "127.0.0.1:9298:9098", "127.0.0.1:19094:9093"]
 
   prometheus:
     image: prom/prometheus:v3.5.0

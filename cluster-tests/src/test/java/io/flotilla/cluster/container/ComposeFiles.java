@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.ConfigException;
 import io.flotilla.node.config.ConfigLoader;
+import io.flotilla.node.config.KafkaConfig;
 import io.flotilla.node.config.NodeConfig;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -147,6 +148,7 @@ final class ComposeFiles {
     }
     nodes.put(name, config);
     ports(name, texts(service.path("ports")), config);
+    kafka(name, texts(service.path("ports")), config);
     String dockerfile = read("Dockerfile");
     require(
         dockerfile.contains("\nVOLUME " + config.dir() + "\n"),
@@ -197,7 +199,8 @@ final class ComposeFiles {
             List.of(
                 "" + config.self().grpcPort(),
                 "" + config.http().port(),
-                "" + config.http().console().port()));
+                "" + config.http().console().port(),
+                "" + config.kafka().externalPort()));
     require(inside.equals(wanted), name + ": publishes " + inside + ", and serves at " + wanted);
     String exposed =
         "EXPOSE %d %d %d %d\n"
@@ -207,6 +210,21 @@ final class ComposeFiles {
                 config.self().raftPort(),
                 config.http().console().port());
     require(read("Dockerfile").contains(exposed), name + ": the image should " + exposed.strip());
+  }
+
+  /** Kafka clients in containers get the service's name, and those on the host its port. */
+  private void kafka(String name, List<String> ports, NodeConfig config) {
+    List<KafkaConfig.Listener> listeners = config.kafka().listeners(config.self());
+    require(
+        listeners.contains(new KafkaConfig.Listener("main", 9092, name, 9092)),
+        name + ": Kafka clients in containers do not find it");
+    require(
+        listeners.stream()
+            .filter(
+                one -> one.name().equals("external") && one.advertisedHost().equals("localhost"))
+            .anyMatch(
+                one -> ports.contains(LOOPBACK + ":" + one.advertisedPort() + ":" + one.port())),
+        name + ": Kafka clients on the host do not find it");
   }
 
   /** Each node knows the same nodes, by the names of the services. */

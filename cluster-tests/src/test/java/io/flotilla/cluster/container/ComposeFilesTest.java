@@ -44,7 +44,10 @@ class ComposeFilesTest {
           compose.yaml | mem_limit: 1g | mem_limit: 512m | memory is not what is tested
           compose.yaml | 127.0.0.1:9195:9095 | 9195:9095 | is for anybody
           compose.yaml | 127.0.0.1:9195:9095 | 127.0.0.1:9095:9095 | is taken twice
-          compose.yaml | 9296:9096 | 9296:9097 | flotilla-3: publishes [9095, 9097, 9098]
+          compose.yaml | 9296:9096 | 9296:9097 | flotilla-3: publishes [9093, 9095, 9097, 9098]
+          compose.yaml | 19094:9093 | 19095:9093 | flotilla-3: Kafka clients on the host do not
+          compose.yaml | {19091+id} | 19092 | flotilla-2: Kafka clients on the host do not
+          compose.yaml | KAFKA_PORT: 9092 | KAFKA_PORT: 0 | Kafka clients in containers do not
           compose.yaml | ["flotilla-3:/ | ["flotilla-2:/ | its volume is not its own
           compose.yaml | ["flotilla-3:/ | ["flotilla-4:/ | no volume flotilla-4
           compose.yaml | 3:/var/lib/flotilla" | 3:/data" | its volume is not its own

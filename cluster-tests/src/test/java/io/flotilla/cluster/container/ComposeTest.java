@@ -12,6 +12,7 @@ import io.flotilla.client.StartPosition;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
 import io.flotilla.cluster.harness.Await;
+import io.flotilla.cluster.harness.KafkaBrokers;
 import io.flotilla.cluster.harness.Script;
 import io.flotilla.cluster.harness.Tools;
 import io.flotilla.node.config.FreePorts;
@@ -25,8 +26,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.common.security.plain.PlainLoginModule;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -49,12 +54,16 @@ class ComposeTest {
   private final List<Integer> grpc = FreePorts.take(NODES.size());
   private final List<Integer> http = FreePorts.take(NODES.size());
   private final List<Integer> https = FreePorts.take(NODES.size());
+  private final int firstKafkaPort = FreePorts.takeInARow(NODES.size());
 
   @BeforeEach
   void requireCompose() throws IOException {
     DockerNetwork.assumeAvailable();
     Tools.assume("Compose", "docker-compose version || docker compose version");
-    String shipped = ComposeFiles.text("compose.yaml");
+    String shipped =
+        Pattern.compile("1909[1-4]")
+            .matcher(ComposeFiles.text("compose.yaml"))
+            .replaceAll(port -> "" + (Integer.parseInt(port.group()) - 19_092 + firstKafkaPort));
     for (int node = 0; node < NODES.size(); node++) {
       shipped = move(shipped, 9095 + 100 * node, grpc.get(node));
       shipped = move(shipped, 9096 + 100 * node, http.get(node));
@@ -99,6 +108,7 @@ class ComposeTest {
     System.out.printf("compose: ready after %.1f s%n", (System.nanoTime() - began) / 1e9);
 
     anEventGoesAround();
+    aKafkaClientOnTheHostFindsAllNodes();
     // A busy machine may not answer it in time.
     Await.untilNone(
         "the doctor is content",
@@ -170,6 +180,35 @@ class ComposeTest {
         assertThat(subscriber.poll(SOON)).extracting(ReceivedEvent::valueText).contains("first");
       }
     }
+  }
+
+  private void aKafkaClientOnTheHostFindsAllNodes() throws IOException {
+    String user = said("user", "create", "kafka", "--role", "admin", "-o", "json");
+    String token = new ObjectMapper().readTree(user).path("token").asText();
+    List<String> addresses =
+        IntStream.range(0, NODES.size())
+            .mapToObj(i -> "localhost:" + (firstKafkaPort + i))
+            .toList();
+    for (String first : addresses) {
+      KafkaBrokers.awaitFound(
+          Map.of(
+              "bootstrap.servers",
+              first,
+              "security.protocol",
+              "SASL_SSL",
+              "ssl.truststore.type",
+              "PEM",
+              "ssl.truststore.certificates",
+              Files.readString(folder.resolve("ca.pem")),
+              "sasl.mechanism",
+              "PLAIN",
+              "sasl.jaas.config",
+              "%s required username=\"kafka\" password=\"%s\";"
+                  .formatted(PlainLoginModule.class.getName(), token)),
+          addresses);
+    }
+    assertThat(said("doctor", "--only", "KafkaAddresses", "-o", "wide"))
+        .contains("main: 3 of 3 reached");
   }
 
   private void awaitReady(int node) {

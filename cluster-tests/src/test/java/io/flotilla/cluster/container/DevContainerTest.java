@@ -9,13 +9,17 @@ import io.flotilla.client.ReceivedEvent;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
+import java.io.DataInputStream;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
+import java.util.HexFormat;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -28,13 +32,14 @@ import org.testcontainers.utility.DockerImageName;
 @Tag("container")
 class DevContainerTest {
   private static final int GRPC = 9095;
+  private static final int KAFKA = 9092;
   private static final int HTTP = 9096;
   private static final Duration SOON = Duration.ofMinutes(1);
 
   private static final GenericContainer<?> container =
       new GenericContainer<>(DockerImageName.parse(DockerNetwork.IMAGE))
           .withCommand("up", "--dev")
-          .withExposedPorts(GRPC, HTTP)
+          .withExposedPorts(GRPC, HTTP, KAFKA)
           .waitingFor(Wait.forLogMessage("(?s).*ready: localhost:9095.*", 1))
           .withStartupTimeout(SOON);
 
@@ -62,6 +67,20 @@ class DevContainerTest {
       try (Subscriber subscriber = client.subscribe(options)) {
         assertThat(subscriber.poll(SOON)).extracting(ReceivedEvent::valueText).contains("hello");
       }
+    }
+  }
+
+  /** Users publish the port under its own number, which the node advertises. */
+  @Test
+  void theKafkaPortAcceptsConnectionsFromOutside() throws IOException {
+    try (Socket socket =
+        new Socket(InetAddress.getLoopbackAddress(), container.getMappedPort(KAFKA))) {
+      socket.setSoTimeout((int) SOON.toMillis());
+      // ApiVersions, version 0, with the correlation id 7 and no client id.
+      socket.getOutputStream().write(HexFormat.of().parseHex("0000000a0012000000000007ffff"));
+      DataInputStream response = new DataInputStream(socket.getInputStream());
+      assertThat(response.readInt()).isPositive();
+      assertThat(response.readInt()).isEqualTo(7);
     }
   }
 

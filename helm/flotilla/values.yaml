@@ -77,6 +77,19 @@ console:
   # Host names that browsers may use for the console, such as an ingress's. Other names are rejected.
   hosts: []
 
+kafka:
+  # Serves Kafka clients on port 9092, and on port 9094 for kubectl port-forward.
+  enabled: false
+  external:
+    # Where clients outside reach a node, such as kafka-{id}.example.org:9092 or example.org:{30091+id}. Empty: nowhere.
+    advertised: ""
+    # Type of each node's Service for that address: LoadBalancer, NodePort, or ClusterIP behind your own proxy.
+    type: LoadBalancer
+    # Annotations of these Services. In their values, {id} is the node's id.
+    annotations: {}
+    # With LoadBalancer: the allowed source IP ranges, for example [10.0.0.0/8]. Empty: all.
+    sourceRanges: []
+
 probes:
   # Minutes that a node may take to read its logs at startup before the startup probe fails.
   startupMinutes: 60
@@ -107,7 +120,7 @@ service:
 networkPolicy:
   # Creates a NetworkPolicy. Only nodes can reach the Raft port. The next two values control the other ports.
   enabled: true
-  # NetworkPolicy peers that may reach gRPC, and the console on port 9098. Empty: all.
+  # NetworkPolicy peers that may reach gRPC, the Kafka ports, and the console on port 9098. Empty: all.
   allowFrom: []
   # Peers that may reach port 9096: Prometheus, and an ingress to an unsecured cluster's console. Empty: only the kubelet.
   httpFrom: []

@@ -131,6 +131,9 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- if hasPrefix "security" $key -}}
 {{- fail (printf "config.%s: set the values under security instead" $key) -}}
 {{- end -}}
+{{- if regexMatch "^kafka\\.(host|(external-|single-)?(port|advertised))$" $key -}}
+{{- fail (printf "config.%s: set kafka.enabled and kafka.external instead" $key) -}}
+{{- end -}}
 {{- if regexMatch "^(node|cluster|grpc\\.(host|port)|raft\\.(host|port)|http\\.host|http\\.port)(\\.|$)" $key -}}
 {{- fail (printf "config.%s: the chart sets this itself" $key) -}}
 {{- end -}}
@@ -138,6 +141,9 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- $console := dict "enabled" .Values.console.enabled "actions" .Values.console.actions "hosts" .Values.console.hosts "port" 9098 -}}
 {{- $http := dict "host" "0.0.0.0" "port" 9096 "console" $console -}}
 {{- $own := dict "node" (dict "dir" "/var/lib/flotilla") "grpc" (dict "host" "0.0.0.0") "http" $http "security" (include "flotilla.securityConfig" . | fromYaml) -}}
+{{- if .Values.kafka.enabled -}}
+{{- $_ := set $own "kafka" (include "flotilla.kafkaConfig" . | fromYaml) -}}
+{{- end -}}
 {{- mustMergeOverwrite (deepCopy .Values.config) $own | toYaml -}}
 {{- end -}}
 

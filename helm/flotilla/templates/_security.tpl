@@ -28,8 +28,12 @@ auto
 {{- define "flotilla.securityConfig" -}}
 {{- $s := .Values.security -}}
 {{- $name := include "flotilla.fullname" . -}}
-{{- $space := printf "%s.%s" $name .Release.Namespace -}}
-names: {{ concat (list $name $space (printf "%s.svc" $space) (printf "%s.svc.cluster.local" $space)) $s.names | toJson }}
+{{- $names := list -}}
+{{- range $service := ternary (list $name (printf "%s-kafka" $name)) (list $name) .Values.kafka.enabled -}}
+{{- $space := printf "%s.%s" $service $.Release.Namespace -}}
+{{- $names = concat $names (list $service $space (printf "%s.svc" $space) (printf "%s.svc.cluster.local" $space)) -}}
+{{- end -}}
+names: {{ concat $names $s.names | toJson }}
 {{- if $s.metricsSecret }}
 metrics-token-file: /etc/flotilla-metrics/metrics-token
 {{- end }}

@@ -2,7 +2,11 @@
 {{- $pods := printf "*.%s-nodes.%s.svc" (include "flotilla.fullname" .) .Release.Namespace }}
 {{- $names := list "node.flotilla" "localhost" $pods (printf "%s.cluster.local" $pods) }}
 {{- $addresses := list "127.0.0.1" }}
-{{- range (include "flotilla.securityConfig" . | fromYaml).names }}
+{{- $hosts := (include "flotilla.securityConfig" . | fromYaml).names }}
+{{- range include "flotilla.kafkaExternal" . | splitList "," | compact }}
+{{- $hosts = append $hosts (splitList ":" . | first) }}
+{{- end }}
+{{- range uniq $hosts }}
 {{- if regexMatch "^[0-9.]+$|:" . }}
 {{- $addresses = append $addresses . }}
 {{- else }}

@@ -12,6 +12,13 @@ spec:
     - ports:
         - {protocol: TCP, port: grpc}
         - {protocol: TCP, port: console}
+        {{- /* A port-forward ends inside the pod, so its port stays closed. */}}
+        {{- if .Values.kafka.enabled }}
+        - {protocol: TCP, port: kafka}
+        {{- end }}
+        {{- if .Values.kafka.external.advertised }}
+        - {protocol: TCP, port: kafka-external}
+        {{- end }}
       {{- with .Values.networkPolicy.allowFrom }}
       from:
         - podSelector:

@@ -105,6 +105,13 @@ spec:
             - {name: http, containerPort: 9096}
             - {name: raft, containerPort: 9097}
             - {name: console, containerPort: 9098}
+            {{- if .Values.kafka.enabled }}
+            - {name: kafka, containerPort: 9092}
+            - {name: kafka-single, containerPort: 9094}
+            {{- end }}
+            {{- if .Values.kafka.external.advertised }}
+            - {name: kafka-external, containerPort: 9093}
+            {{- end }}
           # Checks only this process. A node that replays its logs or waits for a majority must not be killed.
           # httpGet is not used, because it fails while other clients hold all connections of the port.
           startupProbe:

@@ -44,7 +44,9 @@ class HelmChartTest {
   private static final Path CHART = Chart.FOLDER;
 
   static Stream<Map<String, String>> values() {
-    return Stream.concat(Chart.VALUES.values().stream(), Stream.of(ChartSecurityTest.OTHERS_VOUCH));
+    return Stream.concat(
+        Chart.VALUES.values().stream(),
+        Stream.of(ChartSecurityTest.OTHERS_VOUCH, ChartKafkaTest.EXTERNAL));
   }
 
   private static Map<String, String> values(String name) {

@@ -75,7 +75,12 @@ class NotesTest {
             "helm test prod --namespace events",
             "prod-flotilla.events.svc:9095",
             "monitoring.rules.enabled")
-        .doesNotContain("outside");
+        .doesNotContain("outside", "Kafka");
+    assertThat(notes(ChartKafkaTest.EXTERNAL))
+        .contains(
+            "bootstrap.servers=prod-flotilla-kafka.events.svc:9092",
+            "port-forward prod-flotilla-0 9094",
+            "bootstrap.servers=kafka-1.example.org:30092,kafka-2.example.org:30093,");
     assertThat(
             notes(
                 Map.of(

@@ -62,6 +62,8 @@ nav:
       - coding/go.md
       - coding/grpcurl.md
       - coding/from-kafka.md
+  - Kafka clients:
+      - kafka/addresses.md
   - Operating:
       - operating/install.md
       - operating/docker.md

@@ -72,6 +72,7 @@
     <nimbus.version>10.11.1</nimbus.version>
     <picocli.version>4.7.7</picocli.version>
     <zstd.version>1.5.7-28</zstd.version>
+    <aircompressor.version>2.0.3</aircompressor.version>
     <lz4.version>1.13.0</lz4.version>
     <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.6.6</logback.version>
@@ -259,6 +260,11 @@
         <groupId>com.github.luben</groupId>
         <artifactId>zstd-jni</artifactId>
         <version>${zstd.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.airlift</groupId>
+        <artifactId>aircompressor</artifactId>
+        <version>${aircompressor.version}</version>
       </dependency>
       <dependency>
         <groupId>at.yawk.lz4</groupId>

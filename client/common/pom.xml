@@ -30,6 +30,12 @@
       <artifactId>lz4-java</artifactId>
     </dependency>
     <dependency>
+      <!-- Snappy, for Kafka's batches. Only nodes open those. -->
+      <groupId>io.airlift</groupId>
+      <artifactId>aircompressor</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
     </dependency>

@@ -65,7 +65,8 @@ final class LibraryRules {
           .that()
           .resideOutsideOfPackages(BATCH, "io.flotilla.cli..")
           .should()
-          .dependOnClassesThat(resideInAnyPackage("com.github.luben..", "net.jpountz.."));
+          .dependOnClassesThat(
+              resideInAnyPackage("com.github.luben..", "net.jpountz..", "io.airlift.."));
 
   @ArchTest
   static final ArchRule periodicTasksRunOnTaskThreads =

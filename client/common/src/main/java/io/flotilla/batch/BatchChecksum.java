@@ -31,7 +31,7 @@ final class BatchChecksum {
     return (int) crc.getValue();
   }
 
-  private static void update(CRC32C crc, ByteString payload) {
+  static void update(CRC32C crc, ByteString payload) {
     try {
       UnsafeByteOperations.unsafeWriteTo(payload, new Sink(crc));
     } catch (IOException e) {

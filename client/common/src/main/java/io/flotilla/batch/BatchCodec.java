@@ -128,6 +128,9 @@ public final class BatchCodec {
    * batchBytesMax}, which may have been higher when the batch was published.
    */
   public static List<Event> decode(EventBatch batch, BatchLimits limits) {
+    if (KafkaBatch.isIn(batch)) {
+      return List.copyOf(view(batch, limits));
+    }
     CodedInputStream in = checkedPayload(batch, limits).newCodedInput();
     in.enableAliasing(true);
     List<Event> events = new ArrayList<>(batch.getEventCount());
@@ -149,7 +152,23 @@ public final class BatchCodec {
    * uncompressed size, while a million headers of a batch take over 100 MB as objects.
    */
   public static List<Event> view(EventBatch batch, BatchLimits limits) {
-    return new EncodedEvents(checkedPayload(batch, limits), batch.getEventCount());
+    return view(batch, limits, true);
+  }
+
+  /**
+   * Like {@link #view}, for code that needs no headers. Those of Kafka's records are left out,
+   * because their number has no limit.
+   */
+  public static List<Event> outline(EventBatch batch, BatchLimits limits) {
+    return view(batch, limits, false);
+  }
+
+  private static List<Event> view(EventBatch batch, BatchLimits limits, boolean withHeaders) {
+    if (!KafkaBatch.isIn(batch)) {
+      return new EncodedEvents(checkedPayload(batch, limits), batch.getEventCount());
+    }
+    checkCrc(batch);
+    return new RecordEvents(batch, withHeaders);
   }
 
   static ByteString checkedPayload(EventBatch batch, BatchLimits limits) {
@@ -174,6 +193,9 @@ public final class BatchCodec {
   }
 
   private static void checkHeader(EventBatch batch, BatchLimits limits) {
+    if (batch.getEncodingValue() != 0) {
+      throw BadBatchException.invalid("encoding " + batch.getEncodingValue() + " is not known");
+    }
     switch (batch.getCompression()) {
       case COMPRESSION_NONE, COMPRESSION_ZSTD, COMPRESSION_LZ4 -> {}
       case COMPRESSION_UNSPECIFIED, UNRECOGNIZED ->

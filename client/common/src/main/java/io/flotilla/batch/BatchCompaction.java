@@ -11,6 +11,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,9 @@ public final class BatchCompaction {
   public static @Nullable StoredBatch without(
       StoredBatch stored, LongPredicate removed, BatchLimits limits) {
     EventBatch batch = stored.getBatch();
+    if (KafkaBatch.isIn(batch)) {
+      return withoutRecords(stored, removed);
+    }
     EncodedEvents events =
         new EncodedEvents(BatchCodec.checkedPayload(batch, limits), batch.getEventCount());
     byte[] plain = new byte[batch.getUncompressedBytes()];
@@ -47,20 +51,46 @@ public final class BatchCompaction {
     }
     return deltas.isEmpty()
         ? null
-        : stored.toBuilder()
-            .setBatch(
-                BatchCodec.encode(
-                        plain,
-                        out.getTotalBytesWritten(),
-                        deltas.size(),
-                        maxTimestamp,
-                        batch.getCompression())
-                    .toBuilder()
-                    .setCompressedByLeader(batch.getCompressedByLeader()))
-            .setOffsetSpan((int) (BatchOffsets.next(stored) - stored.getBaseOffset()))
-            .clearOffsetDeltas()
-            .addAllOffsetDeltas(deltas)
-            .build();
+        : compacted(
+            stored,
+            deltas,
+            BatchCodec.encode(
+                    plain,
+                    out.getTotalBytesWritten(),
+                    deltas.size(),
+                    maxTimestamp,
+                    batch.getCompression())
+                .toBuilder()
+                .setCompressedByLeader(batch.getCompressedByLeader())
+                .build());
+  }
+
+  /** What was compressed with any codec gets the leader's compression instead. */
+  private static @Nullable StoredBatch withoutRecords(StoredBatch stored, LongPredicate removed) {
+    EventBatch batch = stored.getBatch();
+    long base = stored.getBaseOffset();
+    List<Integer> deltas =
+        IntStream.range(0, batch.getEventCount())
+            .mapToLong(index -> BatchOffsets.of(stored, index))
+            .filter(removed.negate())
+            .mapToObj(offset -> (int) (offset - base))
+            .toList();
+    if (deltas.isEmpty()) {
+      return null;
+    }
+    KafkaBatch records = KafkaBatch.in(batch);
+    EventBatch rest = records.uncompressed(batch, delta -> removed.test(base + delta));
+    boolean compressed = records.isCompressed() || batch.getCompressedByLeader();
+    return compacted(stored, deltas, compressed ? BatchCodec.compressForStorage(rest) : rest);
+  }
+
+  private static StoredBatch compacted(StoredBatch stored, List<Integer> deltas, EventBatch rest) {
+    return stored.toBuilder()
+        .setBatch(rest)
+        .setOffsetSpan((int) (BatchOffsets.next(stored) - stored.getBaseOffset()))
+        .clearOffsetDeltas()
+        .addAllOffsetDeltas(deltas)
+        .build();
   }
 
   private static void write(ByteString slice, CodedOutputStream out) {

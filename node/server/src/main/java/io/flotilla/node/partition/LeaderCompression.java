@@ -1,6 +1,7 @@
 package io.flotilla.node.partition;
 
 import io.flotilla.batch.BatchCodec;
+import io.flotilla.batch.KafkaBatch;
 import io.flotilla.proto.types.v1.Compression;
 import io.flotilla.proto.types.v1.EventBatch;
 
@@ -26,6 +27,7 @@ public final class LeaderCompression {
     int bytes = sent.getPayload().size();
     if (sent.getCompression() != Compression.COMPRESSION_NONE
         || bytes < BYTES_MIN
+        || (KafkaBatch.isIn(sent) && new KafkaBatch(sent.getPayload()).isCompressed())
         || skip()
         || !BatchCodec.hasZstd()) {
       return sent;

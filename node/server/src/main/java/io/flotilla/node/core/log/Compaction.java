@@ -147,7 +147,7 @@ final class Compaction {
     }
     List<Event> events;
     try {
-      events = BatchCodec.view(stored.getBatch(), LIMITS);
+      events = BatchCodec.outline(stored.getBatch(), LIMITS);
     } catch (BadBatchException encodedSoByItsProducer) {
       return;
     }

@@ -121,7 +121,7 @@ final class TimeSearch {
   private Optional<TimeHit> inEvents(StoredBatch stored) {
     List<Event> events;
     try {
-      events = BatchCodec.view(stored.getBatch(), limits);
+      events = BatchCodec.outline(stored.getBatch(), limits);
     } catch (BadBatchException passedOver) {
       return Optional.empty();
     }

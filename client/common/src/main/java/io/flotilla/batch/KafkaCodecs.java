@@ -1,0 +1,177 @@
+package io.flotilla.batch;
+
+import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdException;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.airlift.compress.snappy.SnappyDecompressor;
+import io.flotilla.proto.types.v1.ErrorReason;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.function.LongConsumer;
+import java.util.zip.GZIPInputStream;
+import net.jpountz.lz4.LZ4FrameInputStream;
+
+/**
+ * Decompresses the records of a Kafka batch. Their size is not declared, so the array grows in
+ * steps up to a limit, which stops decompression bombs. Each instance is used once.
+ */
+final class KafkaCodecs {
+
+  static final int NONE = 0;
+  static final int GZIP = 1;
+  static final int SNAPPY = 2;
+  static final int LZ4 = 3;
+  static final int ZSTD = 4;
+
+  private static final int GROWTH = 4;
+  private static final int GZIP_BUFFER_BYTES = 8 << 10;
+
+  /** Java clients frame snappy's blocks: this, two versions, and a length before each block. */
+  private static final ByteString XERIAL = ByteString.fromHex("82534e4150505900");
+
+  private static final int XERIAL_HEADER_BYTES = 16;
+  private static final ByteString LZ4_FRAME = ByteString.fromHex("04224d18");
+  private static final ByteString ZSTD_FRAME = ByteString.fromHex("28b52ffd");
+  private static final int ZSTD_SINGLE_SEGMENT = 0x20;
+
+  /** Describes a window of 128 MiB. Consumers reject a larger one. */
+  private static final int ZSTD_WINDOW_MAX = 17 << 3;
+
+  private final ByteString input;
+  private final long expectedBytes;
+  private final int bytesMax;
+  private final LongConsumer reserve;
+  private byte[] plain = new byte[0];
+  private int size;
+  private boolean reserving;
+
+  private KafkaCodecs(ByteString input, int knownBytes, int bytesMax, LongConsumer reserve) {
+    this.input = input;
+    this.expectedBytes = knownBytes > 0 ? knownBytes : (long) GROWTH * input.size();
+    this.bytesMax = bytesMax;
+    this.reserve = reserve;
+  }
+
+  /**
+   * Returns the uncompressed records.
+   *
+   * @param knownBytes their size; 0 if it is not known
+   * @param reserve charges the bytes of an array before it is allocated, or throws
+   */
+  static ByteString open(
+      int codec, ByteString input, int knownBytes, int bytesMax, LongConsumer reserve) {
+    if (codec > ZSTD) {
+      throw new BadBatchException(
+          ErrorReason.ERROR_REASON_UNKNOWN_COMPRESSION, "codec " + codec + " is not known");
+    }
+    if (codec == ZSTD) {
+      ZstdCode.require();
+    }
+    return codec == NONE
+        ? input
+        : new KafkaCodecs(input, knownBytes, bytesMax, reserve).open(codec);
+  }
+
+  private ByteString open(int codec) {
+    try {
+      switch (codec) {
+        case GZIP -> read(new GZIPInputStream(input.newInput(), GZIP_BUFFER_BYTES));
+        case SNAPPY -> snappy();
+        case LZ4 -> lz4();
+        default -> zstd();
+      }
+    } catch (IOException | RuntimeException e) {
+      // The libraries throw various unchecked exceptions for malformed input.
+      if (e instanceof RuntimeException own && (reserving || e instanceof BadBatchException)) {
+        throw own;
+      }
+      throw BadBatchException.invalid("the records cannot be decompressed: " + e.getMessage());
+    }
+    return UnsafeByteOperations.unsafeWrap(plain, 0, size);
+  }
+
+  private void grow(long needed) {
+    if (needed > bytesMax) {
+      throw BadBatchException.tooLarge("the records decompress to over " + bytesMax + " bytes");
+    }
+    if (needed > plain.length) {
+      long wanted = Math.max(needed, Math.max(expectedBytes, (long) GROWTH * plain.length));
+      int length = (int) Math.min(bytesMax, wanted);
+      reserving = true;
+      reserve.accept(length);
+      reserving = false;
+      plain = Arrays.copyOf(plain, length);
+    }
+  }
+
+  private void read(InputStream stream) throws IOException {
+    try (stream) {
+      for (int next; (next = stream.read()) >= 0; ) {
+        grow(size + 1L);
+        plain[size++] = (byte) next;
+        size += stream.readNBytes(plain, size, plain.length - size);
+      }
+    }
+  }
+
+  private void lz4() throws IOException {
+    InputStream bytes = input.newInput();
+    require(input.startsWith(LZ4_FRAME), "they are no lz4 frame");
+    read(new LZ4FrameInputStream(bytes, true));
+    require(bytes.available() == 0, "bytes follow the lz4 frame");
+  }
+
+  private void snappy() throws IOException {
+    byte[] bytes = input.toByteArray();
+    if (!input.startsWith(XERIAL)) {
+      snappyBlock(bytes, 0, bytes.length);
+      return;
+    }
+    ByteBuffer blocks = ByteBuffer.wrap(bytes);
+    require(blocks.getInt(XERIAL.size()) > 0, "the snappy stream has an unknown version");
+    blocks.position(XERIAL_HEADER_BYTES);
+    while (blocks.hasRemaining()) {
+      int length = blocks.getInt();
+      require(length > 0 && length <= blocks.remaining(), "a snappy block is cut off");
+      snappyBlock(bytes, blocks.position(), length);
+      blocks.position(blocks.position() + length);
+    }
+  }
+
+  private void snappyBlock(byte[] bytes, int from, int length) throws IOException {
+    int declared = SnappyDecompressor.getUncompressedLength(bytes, from);
+    require(declared > 0, "a snappy block is empty");
+    grow((long) size + declared);
+    size += new SnappyDecompressor().decompress(bytes, from, length, plain, size, declared);
+  }
+
+  /** Decompresses in one call. A stream would allocate the window that the frame asks for. */
+  private void zstd() throws IOException {
+    byte[] bytes = input.toByteArray();
+    require(
+        input.startsWith(ZSTD_FRAME) && Zstd.findFrameCompressedSize(bytes) == bytes.length,
+        "they are not one zstd frame");
+    require(
+        (bytes[4] & ZSTD_SINGLE_SEGMENT) != 0 || (bytes[5] & 0xff) <= ZSTD_WINDOW_MAX,
+        "the zstd window is over 128 MiB");
+    grow(Math.max(1, Zstd.getFrameContentSize(bytes, 0, bytes.length, false)));
+    while (true) {
+      try {
+        size = (int) Zstd.decompressByteArray(plain, 0, plain.length, bytes, 0, bytes.length);
+        return;
+      } catch (ZstdException e) {
+        require(e.getErrorCode() == Zstd.errDstSizeTooSmall(), String.valueOf(e.getMessage()));
+        grow(plain.length + 1L);
+      }
+    }
+  }
+
+  private static void require(boolean holds, String otherwise) throws IOException {
+    if (!holds) {
+      throw new IOException(otherwise);
+    }
+  }
+}

@@ -1,0 +1,142 @@
+package io.flotilla.batch;
+
+import com.google.protobuf.ByteString;
+import java.nio.ByteBuffer;
+
+/**
+ * Walks the uncompressed records of a Kafka batch, without creating objects. Checks every length.
+ * The fields describe the current record; a length of -1 means null. Not thread-safe.
+ */
+final class RecordCursor {
+
+  /** Gets a header. A null value is empty. */
+  interface HeaderReader {
+    void read(ByteString name, ByteString value);
+  }
+
+  int start;
+  int end;
+  int offsetDelta;
+  long timestampMs;
+  int keyBytes;
+  int valueBytes;
+  int headerCount;
+
+  private final ByteString plain;
+  private final ByteBuffer in;
+  private final long baseTimestampMs;
+  private final long missingTimestampMs;
+  private int at;
+  private int keyAt;
+  private int valueAt;
+  private int headersAt;
+
+  /**
+   * @param missingTimestampMs replaces the timestamp -1
+   */
+  RecordCursor(ByteString plain, long baseTimestampMs, long missingTimestampMs) {
+    this.plain = plain;
+    this.in = plain.asReadOnlyByteBuffer().slice();
+    this.baseTimestampMs = baseTimestampMs;
+    this.missingTimestampMs = missingTimestampMs;
+  }
+
+  /** Makes {@link #next} read the record that starts here. */
+  void seek(int recordStart) {
+    end = recordStart;
+  }
+
+  /** Moves to the next record; false if there is none. */
+  boolean next() {
+    if (end == plain.size()) {
+      return false;
+    }
+    start = end;
+    at = start;
+    end = plain.size();
+    int size = length(0);
+    end = at + size;
+    var unusedAttributes = nextByte();
+    timestampMs = baseTimestampMs + varint(Long.SIZE);
+    timestampMs = timestampMs == -1 ? missingTimestampMs : timestampMs;
+    offsetDelta = (int) varint(Integer.SIZE);
+    keyBytes = length(-1);
+    keyAt = skip(keyBytes);
+    valueBytes = length(-1);
+    valueAt = skip(valueBytes);
+    headerCount = length(0);
+    headersAt = at;
+    for (int i = 0; i < headerCount; i++) {
+      skip(length(0));
+      skip(length(-1));
+    }
+    if (at != end) {
+      throw malformed();
+    }
+    return true;
+  }
+
+  ByteString key() {
+    return slice(keyAt, keyBytes);
+  }
+
+  ByteString value() {
+    return slice(valueAt, valueBytes);
+  }
+
+  void headers(HeaderReader reader) {
+    at = headersAt;
+    for (int i = 0; i < headerCount; i++) {
+      int nameBytes = length(0);
+      ByteString name = slice(skip(nameBytes), nameBytes);
+      int bytes = length(-1);
+      reader.read(name, slice(skip(bytes), bytes));
+    }
+  }
+
+  ByteString slice(int from, int bytes) {
+    return plain.substring(from, from + Math.max(0, bytes));
+  }
+
+  /** Returns where the skipped bytes begin. */
+  private int skip(int bytes) {
+    int from = at;
+    at += Math.max(0, bytes);
+    return from;
+  }
+
+  private int length(int least) {
+    long length = varint(Integer.SIZE);
+    if (length < least || length > end - at) {
+      throw malformed();
+    }
+    return (int) length;
+  }
+
+  /** A number in zigzag encoding that has at most this many bits. */
+  private long varint(int bits) {
+    long raw = 0;
+    for (int shift = 0; shift < bits; shift += 7) {
+      int part = nextByte();
+      raw |= (long) (part & 0x7f) << shift;
+      if (part >= 0) {
+        if (bits - shift < 7 && part >> (bits - shift) != 0) {
+          break;
+        }
+        return (raw >>> 1) ^ -(raw & 1);
+      }
+    }
+    throw malformed();
+  }
+
+  private int nextByte() {
+    if (at >= end) {
+      throw malformed();
+    }
+    return in.get(at++);
+  }
+
+  private BadBatchException malformed() {
+    return BadBatchException.invalid("the record at byte " + start + " is malformed");
+  }
+}

@@ -1,0 +1,51 @@
+package io.flotilla.batch;
+
+import io.flotilla.proto.types.v1.Event;
+import io.flotilla.proto.types.v1.EventBatch;
+import java.util.AbstractList;
+import java.util.RandomAccess;
+
+/**
+ * The records of a stored Kafka batch as events. Each {@link #get} creates one. Not thread-safe.
+ */
+final class RecordEvents extends AbstractList<Event> implements RandomAccess {
+
+  private final RecordCursor record;
+  private final int[] starts;
+  private final boolean withHeaders;
+
+  RecordEvents(EventBatch stored, boolean withHeaders) {
+    this.withHeaders = withHeaders;
+    record = KafkaBatch.in(stored).open(stored);
+    starts = new int[stored.getEventCount()];
+    for (int i = 0; i < starts.length; i++) {
+      if (!record.next()) {
+        throw BadBatchException.corrupt("the batch holds " + i + " records, not " + starts.length);
+      }
+      starts[i] = record.start;
+    }
+  }
+
+  @Override
+  public Event get(int index) {
+    record.seek(starts[index]);
+    var unused = record.next();
+    Event.Builder event = Event.newBuilder().setTimestampUnixMs(record.timestampMs);
+    if (record.keyBytes >= 0) {
+      event.setKey(record.key());
+    }
+    if (record.valueBytes >= 0) {
+      event.setValue(record.value());
+    }
+    if (withHeaders) {
+      record.headers(
+          (name, value) -> event.addHeadersBuilder().setKey(name.toStringUtf8()).setValue(value));
+    }
+    return event.build();
+  }
+
+  @Override
+  public int size() {
+    return starts.length;
+  }
+}

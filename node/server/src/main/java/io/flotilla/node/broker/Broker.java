@@ -24,6 +24,7 @@ import io.flotilla.node.broker.member.MemberApi;
 import io.flotilla.node.broker.publish.PublishApi;
 import io.flotilla.node.broker.quota.Quotas;
 import io.flotilla.node.broker.read.ReadApi;
+import io.flotilla.node.broker.read.RecordReadApi;
 import io.flotilla.node.broker.request.BrokerSettings;
 import io.flotilla.node.broker.request.Caller;
 import io.flotilla.node.broker.request.CurrentRules;
@@ -77,6 +78,7 @@ public final class Broker {
   private final TopologyApi topology;
   private final PublishApi publish;
   private final ReadApi read;
+  private final RecordReadApi recordRead;
   private final GroupApi groups;
   private final MemberApi members;
 
@@ -140,6 +142,7 @@ public final class Broker {
     topology = new TopologyApi(router, node, onDemand);
     publish = new PublishApi(router, onDemand, settings, meters, traces);
     read = new ReadApi(router, settings, traces);
+    recordRead = new RecordReadApi(router, settings);
 
     GroupCalls groupCalls = new GroupCalls(router);
     OffsetRouting offsets = new OffsetRouting(router, new LeaderOffsetCalls(router, Time.SYSTEM));
@@ -181,6 +184,10 @@ public final class Broker {
 
   public PublishApi publish() {
     return publish;
+  }
+
+  public RecordReadApi recordRead() {
+    return recordRead;
   }
 
   public ReadApi read() {
@@ -241,6 +248,7 @@ public final class Broker {
   /** Rejects new calls of clients, and stops the periodic tasks. */
   public void leave() {
     gate.close();
+    recordRead.leave();
     cleaner.close();
     unclaimedLag.close();
     connectivity.close();

@@ -7,6 +7,10 @@ import io.flotilla.node.kafka.call.Api;
 import io.flotilla.node.kafka.call.Apis;
 import io.flotilla.node.kafka.call.Connection;
 import io.flotilla.node.kafka.cluster.Metadata;
+import io.flotilla.node.kafka.data.Fetch;
+import io.flotilla.node.kafka.data.InitProducerId;
+import io.flotilla.node.kafka.data.Offsets;
+import io.flotilla.node.kafka.data.Produce;
 import io.flotilla.node.kafka.net.KafkaSockets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,6 +36,10 @@ public final class KafkaServer {
   private static List<Api<?>> apis(Broker broker) {
     List<Api<?>> all = new ArrayList<>();
     all.add(new Metadata(broker.topology()).api());
+    all.add(new Produce(broker.publish().records()).api());
+    all.add(new InitProducerId(broker.publish()).api());
+    all.add(new Fetch(broker.recordRead()).api());
+    all.addAll(new Offsets(broker.recordRead()).apis());
     return all;
   }
 

@@ -30,6 +30,15 @@ public record ProducerIdentity(long id, int epoch, long owner) {
     return ((serial & SERIAL_MASK) << SERIAL_SHIFT) | (named ? NAMED : 0) | (hash & (NAMED - 1));
   }
 
+  /**
+   * The id under which partitions know a foreign producer; see {@link ProducerIds#classify}. No
+   * user can choose an id that gives another user's.
+   */
+  public long adoptedId() {
+    long hash = Hashing.sha256().newHasher().putLong(id).putLong(owner).hash().asLong();
+    return Math.max(1, hash & Long.MAX_VALUE);
+  }
+
   boolean named() {
     return (id & NAMED) != 0;
   }

@@ -1,5 +1,7 @@
 package io.flotilla.node.router;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.flotilla.node.core.metadata.ProducerImage;
 import io.flotilla.node.model.FlotillaException;
@@ -28,6 +30,10 @@ public final class ProducerIds {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
+  private static final int FOREIGN_MAX = 1_000;
+
+  private final Cache<ProducerIdentity, Boolean> foreign =
+      CacheBuilder.newBuilder().maximumSize(FOREIGN_MAX).build();
   private final Router router;
   private final MetadataLease lease;
 
@@ -126,6 +132,29 @@ public final class ProducerIds {
                 throw rejection;
               }
             });
+  }
+
+  /**
+   * Like {@link #check}, but an unknown producer becomes {@link #isForeign} instead of failing.
+   * Kafka's clients keep their id whatever the error is, and only raise its epoch. They could never
+   * publish again after their cluster was replaced or restored.
+   */
+  public CompletableFuture<Void> classify(ProducerIdentity producer) {
+    return check(producer)
+        .exceptionallyCompose(
+            thrown -> {
+              if (FlotillaException.unwrap(thrown) instanceof FlotillaException why
+                  && why.reason() == ErrorReason.ERROR_REASON_UNKNOWN_PRODUCER) {
+                foreign.put(producer, true);
+                return DONE;
+              }
+              return CompletableFuture.failedFuture(thrown);
+            });
+  }
+
+  /** Whether the id was recently found not to be its user's in this cluster. */
+  public boolean isForeign(ProducerIdentity producer) {
+    return foreign.getIfPresent(producer) != null;
   }
 
   private @Nullable FlotillaException rejection(ProducerIdentity producer) {

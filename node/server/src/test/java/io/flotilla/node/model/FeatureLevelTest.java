@@ -94,7 +94,8 @@ class FeatureLevelTest {
   void fieldsOfLaterLevelsExistOnlyWhereTheLevelIsChecked() {
     assertThat(levels(MetadataCommand.getDescriptor(), new HashSet<>())).isEqualTo(LEVELS);
     assertThat(Collections.max(LEVELS.values())).isEqualTo(FeatureLevel.newest());
-    assertThat(levels(RaftGroupCommand.getDescriptor(), new HashSet<>())).isEmpty();
+    assertThat(levels(RaftGroupCommand.getDescriptor(), new HashSet<>()))
+        .containsOnlyKeys("AppendBatch.known_producer_only"); // BatchAppend checks it.
     assertThat(levels(ConsumerGroupCommand.getDescriptor(), new HashSet<>())).isEmpty();
   }
 

@@ -1,16 +1,19 @@
 package io.flotilla.node.broker.publish;
 
 import io.flotilla.batch.BatchLimits;
+import io.flotilla.batch.KafkaBatch;
 import io.flotilla.node.broker.request.RequestContext;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.core.metadata.MetadataLimits;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.model.Time;
 import io.flotilla.node.partition.Appended;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.router.LeaderCall;
 import io.flotilla.node.router.ProducerIdentity;
+import io.flotilla.node.router.ProducerIds;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.trace.TraceSpan;
 import io.flotilla.proto.state.v1.AppendBatch;
@@ -70,6 +73,7 @@ final class BatchAppend {
   private final IntFunction<CompletableFuture<Ack>> forward;
   private @Nullable AppendBatch command;
   private int openPolls;
+  private boolean adopted;
 
   /**
    * @param span the span of the publish
@@ -124,16 +128,19 @@ final class BatchAppend {
       throw callEnded();
     }
     // Checked after each wait, since the producer may have been fenced meanwhile.
-    if (producer != null && !router.producerIds().isValid(producer)) {
-      after(
-          router
-              .producerIds()
-              .check(producer)
-              .thenApplyAsync(valid -> topic, sender.context.account()),
-          this::attempt);
+    ProducerIds ids = router.producerIds();
+    boolean valid = producer == null || ids.isValid(producer);
+    adopted = producer != null && !valid && isKafka() && ids.isForeign(producer);
+    if (producer != null && !valid && !adopted) {
+      CompletableFuture<Void> checked = isKafka() ? ids.classify(producer) : ids.check(producer);
+      after(checked.thenApplyAsync(done -> topic, sender.context.account()), this::attempt);
     } else {
       route(topic);
     }
+  }
+
+  private boolean isKafka() {
+    return KafkaBatch.isIn(batch.getEncoded());
   }
 
   private void route(TopicInfo topic) {
@@ -190,6 +197,10 @@ final class BatchAppend {
     BatchLimits limits = sender.node.limits();
     boolean compresses =
         topic.compresses() && router.image().featureLevel() >= MetadataLimits.COMPRESSION_LEVEL;
+    if (isKafka()) {
+      EventBatch records = records(topic, limits);
+      return compresses ? partition.compression().compress(records) : records;
+    }
     int plainBytes = batch.getEncoded().getUncompressedBytes();
     return sender.context.during(
         plainBytes > limits.uncompressedBytesMax() ? 0 : plainBytes, // The check rejects it.
@@ -200,11 +211,26 @@ final class BatchAppend {
         });
   }
 
+  private EventBatch records(TopicInfo topic, BatchLimits limits) {
+    if (router.image().featureLevel() < MetadataLimits.KAFKA_LEVEL) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_FEATURE_LEVEL,
+          "Kafka's batches need feature level " + MetadataLimits.KAFKA_LEVEL);
+    }
+    topic.requireFits(batch.getEncoded().getPayload().size());
+    KafkaBatch sent = new KafkaBatch(batch.getEncoded().getPayload());
+    KafkaBatch.Checked checked =
+        sender.context.growing(reserve -> sent.check(limits, Time.SYSTEM.unixMs(), reserve));
+    PublishChecks.keys(topic, checked.firstWithoutKey());
+    return checked.batch();
+  }
+
   private AppendBatch command(EventBatch content) {
     AppendBatch.Builder append = AppendBatch.newBuilder().setBatch(content).setFirstSequence(-1);
     if (producer != null && batch.hasFirstSequence()) {
       append
-          .setProducerId(producer.id())
+          .setProducerId(adopted ? producer.adoptedId() : producer.id())
+          .setKnownProducerOnly(batch.getKnownProducerOnly())
           .setProducerEpoch(producer.epoch())
           .setOwner(producer.owner())
           .setFirstSequence(batch.getFirstSequence())

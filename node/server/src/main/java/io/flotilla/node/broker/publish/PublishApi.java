@@ -35,6 +35,11 @@ public final class PublishApi {
     this.unaryProxies = new PublishProxies(router.channels(), null);
   }
 
+  /** The same for Kafka clients. */
+  public RecordPublishApi records() {
+    return new RecordPublishApi(node, unaryProxies);
+  }
+
   public CompletableFuture<PublishResponse> publish(Admission call, PublishRequest request) {
     return call.serve(
         request, context -> new PublishCall(node, unaryProxies, context).run(request));

@@ -2,6 +2,7 @@ package io.flotilla.node.broker.publish;
 
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchLimits;
+import io.flotilla.batch.KafkaBatch;
 import io.flotilla.node.broker.request.FieldChecks;
 import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
@@ -12,6 +13,7 @@ import io.flotilla.proto.v1.ProducerSession;
 import io.flotilla.proto.v1.PublishBatch;
 import io.flotilla.proto.v1.PublishRequest;
 import java.util.List;
+import java.util.Map;
 
 /** Validates a publish request. Throws INVALID_ARGUMENT. Pure. */
 final class PublishChecks {
@@ -40,6 +42,10 @@ final class PublishChecks {
     TopicName.check(batch.getTopic()); // A span keeps the name, and is not charged to the caller.
     if (!independent && (batch.hasProducer() || batch.getSequenceGaps())) {
       throw FlotillaException.invalid("producer and sequence_gaps require independent_batches");
+    }
+    boolean kafka = KafkaBatch.isIn(batch.getEncoded());
+    if ((kafka && !independent) || (batch.getKnownProducerOnly() && !kafka)) {
+      throw FlotillaException.invalid("encoding and known_producer_only are only for nodes");
     }
     if (independent && batch.hasProducer() != batch.hasFirstSequence()) {
       throw FlotillaException.invalid(
@@ -78,7 +84,7 @@ final class PublishChecks {
     keys(topic, first == events.size() ? -1 : first);
   }
 
-  private static void keys(TopicInfo topic, int firstWithoutKey) {
+  static void keys(TopicInfo topic, int firstWithoutKey) {
     if (topic.compacts() && firstWithoutKey >= 0) {
       throw new FlotillaException(
           ErrorReason.ERROR_REASON_MISSING_KEY,
@@ -86,7 +92,10 @@ final class PublishChecks {
               + firstWithoutKey
               + " has no key, and topic \""
               + topic.name()
-              + "\" is compacted");
+              + "\" is compacted",
+          Map.of(RecordPublishApi.EVENT_INDEX, Integer.toString(firstWithoutKey)),
+          null,
+          null);
     }
   }
 

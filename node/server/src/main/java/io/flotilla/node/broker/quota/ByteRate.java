@@ -66,11 +66,15 @@ final class ByteRate implements QuotaMeter {
 
   private synchronized void count(MessageLite message) {
     rejectUnaryInDebt();
+    passed(message.getSerializedSize());
+  }
+
+  @Override
+  public synchronized void passed(long bytes) {
     boolean waits = delayMs() > 0;
     if (rate == 0) {
       return;
     }
-    int bytes = message.getSerializedSize();
     long last = bucket.take(bytes, rate);
     // A message that passes while the stream waits, such as a keepalive, must not send the stream
     // to the back of the queue.

@@ -1,5 +1,6 @@
 package io.flotilla.node.broker.read;
 
+import io.flotilla.batch.KafkaOutput;
 import io.flotilla.node.metrics.TopicTraffic;
 import io.flotilla.node.model.Time;
 import io.flotilla.proto.types.v1.ReceivedEvent;
@@ -31,6 +32,18 @@ final class Delivery {
     }
     traffic.delivered(events, bytes);
     arrived(batches.get(0).getAppendTimeUnixMs());
+  }
+
+  /**
+   * Counts a batch for a Kafka consumer.
+   *
+   * @param oldest whether it is the first of its response
+   */
+  void records(KafkaOutput batch, long appendTimeMs, boolean oldest) {
+    traffic.delivered(batch.records(), batch.bytes());
+    if (oldest) {
+      arrived(appendTimeMs);
+    }
   }
 
   void events(List<ReceivedEvent> events) {

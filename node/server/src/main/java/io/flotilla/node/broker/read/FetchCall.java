@@ -115,10 +115,9 @@ record FetchCall(
     }
     int bytesMax = bytesMax(request);
     context.account().reserve(bytesMax);
-    ReadResult read = local.read(request.getOffset(), bytesMax);
-    if (request.getEncoded() && !request.getAcceptLeaderCompression()) {
-      read = read.asSent();
-    }
+    ReadFormat format =
+        ReadFormat.of(!request.getEncoded() || request.getAcceptLeaderCompression(), false);
+    ReadResult read = format.read(local, request.getOffset(), bytesMax, context);
     context.account().release(bytesMax); // The response is charged with its true size.
     return read;
   }

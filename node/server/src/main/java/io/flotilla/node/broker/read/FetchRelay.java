@@ -94,7 +94,7 @@ final class FetchRelay implements FetchSource {
             .build());
   }
 
-  void add(int fetchId, TopicInfo topic, int partition, boolean asSent, Position from) {
+  void add(int fetchId, TopicInfo topic, int partition, ReadFormat format, Position from) {
     fetchIds.put(fetchId, ++lastRemoteId);
     send(
         FetchStreamRequest.newBuilder()
@@ -104,7 +104,8 @@ final class FetchRelay implements FetchSource {
                     .setTopic(topic.name())
                     .setTopicId(topic.topicId())
                     .setPartition(partition)
-                    .setAcceptLeaderCompression(!asSent)
+                    .setAcceptLeaderCompression(format != ReadFormat.AS_SENT)
+                    .setAcceptKafkaBatches(format == ReadFormat.AS_STORED)
                     .setStart(from))
             .build());
   }

@@ -200,9 +200,10 @@ final class FetchStreamCall extends StreamCall<FetchStreamResponse>
       }
       TopicInfo topic = found.join();
       PartitionId id = topic.partition(asked.getPartition());
-      boolean asSent = !asked.getAcceptLeaderCompression();
+      ReadFormat format =
+          ReadFormat.of(asked.getAcceptLeaderCompression(), asked.getAcceptKafkaBatches());
       fetches.add(
-          fetchId, topic, id, asSent, positions.resolve(topic, id, asked.getStart(), context));
+          fetchId, topic, id, format, positions.resolve(topic, id, asked.getStart(), context));
     } catch (FlotillaException | CompletionException why) {
       failed(fetchId, StatusMapper.rejection(why));
     }

@@ -49,11 +49,11 @@ final class Fetches {
     private final int fetchId;
     private final TopicInfo topic;
     private final PartitionId id;
-    private final boolean asSent;
+    private final ReadFormat format;
     private @Nullable FetchSource source;
 
-    Fetch(int fetchId, TopicInfo topic, PartitionId id, boolean asSent) {
-      this.asSent = asSent;
+    Fetch(int fetchId, TopicInfo topic, PartitionId id, ReadFormat format) {
+      this.format = format;
       this.fetchId = fetchId;
       this.topic = topic;
       this.id = id;
@@ -109,18 +109,14 @@ final class Fetches {
     return fetches.containsKey(fetchId);
   }
 
-  /**
-   * Reads a partition as soon as the start is known. Another node checks the start's history.
-   *
-   * @param asSent whether to undo the leader's compression
-   */
+  /** Reads a partition as soon as the start is known. Another node checks the start's history. */
   void add(
       int fetchId,
       TopicInfo topic,
       PartitionId id,
-      boolean asSent,
+      ReadFormat format,
       CompletableFuture<ListedOffset> start) {
-    Fetch fetch = new Fetch(fetchId, topic, id, asSent);
+    Fetch fetch = new Fetch(fetchId, topic, id, format);
     fetches.put(fetchId, fetch);
     charge();
     var unused =
@@ -238,7 +234,8 @@ final class Fetches {
                             fetchId,
                             local,
                             start,
-                            fetch.asSent,
+                            fetch.format,
+                            context,
                             excessBytesMax,
                             turn,
                             serial,
@@ -252,7 +249,7 @@ final class Fetches {
                         fetchId,
                         fetch.topic,
                         fetch.id.partition(),
-                        fetch.asSent,
+                        fetch.format,
                         StartPositions.at(start.getOffset(), start.getHistory()));
                     return relay;
                   });

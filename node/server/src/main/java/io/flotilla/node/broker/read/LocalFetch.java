@@ -2,6 +2,7 @@ package io.flotilla.node.broker.read;
 
 import io.flotilla.batch.BatchOffsets;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.ReadResult;
 import io.flotilla.node.partition.Waiter;
@@ -25,7 +26,8 @@ final class LocalFetch implements FetchSource {
   private final Runnable pump;
   private final Delivery delivery;
   private final ListedOffset start;
-  private final boolean asSent;
+  private final ReadFormat format;
+  private final HeapCharge heap;
   private final int excessBytesMax;
   private final Turn turn;
   private long position;
@@ -37,7 +39,7 @@ final class LocalFetch implements FetchSource {
   private @Nullable Waiter waiter;
 
   /**
-   * @param asSent whether to undo the leader's compression
+   * @param heap pays for a batch that is converted
    * @param excessBytesMax a response that exceeds the wanted bytes by more is announced first
    * @param pump run on the serial executor when there is more after {@link #next} found nothing
    */
@@ -45,13 +47,15 @@ final class LocalFetch implements FetchSource {
       int fetchId,
       Partition partition,
       ListedOffset start,
-      boolean asSent,
+      ReadFormat format,
+      HeapCharge heap,
       int excessBytesMax,
       Turn turn,
       Executor serial,
       Runnable pump) {
     this.excessBytesMax = excessBytesMax;
-    this.asSent = asSent;
+    this.format = format;
+    this.heap = heap;
     this.turn = turn;
     this.fetchId = fetchId;
     this.partition = partition;
@@ -68,10 +72,7 @@ final class LocalFetch implements FetchSource {
       throw FlotillaException.notLeader(
           "the replica of partition " + partition.id() + " on this node was closed", null);
     }
-    ReadResult read = partition.read(position, bytesMax);
-    if (asSent) {
-      read = read.asSent();
-    }
+    ReadResult read = format.read(partition, position, bytesMax, heap);
     long bytes = FetchRelay.bytes(read.batches());
     if (bytes - bytesMax - announcedBytes > excessBytesMax) {
       // The batches are read again later. Many fetches may wait, so they must hold nothing.

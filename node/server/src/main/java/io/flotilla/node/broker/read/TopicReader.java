@@ -338,7 +338,7 @@ public final class TopicReader implements EventSource {
         partition,
         topic,
         id,
-        /* asSent= */ false,
+        ReadFormat.EVENT_LISTS,
         position.getHistory() == 0 ? later : later.thenComposeAsync(due -> check(id, due), serial));
   }
 

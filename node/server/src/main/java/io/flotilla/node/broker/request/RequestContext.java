@@ -17,6 +17,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -140,6 +141,27 @@ public record RequestContext(
     } finally {
       account.release(bytes);
     }
+  }
+
+  /** Like {@link #during}, for work that reports the size of each array before it allocates it. */
+  public <T> T growing(Function<LongConsumer, T> work) {
+    long[] charged = {0};
+    try {
+      return work.apply(
+          bytes -> {
+            if (bytes > UNCHARGED_TASK_BYTES_MAX) {
+              account.reserve(bytes);
+              charged[0] += bytes;
+            }
+          });
+    } finally {
+      account.release(charged[0]);
+    }
+  }
+
+  /** The same context, in which nothing is forwarded to another node. */
+  public RequestContext onlyHere() {
+    return new RequestContext(caller, host, true, deadline, alone, trace, account);
   }
 
   /**

@@ -12,6 +12,9 @@ public interface QuotaMeter {
 
   default void sent(MessageLite response) {}
 
+  /** Counts the bytes of events that are in no message. Never rejects them. */
+  default void passed(long bytes) {}
+
   /** How long the call's events must wait. */
   default long delayMs() {
     return 0;

@@ -35,7 +35,9 @@ final class Sequences {
   static @Nullable AppendOutcome rejectionOrRepeat(
       @Nullable ProducerState known, AppendBatch append) {
     if (known == null) {
-      return null;
+      return append.getKnownProducerOnly()
+          ? refused(ErrorReason.ERROR_REASON_SEQUENCE_GAP, 0)
+          : null;
     }
     // Any user may present an id from before the cluster was secured. The first one keeps it.
     if (known.getOwner() != 0 && append.getOwner() != 0 && known.getOwner() != append.getOwner()) {

@@ -82,6 +82,11 @@ public final class Call implements CallAccount {
    * @param request the request of the gRPC method that the call counts as, for quotas and audit
    */
   public CompletableFuture<Admission> admit(Descriptor request) {
+    return admit(request, Duration.ofMillis(Long.MAX_VALUE));
+  }
+
+  /** The same, but fails with the quota's rejection if it would have to wait longer than this. */
+  public CompletableFuture<Admission> admit(Descriptor request, Duration patience) {
     MethodDescriptor method = METHODS.computeIfAbsent(request, Call::method);
     try {
       return CompletableFuture.completedFuture(
@@ -94,9 +99,12 @@ public final class Call implements CallAccount {
         connection.endAfterResponses(why); // The client logs in again, or tries another node.
         return CompletableFuture.failedFuture(why);
       }
+      if (delay.compareTo(patience) > 0) {
+        return CompletableFuture.failedFuture(why);
+      }
       return new CompletableFuture<Descriptor>()
           .completeOnTimeout(request, delay.toMillis(), TimeUnit.MILLISECONDS)
-          .thenComposeAsync(this::admit, this);
+          .thenComposeAsync(same -> admit(same, patience.minus(delay)), this);
     }
   }
 

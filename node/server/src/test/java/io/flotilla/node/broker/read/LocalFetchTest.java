@@ -3,6 +3,7 @@ package io.flotilla.node.broker.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.node.broker.request.RequestContext;
+import io.flotilla.node.model.HeapCharge;
 import io.flotilla.node.partition.PartitionSetFixture;
 import io.flotilla.proto.v1.FetchStreamResponse;
 import io.flotilla.proto.v1.ListedOffset;
@@ -19,7 +20,16 @@ class LocalFetchTest extends PartitionSetFixture {
     var charged = RequestContext.ofNode(Duration.ZERO, Runnable::run).account();
     var turn = new Turn(charged.rooms().served(), charged, Runnable::run, () -> {}, null);
     var fetch =
-        new LocalFetch(1, led(), start, false, Integer.MAX_VALUE, turn, Runnable::run, () -> {});
+        new LocalFetch(
+            1,
+            led(),
+            start,
+            ReadFormat.EVENT_LISTS,
+            HeapCharge.NONE,
+            Integer.MAX_VALUE,
+            turn,
+            Runnable::run,
+            () -> {});
 
     FetchStreamResponse first = Objects.requireNonNull(fetch.next(100));
 

@@ -1,0 +1,70 @@
+package io.flotilla.node.broker.publish;
+
+import io.flotilla.batch.KafkaBatch;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.model.Time;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * Finds the batches on a Kafka connection that could overtake their producer's first batch. A
+ * partition accepts any sequence from a producer that it does not know. Kafka's clients send more
+ * batches before the first is acknowledged. If that one fails and the second is appended, the first
+ * can never be written. Thread-safe.
+ */
+final class FirstBatches {
+
+  static final int TRACKED_MAX = 2_000;
+
+  /** A batch that was not sent again for this long has gone to another node, or was given up. */
+  private static final long KEEP_NANOS = Duration.ofMinutes(2).toNanos();
+
+  private static final int HALF_RANGE = 1 << 30;
+
+  private record Key(PartitionId partition, long producerId, int epoch) {}
+
+  private record Unacknowledged(int sequence, long sentNanos) {}
+
+  private final Time time;
+
+  /**
+   * The lowest sequence of each producer and partition, ordered by the time of its last attempt.
+   */
+  private final Map<Key, Unacknowledged> lowest = new LinkedHashMap<>();
+
+  private long overflowNanos;
+
+  FirstBatches(Time time) {
+    this.time = time;
+    this.overflowNanos = time.nanos() - KEEP_NANOS;
+  }
+
+  /** Records an attempt. Returns whether a lower sequence may be unanswered, or have failed. */
+  synchronized boolean follows(PartitionId partition, KafkaBatch batch) {
+    long now = time.nanos();
+    for (var oldest = lowest.values().iterator();
+        oldest.hasNext() && now - oldest.next().sentNanos >= KEEP_NANOS; ) {
+      oldest.remove();
+    }
+    Key key = new Key(partition, batch.producerId(), batch.producerEpoch());
+    int sequence = batch.firstSequence();
+    Unacknowledged earlier = lowest.get(key);
+    int distance = earlier == null ? 0 : (sequence - earlier.sequence) & Integer.MAX_VALUE;
+    if (distance > 0 && distance < HALF_RANGE) {
+      return true;
+    }
+    lowest.remove(key);
+    if (lowest.size() < TRACKED_MAX) {
+      lowest.put(key, new Unacknowledged(sequence, now));
+    } else {
+      overflowNanos = now;
+    }
+    return sequence != 0 && now - overflowNanos < KEEP_NANOS;
+  }
+
+  /** The partition knows the producer now. */
+  synchronized void acknowledged(PartitionId partition, KafkaBatch batch) {
+    lowest.remove(new Key(partition, batch.producerId(), batch.producerEpoch()));
+  }
+}

@@ -1,0 +1,149 @@
+package io.flotilla.node.broker.publish;
+
+import io.flotilla.batch.KafkaBatch;
+import io.flotilla.node.broker.publish.RecordPublishApi.Outcome;
+import io.flotilla.node.broker.publish.RecordPublishApi.Part;
+import io.flotilla.node.broker.publish.RecordPublishApi.Request;
+import io.flotilla.node.broker.request.FieldChecks;
+import io.flotilla.node.broker.request.RequestContext;
+import io.flotilla.node.broker.request.StatusMapper;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.partition.Partition;
+import io.flotilla.node.router.ProducerIdentity;
+import io.flotilla.node.trace.TraceSpan;
+import io.flotilla.proto.types.v1.BatchEncoding;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.EventBatch;
+import io.flotilla.proto.v1.Ack;
+import io.flotilla.proto.v1.ProducerSession;
+import io.flotilla.proto.v1.PublishBatch;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The append of one Kafka record batch. While there is no room for it, it waits and tries again: a
+ * rejection would let later batches overtake it. Its steps run one after the other.
+ */
+final class RecordAppend {
+
+  private static final long ROOM_PAUSE_MS = 50;
+
+  /**
+   * Completes when the next batch cannot overtake this one. Forwarded batches have no order, so for
+   * them that is when the leader has answered.
+   */
+  final CompletableFuture<Boolean> sent = new CompletableFuture<>();
+
+  /** Never fails. Completes on any thread. */
+  final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+
+  private final BatchAppend.Sender sender;
+  private final RequestContext context;
+  private final PublishProxies proxies;
+  private final Request request;
+  private final Part part;
+  private TraceSpan span = TraceSpan.NONE;
+  private volatile boolean forwarded;
+
+  RecordAppend(BatchAppend.Sender sender, PublishProxies proxies, Request request, Part part) {
+    this.sender = sender;
+    this.context = sender.context();
+    this.proxies = proxies;
+    this.request = request;
+    this.part = part;
+  }
+
+  void start(CompletableFuture<TopicInfo> topic) {
+    var unused =
+        topic
+            .thenCompose(this::append)
+            .exceptionally(thrown -> new Outcome(-1, -1, StatusMapper.rejection(thrown)))
+            .thenAccept(
+                done -> {
+                  sent.complete(true);
+                  outcome.complete(done);
+                });
+  }
+
+  private CompletableFuture<Outcome> append(TopicInfo topic) {
+    KafkaBatch records = new KafkaBatch(part.records());
+    if (records.isZstd() && !request.zstd()) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_UNKNOWN_COMPRESSION,
+          "zstd needs a newer version of the request");
+    }
+    PartitionId id = topic.partition(part.partition());
+    PublishBatch batch = batch(topic, id, records);
+    span = sender.node().traces().publish(null, topic.name(), records.count());
+    CompletableFuture<Ack> appended = attempt(topic, batch);
+    AppendTrace.endWith(span, appended);
+    return appended.thenApply(
+        ack -> {
+          request.session().firstBatches.acknowledged(id, records);
+          Partition local = sender.node().router().local(id);
+          return new Outcome(
+              ack.getFirstOffset(), local == null ? -1 : local.logStartOffset(), null);
+        });
+  }
+
+  private PublishBatch batch(TopicInfo topic, PartitionId id, KafkaBatch records) {
+    PublishBatch.Builder batch =
+        PublishBatch.newBuilder()
+            .setTopic(topic.name())
+            .setTopicId(topic.topicId())
+            .setPartition(id.partition())
+            .setEncoded(
+                EventBatch.newBuilder()
+                    .setEncoding(BatchEncoding.BATCH_ENCODING_KAFKA)
+                    .setEventCount(records.count())
+                    .setPayload(part.records()));
+    if (records.producerId() >= 0) {
+      ProducerSession producer =
+          ProducerSessions.session(
+              new ProducerIdentity(
+                  records.producerId(), records.producerEpoch(), context.caller().owner()));
+      PublishChecks.session(producer);
+      FieldChecks.notNegative("the batch's sequence", records.firstSequence());
+      batch
+          .setProducer(producer)
+          .setFirstSequence(records.firstSequence())
+          .setKnownProducerOnly(request.session().firstBatches.follows(id, records));
+    }
+    return batch.build();
+  }
+
+  private CompletableFuture<Ack> attempt(TopicInfo topic, PublishBatch batch) {
+    ProducerIdentity producer =
+        batch.hasProducer()
+            ? ProducerSessions.presented(batch.getProducer(), context.caller())
+            : null;
+    forwarded = false;
+    BatchAppend append =
+        new BatchAppend(sender, batch, producer, span, leader -> forward(leader, batch))
+            .start(CompletableFuture.completedFuture(topic));
+    var unused =
+        append.sent.thenRun(
+            () -> {
+              if (!forwarded && !append.result.isDone()) { // It is proposed.
+                sent.complete(true);
+              }
+            });
+    return append.result.exceptionallyCompose(
+        thrown -> {
+          FlotillaException why = StatusMapper.rejection(thrown);
+          if (why.reason() != ErrorReason.ERROR_REASON_THROTTLED || sent.isDone()) {
+            return CompletableFuture.failedFuture(why);
+          }
+          return new CompletableFuture<TopicInfo>()
+              .completeOnTimeout(topic, ROOM_PAUSE_MS, TimeUnit.MILLISECONDS)
+              .thenComposeAsync(same -> attempt(same, batch), context.account());
+        });
+  }
+
+  private CompletableFuture<Ack> forward(int leader, PublishBatch batch) {
+    forwarded = true;
+    return proxies.send(leader, context, batch);
+  }
+}

@@ -1,0 +1,86 @@
+package io.flotilla.node.broker.publish;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.node.broker.access.Admission;
+import io.flotilla.node.broker.request.PartitionLookup;
+import io.flotilla.node.broker.request.PeerCalls;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Time;
+import io.flotilla.proto.types.v1.Operation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Publishes the record batches of Kafka clients. Thread-safe. */
+public final class RecordPublishApi {
+
+  /** The key in the metadata of MISSING_KEY whose value is the index of the event. */
+  public static final String EVENT_INDEX = "event_index";
+
+  /** What one connection remembers between its requests. */
+  public static final class Session {
+    final FirstBatches firstBatches = new FirstBatches(Time.SYSTEM);
+  }
+
+  /** The bytes that were sent for one partition. They must not change. */
+  public record Part(String topic, int partition, ByteString records) {}
+
+  /**
+   * A request.
+   *
+   * @param forwards whether batches are forwarded to their leaders, instead of being rejected
+   * @param zstd whether this codec is allowed
+   */
+  public record Request(List<Part> parts, Session session, boolean forwards, boolean zstd) {}
+
+  /**
+   * What happened to a part. The offsets are -1 if they are not known.
+   *
+   * @param failure null if the batch was appended, now or before
+   */
+  public record Outcome(
+      long firstOffset, long logStartOffset, @Nullable FlotillaException failure) {}
+
+  /**
+   * The answer.
+   *
+   * @param outcomes in the order of the parts
+   * @param throttleMs for how long the caller's quota is used up
+   */
+  public record Published(List<Outcome> outcomes, long throttleMs) {}
+
+  private final PublishContext node;
+  private final PublishProxies proxies;
+
+  RecordPublishApi(PublishContext node, PublishProxies proxies) {
+    this.node = node;
+    this.proxies = proxies;
+  }
+
+  /**
+   * Appends each part, or fails it alone. A part for which there is no room waits. The result
+   * completes on any thread.
+   *
+   * @param sent run when no later request can overtake this one. It must not block
+   */
+  public CompletableFuture<Published> publish(Admission call, Request request, Runnable sent) {
+    return call.serveParts(
+        (context, quota) -> {
+          quota.passed(request.parts.stream().mapToLong(part -> part.records.size()).sum());
+          var sender =
+              new BatchAppend.Sender(
+                  node, request.forwards ? context : context.onlyHere(), context.account(), true);
+          var topics = new PartitionLookup(node.router(), context, Operation.OPERATION_WRITE);
+          List<RecordAppend> appends = new ArrayList<>();
+          for (Part part : request.parts) {
+            RecordAppend append = new RecordAppend(sender, proxies, request, part);
+            append.start(topics.find(part.topic, part.partition));
+            appends.add(append);
+          }
+          var unused = PeerCalls.all(appends.stream().map(one -> one.sent).toList()).thenRun(sent);
+          return PeerCalls.all(appends.stream().map(one -> one.outcome).toList())
+              .thenApply(outcomes -> new Published(outcomes, quota.delayMs()));
+        });
+  }
+}

@@ -1,0 +1,83 @@
+package io.flotilla.node.broker.read;
+
+import io.flotilla.batch.BadBatchException;
+import io.flotilla.batch.BatchLimits;
+import io.flotilla.batch.BatchOffsets;
+import io.flotilla.batch.EventLists;
+import io.flotilla.batch.KafkaBatch;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.HeapCharge;
+import io.flotilla.node.partition.Partition;
+import io.flotilla.node.partition.ReadResult;
+import io.flotilla.proto.types.v1.StoredBatch;
+import java.util.ArrayList;
+import java.util.List;
+
+/** The form in which a reader takes stored batches. */
+enum ReadFormat {
+  /** Event lists, without the leader's compression. */
+  AS_SENT,
+  /** Event lists, which the leader may have compressed. */
+  EVENT_LISTS,
+  /** Every batch as it is stored, also those of Kafka clients. */
+  AS_STORED;
+
+  static ReadFormat of(boolean leaderCompression, boolean kafkaBatches) {
+    return kafkaBatches ? AS_STORED : leaderCompression ? EVENT_LISTS : AS_SENT;
+  }
+
+  /** Reads about this many bytes of batches, and at least one batch if there is one. */
+  ReadResult read(Partition partition, long from, int bytesMax, HeapCharge heap) {
+    ReadResult read = partition.read(from, bytesMax);
+    if (this != AS_STORED && read.batches().stream().anyMatch(ReadFormat::isKafka)) {
+      read = eventLists(read, from, bytesMax, heap);
+    }
+    return this == AS_SENT ? read.asSent() : read;
+  }
+
+  private static boolean isKafka(StoredBatch stored) {
+    return KafkaBatch.isIn(stored.getBatch());
+  }
+
+  /** Converted batches are larger, so the result may end earlier. */
+  private static ReadResult eventLists(ReadResult read, long from, int bytesMax, HeapCharge heap) {
+    List<StoredBatch> lists = new ArrayList<>();
+    long left = Math.max(1, bytesMax);
+    long next = from;
+    for (StoredBatch stored : read.batches()) {
+      int plainBytes = stored.getBatch().getUncompressedBytes();
+      if (!lists.isEmpty() && plainBytes > left) {
+        break;
+      }
+      int room = (int) left;
+      List<StoredBatch> pieces =
+          isKafka(stored)
+              ? heap.during(plainBytes, () -> pieces(stored, from, room))
+              : List.of(stored);
+      lists.addAll(pieces);
+      left -= isKafka(stored) ? FetchRelay.bytes(pieces) : plainBytes;
+      next = BatchOffsets.next(lists.get(lists.size() - 1));
+      if (next < BatchOffsets.next(stored)) {
+        break;
+      }
+    }
+    return new ReadResult(lists, next, read.highWatermark(), read.logStartOffset());
+  }
+
+  private static List<StoredBatch> pieces(StoredBatch stored, long from, int bytesMax) {
+    List<StoredBatch> pieces = new ArrayList<>();
+    try {
+      EventLists lists = new EventLists(stored, from, BatchLimits.defaults());
+      long left = bytesMax;
+      do {
+        StoredBatch piece = lists.next((int) left);
+        pieces.add(piece);
+        left -= piece.getSerializedSize();
+      } while (lists.hasNext() && left > bytesMax / 16);
+    } catch (BadBatchException e) { // The leader has accepted it, so it has changed since.
+      throw FlotillaException.corrupt(
+          "the batch at offset " + stored.getBaseOffset() + " cannot be read: " + e.getMessage());
+    }
+    return pieces;
+  }
+}

@@ -1,0 +1,213 @@
+package io.flotilla.node.broker.read;
+
+import io.flotilla.batch.BatchLimits;
+import io.flotilla.node.broker.read.RecordReadApi.Fetched;
+import io.flotilla.node.broker.read.RecordReadApi.Request;
+import io.flotilla.node.broker.request.PartitionLookup;
+import io.flotilla.node.broker.request.PeerCalls;
+import io.flotilla.node.broker.request.RequestContext;
+import io.flotilla.node.broker.request.StatusMapper;
+import io.flotilla.node.broker.stream.CallThreads;
+import io.flotilla.node.broker.stream.QuotaMeter;
+import io.flotilla.node.broker.stream.SerialExecutor;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.partition.Partition;
+import io.flotilla.node.router.Router;
+import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.types.v1.Resource;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One fetch of a Kafka client. It reads the partitions in the order of the request, and waits until
+ * it has enough. What it has read is kept, so nothing is read twice. Runs on its serial executor.
+ */
+final class RecordFetch {
+
+  /** A waiting fetch checks this often whether its leaders have moved, or its node stops. */
+  private static final long CHECK_MS = 200;
+
+  /** Other nodes get this long for their first answer, even if the client does not want to wait. */
+  private static final long RELAY_MS_MAX = 2_000;
+
+  private static final long WAIT_MS_MAX = ReadChecks.FETCH_WAIT_MS_MAX;
+
+  private final CompletableFuture<Fetched> result = new CompletableFuture<>();
+  private final long beganNanos = System.nanoTime();
+  private final Router router;
+  private final RequestContext context;
+  private final QuotaMeter quota;
+  private final Request request;
+  private final BooleanSupplier leaving;
+  private final Executor serial;
+  private final RecordSpace space;
+  private final List<RecordPart> parts;
+  private final AtomicBoolean woken = new AtomicBoolean();
+  private @Nullable RecordRelay relay;
+  private CallThreads.@Nullable Alarm alarm;
+  private boolean waited;
+
+  RecordFetch(
+      Router router,
+      BatchLimits limits,
+      RequestContext context,
+      QuotaMeter quota,
+      Request request,
+      BooleanSupplier leaving) {
+    this.router = router;
+    this.context = context;
+    this.quota = quota;
+    this.request = request;
+    this.leaving = leaving;
+    this.serial = new SerialExecutor(context.account(), this::fail, () -> {});
+    this.space = new RecordSpace(context.account(), request.bytesMax());
+    this.parts =
+        request.parts().stream()
+            .map(wanted -> new RecordPart(wanted, request, space, context, limits))
+            .toList();
+  }
+
+  CompletableFuture<Fetched> run() {
+    var topics = new PartitionLookup(router, context, Operation.OPERATION_READ);
+    var found = parts.stream().map(part -> find(part, topics)).toList();
+    var unused = PeerCalls.all(found).whenComplete((done, thrown) -> serial.execute(this::begin));
+    return result;
+  }
+
+  private CompletableFuture<RecordPart> find(RecordPart part, PartitionLookup topics) {
+    return topics
+        .find(part.wanted.topic(), part.wanted.partition())
+        .thenCompose(topic -> place(part, topic))
+        .exceptionally(
+            thrown -> {
+              part.failure = StatusMapper.rejection(thrown);
+              return part;
+            });
+  }
+
+  private CompletableFuture<RecordPart> place(RecordPart part, TopicInfo topic) {
+    PartitionId id = topic.partition(part.wanted.partition());
+    Partition local = router.readable(id);
+    if (local == null && !request.forwards()) {
+      throw FlotillaException.notLeader("this node has no replica of " + id, null);
+    }
+    part.topic = topic;
+    part.local = local;
+    long offset = part.wanted.offset();
+    if (local == null || offset <= local.highWatermark()) {
+      return CompletableFuture.completedFuture(part);
+    }
+    // OFFSET_OUT_OF_RANGE resets the consumer, so only a confirmed leader may say it.
+    return new RecordOffsets(router, context, request.forwards())
+        .ask(topic, id.partition(), StartPositions.at(offset))
+        .thenApply(valid -> part);
+  }
+
+  private void begin() {
+    List<RecordPart> remote =
+        parts.stream().filter(part -> part.local == null && part.failure == null).toList();
+    if (!remote.isEmpty()) {
+      relay = new RecordRelay(router, context, space, serial, this::wake);
+      relay.start(remote);
+    }
+    pass();
+  }
+
+  /** Thread-safe. Many signals cause one pass. */
+  private void wake() {
+    if (!result.isDone() && woken.compareAndSet(false, true)) {
+      serial.execute(this::pass);
+    }
+  }
+
+  private void pass() {
+    woken.set(false);
+    if (result.isDone()) {
+      return;
+    }
+    long spentMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
+    long leftMs = Math.min(request.waitMs(), WAIT_MS_MAX) - spentMs;
+    space.renew(leftMs <= 0);
+    boolean heard = read(spentMs >= RELAY_MS_MAX);
+    if (leaving.getAsBoolean()
+        || context.account().isOver()
+        || (heard && (leftMs <= 0 || isEnough()))) {
+      finish();
+      return;
+    }
+    waited = true;
+    parts.forEach(part -> part.await(this::wake));
+    cancelAlarm();
+    alarm =
+        CallThreads.after(leftMs > 0 ? Math.min(leftMs, CHECK_MS) : CHECK_MS, serial, this::pass);
+  }
+
+  /**
+   * Returns false while other nodes must be waited for. Clients put the partitions that got nothing
+   * first, so the first partition decides whether this node or the others get the room.
+   */
+  private boolean read(boolean relayIsLate) {
+    if (relay == null || parts.get(0).local != null) {
+      parts.forEach(RecordPart::readLocal);
+    }
+    if (relay == null) {
+      return true;
+    }
+    relay.drain();
+    if (!relay.isHeard() && !relayIsLate && space.left() > 0) {
+      return false;
+    }
+    parts.forEach(RecordPart::readLocal);
+    return true;
+  }
+
+  private boolean isEnough() {
+    return space.bytes() >= request.bytesMin()
+        || parts.isEmpty()
+        || parts.stream()
+            .anyMatch(part -> part.failure != null || (part.isBehind() && space.bytes() > 0));
+  }
+
+  private void finish() {
+    cleanUp();
+    for (RecordPart part : parts) {
+      if (waited && part.hasRecords()) { // The caller may have lost its permission meanwhile.
+        try {
+          context
+              .caller()
+              .require(Operation.OPERATION_READ, Resource.RESOURCE_TOPIC, part.wanted.topic());
+        } catch (FlotillaException why) {
+          part.failure = why;
+        }
+      }
+    }
+    quota.passed(space.bytes());
+    result.complete(new Fetched(parts.stream().map(RecordPart::end).toList(), quota.delayMs()));
+  }
+
+  private void fail(Throwable thrown) {
+    cleanUp();
+    result.completeExceptionally(thrown);
+  }
+
+  private void cleanUp() {
+    cancelAlarm();
+    parts.forEach(RecordPart::cancelWait);
+    if (relay != null) {
+      relay.close();
+    }
+  }
+
+  private void cancelAlarm() {
+    if (alarm != null) {
+      alarm.cancel();
+    }
+  }
+}

@@ -1,0 +1,122 @@
+package io.flotilla.node.broker.read;
+
+import io.flotilla.batch.BatchLimits;
+import io.flotilla.node.broker.read.RecordReadApi.Answer;
+import io.flotilla.node.broker.read.RecordReadApi.Question;
+import io.flotilla.node.broker.request.FieldChecks;
+import io.flotilla.node.broker.request.PartitionLookup;
+import io.flotilla.node.broker.request.PeerCalls;
+import io.flotilla.node.broker.request.RequestContext;
+import io.flotilla.node.broker.request.StatusMapper;
+import io.flotilla.node.core.log.TimeHit;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.partition.Partition;
+import io.flotilla.node.router.LeaderCall;
+import io.flotilla.node.router.Router;
+import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.types.v1.Position;
+import io.flotilla.proto.types.v1.StartFrom;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
+
+/** Looks up offsets for one request of a Kafka client. Thread-safe. */
+final class RecordOffsets {
+
+  /** After this time the client gets an error, and asks again. */
+  private static final Duration FORWARDING_MAX = Duration.ofSeconds(5);
+
+  private static final Answer NONE = new Answer(-1, -1, null);
+
+  private final Router router;
+  private final RequestContext context;
+
+  RecordOffsets(Router router, RequestContext context, boolean forwards) {
+    this.router = router;
+    this.context = forwards ? context.asking(FORWARDING_MAX) : context.onlyHere();
+  }
+
+  CompletableFuture<List<Answer>> answer(List<Question> questions) {
+    var topics = new PartitionLookup(router, context, Operation.OPERATION_DESCRIBE);
+    return PeerCalls.all(
+        questions.stream()
+            .map(
+                asked ->
+                    topics
+                        .find(asked.topic(), asked.partition())
+                        .thenCompose(topic -> answer(topic, asked.partition(), asked.timeMs()))
+                        .exceptionally(
+                            thrown -> new Answer(-1, -1, StatusMapper.rejection(thrown))))
+            .toList());
+  }
+
+  private CompletableFuture<Answer> answer(TopicInfo topic, int partition, long timeMs) {
+    if (timeMs == RecordReadApi.LARGEST_TIMESTAMP) {
+      return largest(topic, partition);
+    }
+    Position.Builder position = Position.newBuilder();
+    if (timeMs == RecordReadApi.LATEST) {
+      position.setKind(StartFrom.START_FROM_LATEST);
+    } else if (timeMs == RecordReadApi.EARLIEST) {
+      position.setKind(StartFrom.START_FROM_EARLIEST);
+    } else {
+      FieldChecks.notNegative("the timestamp", timeMs);
+      position
+          .setKind(StartFrom.START_FROM_TIME)
+          .setTimeUnixMs(Math.min(timeMs, BatchLimits.TIMESTAMP_MS_MAX));
+    }
+    return ask(topic, partition, position.build());
+  }
+
+  /** Asks the leader. Fails with OFFSET_OUT_OF_RANGE for an offset that it does not have. */
+  CompletableFuture<Answer> ask(TopicInfo topic, int partition, Position position) {
+    return new OffsetLookup(router)
+        .list(topic, List.of(partition), position, context)
+        .thenApply(found -> Objects.requireNonNull(found.get(partition)))
+        .thenApply(
+            at ->
+                new Answer(
+                    at.hasOffset() ? at.getOffset() : -1,
+                    at.hasTimestampUnixMs() ? at.getTimestampUnixMs() : -1,
+                    null));
+  }
+
+  /** The first event with the latest time. A leader searches after one confirmation. */
+  private CompletableFuture<Answer> largest(TopicInfo topic, int partition) {
+    return new LeaderCall(router, context.direct())
+        .onLeader(
+            topic.partition(partition),
+            led -> led.end().thenCompose(end -> search(timeMs -> here(led, timeMs))),
+            node -> search(timeMs -> answer(topic, partition, timeMs)));
+  }
+
+  private CompletableFuture<Answer> here(Partition led, long timeMs) {
+    return context.compute(
+        CompletableFuture.completedFuture(led),
+        same -> {
+          TimeHit hit = led.firstAtOrAfter(timeMs, context);
+          return hit == null ? NONE : new Answer(hit.offset(), hit.timestampMs(), null);
+        });
+  }
+
+  private static CompletableFuture<Answer> search(LongFunction<CompletableFuture<Answer>> from) {
+    return search(from, 0, BatchLimits.TIMESTAMP_MS_MAX, NONE);
+  }
+
+  /** A binary search for the latest time at or after which there is an event. */
+  private static CompletableFuture<Answer> search(
+      LongFunction<CompletableFuture<Answer>> from, long low, long high, Answer best) {
+    if (low > high) {
+      return CompletableFuture.completedFuture(best);
+    }
+    long middle = (low + high) >>> 1;
+    return from.apply(middle)
+        .thenCompose(
+            hit ->
+                hit.offset() < 0
+                    ? search(from, low, middle - 1, best)
+                    : search(from, middle + 1, high, hit));
+  }
+}

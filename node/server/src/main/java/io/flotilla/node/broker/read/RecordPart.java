@@ -1,0 +1,223 @@
+package io.flotilla.node.broker.read;
+
+import io.flotilla.batch.BadBatchException;
+import io.flotilla.batch.BatchLimits;
+import io.flotilla.batch.BatchOffsets;
+import io.flotilla.batch.KafkaBatch;
+import io.flotilla.batch.KafkaOutput;
+import io.flotilla.node.broker.read.RecordReadApi.Filler;
+import io.flotilla.node.broker.read.RecordReadApi.Read;
+import io.flotilla.node.broker.read.RecordReadApi.Request;
+import io.flotilla.node.broker.read.RecordReadApi.Wanted;
+import io.flotilla.node.broker.request.RequestContext;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.partition.Partition;
+import io.flotilla.node.partition.ReadResult;
+import io.flotilla.node.partition.Waiter;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.EventBatch;
+import io.flotilla.proto.types.v1.StoredBatch;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects the record batches of one partition of a Kafka fetch. Confined to the fetch's serial
+ * executor, once the partition is found.
+ */
+final class RecordPart {
+
+  /** The estimated heap of a batch's buffers, without their content. */
+  private static final int OBJECT_BYTES = 256;
+
+  final Wanted wanted;
+  @Nullable TopicInfo topic;
+
+  /** Null if another node serves the partition. */
+  @Nullable Partition local;
+
+  @Nullable FlotillaException failure;
+
+  private final Request request;
+  private final RecordSpace space;
+  private final RequestContext context;
+  private final BatchLimits limits;
+  private final List<ByteBuffer> records = new ArrayList<>();
+  private @Nullable Delivery delivery;
+  private @Nullable Waiter waiter;
+  private long awaited = -1;
+  private long highWatermark = -1;
+  private long logStartOffset = -1;
+  private int bytes;
+
+  /** The next offset to read. */
+  private long position;
+
+  /** The offset to which the records take the consumer. Only a gap is between the two. */
+  private long covered;
+
+  RecordPart(
+      Wanted wanted,
+      Request request,
+      RecordSpace space,
+      RequestContext context,
+      BatchLimits limits) {
+    this.wanted = wanted;
+    this.request = request;
+    this.space = space;
+    this.context = context;
+    this.limits = limits;
+    this.position = wanted.offset();
+    this.covered = position;
+  }
+
+  /** Whether a replica has told its end, or the part has failed. */
+  boolean isHeard() {
+    return highWatermark >= 0 || failure != null;
+  }
+
+  /** Whether events were left out. */
+  boolean isBehind() {
+    return position < highWatermark;
+  }
+
+  /** Reads what is new in the replica on this node, if there is one. */
+  void readLocal() {
+    Partition from = local;
+    if (from == null || failure != null) {
+      return;
+    }
+    try {
+      if (request.forwards() ? from.closed() : !from.leads()) {
+        throw FlotillaException.notLeader("this node no longer serves " + from.id(), null);
+      }
+      if (delivery == null) {
+        delivery = new Delivery(from.traffic());
+      } else if (position >= from.highWatermark()) {
+        return;
+      }
+      highWatermark = from.highWatermark();
+      logStartOffset = from.logStartOffset();
+      if (space.left() > 0 && (room() > 0 || space.takesAny())) {
+        read(from);
+      }
+    } catch (FlotillaException why) {
+      fail(why);
+    }
+  }
+
+  private void read(Partition from) {
+    boolean all;
+    do { // A compacted batch may have no event at or after the position.
+      all = take(from.read(position, room()));
+    } while (all && bytes == 0 && isBehind());
+    if (all && isBehind() && topic != null && topic.compacts()) {
+      ReadResult rest = from.read(position, 1); // A filler must not come alone, if possible.
+      position = rest.batches().isEmpty() ? rest.nextOffset() : position;
+      highWatermark = rest.highWatermark();
+    }
+  }
+
+  /** Without memory the part only waits. An error is reported when no records precede it. */
+  void fail(FlotillaException why) {
+    if (bytes == 0 && why.reason() != ErrorReason.ERROR_REASON_THROTTLED) {
+      failure = why;
+    }
+  }
+
+  private int room() {
+    return Math.min(space.left(), Math.max(0, wanted.bytesMax()) - bytes);
+  }
+
+  /** Takes the batches that fit. Returns whether that were all. */
+  boolean take(ReadResult read) {
+    highWatermark = read.highWatermark();
+    logStartOffset = read.logStartOffset();
+    for (StoredBatch stored : read.batches()) {
+      if (BatchOffsets.indexOf(stored, position) < stored.getBatch().getEventCount()
+          && !take(stored)) {
+        return false;
+      }
+      position = Math.max(position, BatchOffsets.next(stored));
+    }
+    position = Math.max(position, read.nextOffset());
+    return true;
+  }
+
+  private boolean take(StoredBatch stored) {
+    EventBatch batch = stored.getBatch();
+    boolean any = space.takesAny();
+    int room = any ? space.left() : room();
+    boolean mayBeCut = bytes == 0 && !KafkaBatch.isIn(batch);
+    KafkaOutput output =
+        any || (mayBeCut && room > 0) || KafkaOutput.expectedBytes(batch) <= room
+            ? convert(stored, room)
+            : null;
+    if (output == null || (output.bytes() > room && !any)) {
+      space.discard(output == null ? batch.getPayload().size() : batch.getUncompressedBytes());
+      return false;
+    }
+    context.account().reserve(OBJECT_BYTES);
+    space.take(output.bytes());
+    records.addAll(output.parts());
+    if (delivery != null) {
+      delivery.records(output, stored.getAppendTimeUnixMs(), bytes == 0);
+    }
+    bytes += output.bytes();
+    position = output.nextOffset();
+    covered = position;
+    if (position < BatchOffsets.next(stored)) {
+      space.discard(batch.getUncompressedBytes() - output.bytes());
+      return false;
+    }
+    return true;
+  }
+
+  private KafkaOutput convert(StoredBatch stored, int room) {
+    EventBatch batch = stored.getBatch();
+    boolean opens = !KafkaBatch.isIn(batch) || batch.getCompressedByLeader() || !request.zstd();
+    try {
+      return context.during(
+          opens ? batch.getUncompressedBytes() : 0,
+          () -> KafkaOutput.of(stored, position, room, request.zstd(), limits));
+    } catch (BadBatchException e) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_CORRUPT_BATCH, String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Signals once when the replica on this node has more. Does nothing if it has more already. */
+  void await(Runnable signal) {
+    if (local != null && failure == null && !isBehind() && awaited != position) {
+      cancelWait();
+      awaited = position;
+      waiter = local.awaitBeyond(position, signal);
+    }
+  }
+
+  void cancelWait() {
+    if (waiter != null) {
+      waiter.cancel();
+    }
+  }
+
+  /** Ends the part. A consumer advances only by batches, so a gap at the end gets a filler. */
+  Read end() {
+    if (failure != null) {
+      return new Read(List.of(), -1, -1, failure);
+    }
+    Filler filler = request.filler();
+    if (covered < position && (bytes > 0 || filler != Filler.EMPTY_BATCH_NEVER_ALONE)) {
+      records.addAll(KafkaOutput.filler(covered, position, filler == Filler.MARKER).parts());
+    }
+    // A follower may lag behind the offset, which the leader has confirmed.
+    long end = highWatermark < 0 ? -1 : Math.max(highWatermark, position);
+    return new Read(records, end, logStartOffset, null);
+  }
+
+  boolean hasRecords() {
+    return bytes > 0;
+  }
+}

@@ -1,0 +1,104 @@
+package io.flotilla.node.broker.read;
+
+import io.flotilla.batch.BatchLimits;
+import io.flotilla.node.broker.access.Admission;
+import io.flotilla.node.broker.request.BrokerSettings;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.router.Router;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads record batches and looks up offsets for Kafka clients. Each part fails alone. Thread-safe.
+ */
+public final class RecordReadApi {
+
+  /** Values of {@link Question#timeMs} that are no time. */
+  public static final long LATEST = -1;
+
+  public static final long EARLIEST = -2;
+  public static final long LARGEST_TIMESTAMP = -3;
+
+  /** One partition of a fetch. */
+  public record Wanted(String topic, int partition, long offset, int bytesMax) {}
+
+  /** How a consumer is moved over offsets that hold no events. */
+  public enum Filler {
+    /** A transaction marker. */
+    MARKER,
+    /** A batch without records. */
+    EMPTY_BATCH,
+    /** The same, but only after another batch. */
+    EMPTY_BATCH_NEVER_ALONE
+  }
+
+  /**
+   * A fetch. It ends when it has {@code bytesMin}, a part has failed, or the time is up.
+   *
+   * @param forwards whether partitions that this node does not lead are read, too
+   * @param zstd whether the consumer has this codec
+   */
+  public record Request(
+      List<Wanted> parts,
+      int bytesMin,
+      int bytesMax,
+      long waitMs,
+      boolean forwards,
+      boolean zstd,
+      Filler filler) {}
+
+  /**
+   * What was read from a partition. The offsets are -1 if they are not known.
+   *
+   * @param records whole record batches
+   */
+  public record Read(
+      List<ByteBuffer> records,
+      long highWatermark,
+      long logStartOffset,
+      @Nullable FlotillaException failure) {}
+
+  /**
+   * The answer to a fetch. Its records are charged to the call.
+   *
+   * @param parts in the order of the request
+   * @param throttleMs for how long the caller's quota is used up
+   */
+  public record Fetched(List<Read> parts, long throttleMs) {}
+
+  /** Asks for the first offset at or after a time. */
+  public record Question(String topic, int partition, long timeMs) {}
+
+  /** An offset, and the timestamp of an event that was found by time. Both may be -1. */
+  public record Answer(long offset, long timestampMs, @Nullable FlotillaException failure) {}
+
+  private final Router router;
+  private final BatchLimits limits;
+  private volatile boolean leaving;
+
+  public RecordReadApi(Router router, BrokerSettings settings) {
+    this.router = router;
+    this.limits = settings.limits();
+  }
+
+  /** Completes on a call thread. */
+  public CompletableFuture<Fetched> fetch(Admission call, Request request) {
+    return call.serveParts(
+        (context, quota) ->
+            new RecordFetch(router, limits, context, quota, request, () -> leaving).run());
+  }
+
+  /** Asks the leaders, which confirm the end of the log with a majority. */
+  public CompletableFuture<List<Answer>> offsets(
+      Admission call, List<Question> questions, boolean forwards) {
+    return call.serveParts(
+        (context, quota) -> new RecordOffsets(router, context, forwards).answer(questions));
+  }
+
+  /** Makes waiting fetches end soon. */
+  public void leave() {
+    leaving = true;
+  }
+}

@@ -1,0 +1,112 @@
+package io.flotilla.node.broker.read;
+
+import io.flotilla.node.broker.request.CallAccount;
+import io.flotilla.node.broker.request.RequestContext;
+import io.flotilla.node.broker.request.StatusMapper;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.partition.ReadResult;
+import io.flotilla.node.router.Router;
+import io.flotilla.proto.v1.FetchStreamResponse;
+import io.flotilla.proto.v1.ListedOffset;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/**
+ * Reads the partitions of one Kafka fetch that have no replica on this node. Only the single port
+ * needs that. Confined to the fetch's serial executor.
+ */
+final class RecordRelay {
+
+  /** The parts that are still read, by fetch id. */
+  private final Map<Integer, RecordPart> open = new HashMap<>();
+
+  private final RecordSpace space;
+  private final Turn turn;
+  private final Fetches fetches;
+
+  /**
+   * @param pump run on the serial executor when there may be more
+   */
+  RecordRelay(
+      Router router, RequestContext context, RecordSpace space, Executor serial, Runnable pump) {
+    CallAccount charged = context.account();
+    this.space = space;
+    this.turn = new Turn(charged.rooms().served(), charged, serial, pump, null);
+    RelayRoom room = new RelayRoom(charged, serial);
+    this.fetches =
+        new Fetches(router, context, Fetches.READ_BYTES, room, turn, serial, pump, this::failed);
+  }
+
+  /** Adds the parts in a random order, since the first one may get all the room. */
+  void start(List<RecordPart> parts) {
+    List<RecordPart> shuffled = new ArrayList<>(parts);
+    Collections.shuffle(shuffled);
+    for (RecordPart part : shuffled) {
+      int fetchId = open.size() + 1;
+      open.put(fetchId, part);
+      TopicInfo topic = Objects.requireNonNull(part.topic);
+      ListedOffset start = ListedOffset.newBuilder().setOffset(part.wanted.offset()).build();
+      fetches.add(
+          fetchId,
+          topic,
+          topic.partition(part.wanted.partition()),
+          ReadFormat.AS_STORED,
+          CompletableFuture.completedFuture(start));
+    }
+  }
+
+  /** Passes the responses that have arrived to their parts. */
+  void drain() {
+    for (FetchStreamResponse response;
+        space.left() > 0 && (response = fetches.next(Fetches.READ_BYTES)) != null; ) {
+      int fetchId = response.getFetchId();
+      RecordPart part = open.get(fetchId);
+      try {
+        if (response.hasFailure()) {
+          throw StatusMapper.fromFailure(response.getFailure());
+        }
+        if (part != null && !part.take(result(response))) {
+          open.remove(fetchId);
+          fetches.remove(fetchId);
+        }
+      } catch (FlotillaException why) {
+        fetches.remove(fetchId);
+        failed(fetchId, why);
+      }
+    }
+  }
+
+  private static ReadResult result(FetchStreamResponse response) {
+    long end = response.getHighWatermark();
+    return new ReadResult(
+        response.getBatchesList(),
+        response.getCaughtUp() ? end : 0,
+        end,
+        response.getLogStartOffset());
+  }
+
+  private void failed(int fetchId, FlotillaException why) {
+    RecordPart part = open.remove(fetchId);
+    if (part != null) {
+      part.fail(why);
+    }
+  }
+
+  /** Whether the other nodes have answered: with records, or for every partition. */
+  boolean isHeard() {
+    return open.values().stream().allMatch(RecordPart::isHeard)
+        || open.values().stream().anyMatch(RecordPart::hasRecords);
+  }
+
+  void close() {
+    fetches.close();
+    turn.endWithCall();
+  }
+}

@@ -1,0 +1,123 @@
+package io.flotilla.node.kafka.data;
+
+import com.google.common.primitives.Ints;
+import io.flotilla.kafka.wire.message.FetchRequestData;
+import io.flotilla.kafka.wire.message.FetchRequestData.FetchPartition;
+import io.flotilla.kafka.wire.message.FetchRequestData.FetchTopic;
+import io.flotilla.kafka.wire.message.FetchResponseData;
+import io.flotilla.kafka.wire.message.FetchResponseData.FetchableTopicResponse;
+import io.flotilla.kafka.wire.message.FetchResponseData.PartitionData;
+import io.flotilla.kafka.wire.protocol.ApiKeys;
+import io.flotilla.kafka.wire.protocol.Errors;
+import io.flotilla.node.broker.read.RecordReadApi;
+import io.flotilla.node.broker.read.RecordReadApi.Fetched;
+import io.flotilla.node.broker.read.RecordReadApi.Filler;
+import io.flotilla.node.broker.read.RecordReadApi.Read;
+import io.flotilla.node.broker.read.RecordReadApi.Request;
+import io.flotilla.node.broker.read.RecordReadApi.Wanted;
+import io.flotilla.node.broker.request.StatusMapper;
+import io.flotilla.node.kafka.call.Api;
+import io.flotilla.node.kafka.call.Call;
+import io.flotilla.node.kafka.call.RecordParts;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.v1.FetchRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** The Fetch API, without sessions (KIP-227). Leader epochs are ignored. Thread-safe. */
+public record Fetch(RecordReadApi reader) {
+
+  private static final int OLDEST = 4;
+  private static final int ZSTD_SINCE = 10;
+  private static final int READ_COMMITTED = 1;
+
+  public Api<FetchRequestData> api() {
+    return Api.of(ApiKeys.FETCH, OLDEST, 12, FetchRequestData.class, this::serve)
+        .withErrors(Fetch::error);
+  }
+
+  private CompletableFuture<FetchResponseData> serve(FetchRequestData request, Call call) {
+    if (request.sessionEpoch() > 0) {
+      return CompletableFuture.completedFuture(
+          new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code()));
+    }
+    return call.admit(FetchRequest.getDescriptor(), Duration.ofMillis(request.maxWaitMs()))
+        .thenCompose(admission -> reader.fetch(admission, request(request, call)))
+        .thenApply(fetched -> response(request, fetched))
+        .exceptionally(Fetch::throttled);
+  }
+
+  /** Over its quota, a consumer gets an empty response that tells it how long to pause. */
+  private static FetchResponseData throttled(Throwable thrown) {
+    FlotillaException why = StatusMapper.rejection(thrown);
+    Duration pause = why.retryAfter();
+    if (pause == null) {
+      throw why;
+    }
+    return new FetchResponseData().setThrottleTimeMs(Ints.saturatedCast(pause.toMillis()));
+  }
+
+  private static Request request(FetchRequestData request, Call call) {
+    List<Wanted> parts = new ArrayList<>();
+    for (FetchTopic topic : request.topics()) {
+      for (FetchPartition one : topic.partitions()) {
+        parts.add(
+            new Wanted(topic.topic(), one.partition(), one.fetchOffset(), one.partitionMaxBytes()));
+      }
+    }
+    // kafka-python 2.0 uses the oldest version, and fails if it gets only an empty batch.
+    Filler empty = call.version() == OLDEST ? Filler.EMPTY_BATCH_NEVER_ALONE : Filler.EMPTY_BATCH;
+    return new Request(
+        parts,
+        request.minBytes(),
+        request.maxBytes(),
+        request.maxWaitMs(),
+        call.connection().listener().isSingle(),
+        call.version() >= ZSTD_SINCE,
+        request.isolationLevel() == READ_COMMITTED ? Filler.MARKER : empty);
+  }
+
+  private static FetchResponseData response(FetchRequestData request, Fetched fetched) {
+    FetchResponseData response =
+        new FetchResponseData().setThrottleTimeMs(Ints.saturatedCast(fetched.throttleMs()));
+    Iterator<Read> reads = fetched.parts().iterator();
+    for (FetchTopic topic : request.topics()) {
+      FetchableTopicResponse answered = new FetchableTopicResponse().setTopic(topic.topic());
+      for (FetchPartition one : topic.partitions()) {
+        Read read = reads.next();
+        FlotillaException why = read.failure();
+        boolean listsAborted = why != null || request.isolationLevel() == READ_COMMITTED;
+        answered
+            .partitions()
+            .add(
+                new PartitionData()
+                    .setPartitionIndex(one.partition())
+                    .setErrorCode((why == null ? Errors.NONE : error(why)).code())
+                    .setHighWatermark(read.highWatermark())
+                    .setLastStableOffset(read.highWatermark())
+                    .setLogStartOffset(read.logStartOffset())
+                    .setAbortedTransactions(listsAborted ? List.of() : null)
+                    .setRecords(new RecordParts(read.records())));
+      }
+      response.responses().add(answered);
+    }
+    return response;
+  }
+
+  /** Java's consumer throws at most other errors, even at a timeout. */
+  static Errors error(FlotillaException why) {
+    return switch (why.reason()) {
+      case ERROR_REASON_OFFSET_OUT_OF_RANGE -> Errors.OFFSET_OUT_OF_RANGE;
+      case ERROR_REASON_CORRUPT_BATCH -> Errors.CORRUPT_MESSAGE;
+      case ERROR_REASON_PERMISSION_DENIED -> Errors.TOPIC_AUTHORIZATION_FAILED;
+      case ERROR_REASON_TOPIC_NOT_FOUND,
+          ERROR_REASON_PARTITION_NOT_FOUND,
+          ERROR_REASON_WRONG_TOPIC_INCARNATION ->
+          Errors.UNKNOWN_TOPIC_OR_PARTITION;
+      default -> Errors.NOT_LEADER_OR_FOLLOWER;
+    };
+  }
+}

@@ -1,0 +1,130 @@
+package io.flotilla.node.kafka.data;
+
+import io.flotilla.kafka.wire.message.ListOffsetsRequestData;
+import io.flotilla.kafka.wire.message.ListOffsetsRequestData.ListOffsetsPartition;
+import io.flotilla.kafka.wire.message.ListOffsetsRequestData.ListOffsetsTopic;
+import io.flotilla.kafka.wire.message.ListOffsetsResponseData;
+import io.flotilla.kafka.wire.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
+import io.flotilla.kafka.wire.message.ListOffsetsResponseData.ListOffsetsTopicResponse;
+import io.flotilla.kafka.wire.message.OffsetForLeaderEpochRequestData;
+import io.flotilla.kafka.wire.message.OffsetForLeaderEpochRequestData.OffsetForLeaderPartition;
+import io.flotilla.kafka.wire.message.OffsetForLeaderEpochRequestData.OffsetForLeaderTopic;
+import io.flotilla.kafka.wire.message.OffsetForLeaderEpochResponseData;
+import io.flotilla.kafka.wire.message.OffsetForLeaderEpochResponseData.EpochEndOffset;
+import io.flotilla.kafka.wire.message.OffsetForLeaderEpochResponseData.OffsetForLeaderTopicResult;
+import io.flotilla.kafka.wire.protocol.ApiKeys;
+import io.flotilla.kafka.wire.protocol.Errors;
+import io.flotilla.node.broker.read.RecordReadApi;
+import io.flotilla.node.broker.read.RecordReadApi.Answer;
+import io.flotilla.node.broker.read.RecordReadApi.Question;
+import io.flotilla.node.kafka.call.Api;
+import io.flotilla.node.kafka.call.Call;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.v1.ListOffsetsRequest;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/** The APIs ListOffsets and OffsetForLeaderEpoch. Thread-safe. */
+public record Offsets(RecordReadApi reader) {
+
+  public List<Api<?>> apis() {
+    return List.of(
+        Api.of(ApiKeys.LIST_OFFSETS, 1, 7, ListOffsetsRequestData.class, this::list)
+            .withErrors(Offsets::error),
+        Api.of(
+                ApiKeys.OFFSET_FOR_LEADER_EPOCH,
+                2,
+                4,
+                OffsetForLeaderEpochRequestData.class,
+                this::epochEnds)
+            .withErrors(Offsets::error));
+  }
+
+  private CompletableFuture<ListOffsetsResponseData> list(
+      ListOffsetsRequestData request, Call call) {
+    List<Question> questions = new ArrayList<>();
+    for (ListOffsetsTopic topic : request.topics()) {
+      for (ListOffsetsPartition one : topic.partitions()) {
+        questions.add(new Question(topic.name(), one.partitionIndex(), one.timestamp()));
+      }
+    }
+    return ask(questions, call).thenApply(answers -> listed(request, answers));
+  }
+
+  private static ListOffsetsResponseData listed(
+      ListOffsetsRequestData request, Iterator<Answer> answers) {
+    ListOffsetsResponseData response = new ListOffsetsResponseData();
+    for (ListOffsetsTopic topic : request.topics()) {
+      ListOffsetsTopicResponse answered = new ListOffsetsTopicResponse().setName(topic.name());
+      for (ListOffsetsPartition one : topic.partitions()) {
+        Answer answer = answers.next();
+        answered
+            .partitions()
+            .add(
+                new ListOffsetsPartitionResponse()
+                    .setPartitionIndex(one.partitionIndex())
+                    .setErrorCode(code(answer))
+                    .setOffset(answer.offset())
+                    .setTimestamp(answer.timestampMs()));
+      }
+      response.topics().add(answered);
+    }
+    return response;
+  }
+
+  /** Every epoch ends at the end of the log. The answer "undefined" would reset a consumer. */
+  private CompletableFuture<OffsetForLeaderEpochResponseData> epochEnds(
+      OffsetForLeaderEpochRequestData request, Call call) {
+    List<Question> questions = new ArrayList<>();
+    for (OffsetForLeaderTopic topic : request.topics()) {
+      for (OffsetForLeaderPartition one : topic.partitions()) {
+        questions.add(new Question(topic.topic(), one.partition(), RecordReadApi.LATEST));
+      }
+    }
+    return ask(questions, call).thenApply(answers -> ends(request, answers));
+  }
+
+  private static OffsetForLeaderEpochResponseData ends(
+      OffsetForLeaderEpochRequestData request, Iterator<Answer> answers) {
+    OffsetForLeaderEpochResponseData response = new OffsetForLeaderEpochResponseData();
+    for (OffsetForLeaderTopic topic : request.topics()) {
+      OffsetForLeaderTopicResult answered =
+          new OffsetForLeaderTopicResult().setTopic(topic.topic());
+      for (OffsetForLeaderPartition one : topic.partitions()) {
+        Answer answer = answers.next();
+        answered
+            .partitions()
+            .add(
+                new EpochEndOffset()
+                    .setPartition(one.partition())
+                    .setErrorCode(code(answer))
+                    .setLeaderEpoch(answer.failure() == null ? one.leaderEpoch() : -1)
+                    .setEndOffset(answer.offset()));
+      }
+      response.topics().add(answered);
+    }
+    return response;
+  }
+
+  private CompletableFuture<Iterator<Answer>> ask(List<Question> questions, Call call) {
+    boolean forwards = call.connection().listener().isSingle();
+    return call.admit(ListOffsetsRequest.getDescriptor())
+        .thenCompose(admission -> reader.offsets(admission, questions, forwards))
+        .thenApplyAsync(List::iterator, call);
+  }
+
+  private static short code(Answer answer) {
+    FlotillaException why = answer.failure();
+    return (why == null ? Errors.NONE : error(why)).code();
+  }
+
+  /** Only a negative timestamp without a meaning is invalid. Later versions give it one. */
+  private static Errors error(FlotillaException why) {
+    return why.reason() == ErrorReason.ERROR_REASON_INVALID_ARGUMENT
+        ? Errors.UNSUPPORTED_VERSION
+        : Fetch.error(why);
+  }
+}

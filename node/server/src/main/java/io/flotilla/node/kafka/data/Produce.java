@@ -1,0 +1,152 @@
+package io.flotilla.node.kafka.data;
+
+import com.google.common.primitives.Ints;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.flotilla.kafka.wire.message.ProduceRequestData;
+import io.flotilla.kafka.wire.message.ProduceRequestData.PartitionProduceData;
+import io.flotilla.kafka.wire.message.ProduceRequestData.TopicProduceData;
+import io.flotilla.kafka.wire.message.ProduceResponseData;
+import io.flotilla.kafka.wire.message.ProduceResponseData.BatchIndexAndErrorMessage;
+import io.flotilla.kafka.wire.message.ProduceResponseData.PartitionProduceResponse;
+import io.flotilla.kafka.wire.message.ProduceResponseData.TopicProduceResponse;
+import io.flotilla.kafka.wire.protocol.ApiKeys;
+import io.flotilla.kafka.wire.protocol.ApiMessage;
+import io.flotilla.kafka.wire.protocol.Errors;
+import io.flotilla.kafka.wire.record.internal.MemoryRecords;
+import io.flotilla.node.broker.publish.RecordPublishApi;
+import io.flotilla.node.broker.publish.RecordPublishApi.Outcome;
+import io.flotilla.node.broker.publish.RecordPublishApi.Part;
+import io.flotilla.node.broker.publish.RecordPublishApi.Published;
+import io.flotilla.node.broker.publish.RecordPublishApi.Request;
+import io.flotilla.node.broker.publish.RecordPublishApi.Session;
+import io.flotilla.node.kafka.call.Api;
+import io.flotilla.node.kafka.call.Call;
+import io.flotilla.node.kafka.call.KafkaErrors;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.types.v1.Retry;
+import io.flotilla.proto.v1.PublishRequest;
+import io.flotilla.retry.ErrorCatalogue;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The Produce API. A request begins as soon as the batches of the one before are proposed. With
+ * {@code acks} 1 it waits for a majority, as with -1. Thread-safe.
+ */
+public record Produce(RecordPublishApi publisher) {
+
+  private static final int ZSTD_SINCE = 7;
+
+  /**
+   * Versions 0 to 2 close the connection, as in Kafka 4. They are listed because older releases of
+   * librdkafka compress only then.
+   */
+  public Api<ProduceRequestData> api() {
+    return Api.of(ApiKeys.PRODUCE, 0, 12, ProduceRequestData.class, this::serve)
+        .withOrder(Api.Order.PIPELINED)
+        .withErrors(Produce::error);
+  }
+
+  private CompletableFuture<? extends @Nullable ApiMessage> serve(
+      ProduceRequestData request, Call call) {
+    if (Math.abs(request.acks()) > 1) {
+      return CompletableFuture.completedFuture(
+          response(request, () -> rejected(Errors.INVALID_REQUIRED_ACKS)));
+    }
+    List<Part> parts = new ArrayList<>();
+    for (TopicProduceData topic : request.topicData()) {
+      for (PartitionProduceData one : topic.partitionData()) {
+        ByteString records =
+            one.records() instanceof MemoryRecords sent
+                ? UnsafeByteOperations.unsafeWrap(sent.buffer())
+                : ByteString.EMPTY;
+        parts.add(new Part(topic.name(), one.index(), records));
+      }
+    }
+    Request all =
+        new Request(
+            parts,
+            call.connection().state(Session.class, Session::new),
+            call.connection().listener().isSingle(),
+            call.version() >= ZSTD_SINCE);
+    return call.admit(PublishRequest.getDescriptor())
+        .thenCompose(admission -> publisher.publish(admission, all, call::allowNext))
+        .thenApplyAsync(published -> response(request, published), call);
+  }
+
+  private static @Nullable ProduceResponseData response(
+      ProduceRequestData request, Published published) {
+    if (request.acks() != 0) {
+      Iterator<Outcome> outcomes = published.outcomes().iterator();
+      return response(request, () -> response(outcomes.next()))
+          .setThrottleTimeMs(Ints.saturatedCast(published.throttleMs()));
+    }
+    for (Outcome outcome : published.outcomes()) {
+      if (outcome.failure() != null) {
+        throw outcome.failure(); // The connection closes, and the client asks for the leaders.
+      }
+    }
+    return null;
+  }
+
+  private static ProduceResponseData response(
+      ProduceRequestData request, Supplier<PartitionProduceResponse> next) {
+    ProduceResponseData response = new ProduceResponseData();
+    for (TopicProduceData topic : request.topicData()) {
+      TopicProduceResponse answered = new TopicProduceResponse().setName(topic.name());
+      for (PartitionProduceData one : topic.partitionData()) {
+        answered.partitionResponses().add(next.get().setIndex(one.index()));
+      }
+      response.responses().add(answered);
+    }
+    return response;
+  }
+
+  private static PartitionProduceResponse response(Outcome outcome) {
+    FlotillaException why = outcome.failure();
+    if (why == null) {
+      return new PartitionProduceResponse()
+          .setBaseOffset(outcome.firstOffset())
+          .setLogStartOffset(outcome.logStartOffset());
+    }
+    PartitionProduceResponse response = rejected(error(why)).setErrorMessage(why.getMessage());
+    String index = why.metadata().get(RecordPublishApi.EVENT_INDEX);
+    if (index != null) {
+      response
+          .recordErrors()
+          .add(
+              new BatchIndexAndErrorMessage()
+                  .setBatchIndex(Integer.parseInt(index))
+                  .setBatchIndexErrorMessage(why.getMessage()));
+    }
+    return response;
+  }
+
+  private static PartitionProduceResponse rejected(Errors error) {
+    return new PartitionProduceResponse().setErrorCode(error.code()).setBaseOffset(-1);
+  }
+
+  /** Clients take NOT_LEADER for "not written", and REQUEST_TIMED_OUT for "perhaps written". */
+  private static Errors error(FlotillaException why) {
+    return switch (why.reason()) {
+      case ERROR_REASON_DUPLICATE_TOO_OLD -> Errors.DUPLICATE_SEQUENCE_NUMBER;
+      case ERROR_REASON_SEQUENCE_GAP -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
+      case ERROR_REASON_PRODUCER_FENCED -> Errors.INVALID_PRODUCER_EPOCH;
+      case ERROR_REASON_UNKNOWN_PRODUCER -> Errors.UNKNOWN_PRODUCER_ID;
+      case ERROR_REASON_EVENT_TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
+      case ERROR_REASON_CORRUPT_BATCH -> Errors.CORRUPT_MESSAGE;
+      case ERROR_REASON_UNKNOWN_COMPRESSION -> Errors.UNSUPPORTED_COMPRESSION_TYPE;
+      case ERROR_REASON_INVALID_ARGUMENT, ERROR_REASON_MISSING_KEY -> Errors.INVALID_RECORD;
+      case ERROR_REASON_WRONG_TOPIC_INCARNATION -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
+      default ->
+          ErrorCatalogue.retry(why.reason()) == Retry.RETRY_ELSEWHERE
+              ? Errors.NOT_LEADER_OR_FOLLOWER
+              : KafkaErrors.of(why);
+    };
+  }
+}

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.batch.BatchFuzzer;
 import io.flotilla.ca.PemFuzzer;
 import io.flotilla.node.broker.access.TokenFuzzer;
-import io.flotilla.node.grpc.access.CertificateFuzzer;
+import io.flotilla.node.security.CertificateFuzzer;
 import io.flotilla.node.security.JwtFuzzer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,5 +1,6 @@
 package io.flotilla.node.grpc.access;
 
+import io.flotilla.node.net.ServerTls;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
@@ -18,16 +19,13 @@ import java.util.List;
  */
 record OptionalTls(SslContext tls) implements ProtocolNegotiator {
 
-  /** The first byte of a TLS connection: RFC 8446, 5.1. */
-  private static final int HANDSHAKE = 0x16;
-
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
     return new ByteToMessageDecoder() {
       @Override
       protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
         ProtocolNegotiator chosen =
-            in.getByte(in.readerIndex()) == HANDSHAKE
+            in.getByte(in.readerIndex()) == ServerTls.HANDSHAKE
                 ? InternalProtocolNegotiators.serverTls(tls)
                 : InternalProtocolNegotiators.serverPlaintext();
         context.pipeline().addAfter(context.name(), null, chosen.newHandler(grpc));

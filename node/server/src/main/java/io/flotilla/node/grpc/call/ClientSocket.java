@@ -3,9 +3,11 @@ package io.flotilla.node.grpc.call;
 import io.flotilla.node.budget.Budget;
 import io.flotilla.node.budget.Pool;
 import io.flotilla.node.metrics.RequestMeters;
+import io.flotilla.node.net.GrpcNotice;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerTransportFilter;
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
@@ -48,6 +50,9 @@ public final class ClientSocket extends ChannelInboundHandlerAdapter implements 
   private static final int SPARE = 32;
 
   private static final long END_SECONDS_MAX = 1;
+
+  private static final String USE_TLS =
+      "this server takes encrypted connections only: use TLS, and send a token";
 
   /** The two addresses of a connection, by which gRPC identifies it. */
   private record Ends(@Nullable SocketAddress local, @Nullable SocketAddress remote) {}
@@ -120,8 +125,9 @@ public final class ClientSocket extends ChannelInboundHandlerAdapter implements 
                   meters.disconnected();
                 });
     channel.pipeline().addLast(connection.socket(), new IdleCloser(silenceMax)); // Before gRPC's.
+    channel.pipeline().addLast(new WrongPortWarning());
     if (encrypted) {
-      channel.pipeline().addLast(new EncryptionNotice());
+      channel.pipeline().addLast(new GrpcNotice(Status.Code.UNAUTHENTICATED, USE_TLS));
     }
     context.fireChannelRead(accepted);
   }

@@ -1,4 +1,4 @@
-package io.flotilla.node.grpc.access;
+package io.flotilla.node.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -66,6 +66,6 @@ public final class CertificateFuzzer {
     assertThat(TRUST.isNode(chain)).isFalse();
     assertThatThrownBy(() -> TRUST.checkClientTrusted(chain, "UNKNOWN"))
         .isInstanceOf(CertificateException.class);
-    assertThat(ClientCertificates.name(certificate)).isNotNull();
+    assertThat(PeerCertificate.name(certificate)).isNotNull();
   }
 }

@@ -1,4 +1,4 @@
-package io.flotilla.node.grpc.call;
+package io.flotilla.node.net;
 
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
@@ -10,18 +10,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends an error to a plaintext client on a port that requires TLS. Otherwise the connection would
- * close without an explanation. Each call fails with UNAUTHENTICATED. Implements only as much of
- * HTTP/2 (RFC 9113) and its headers (RFC 7541) as that needs. One per connection, confined to its
- * event loop.
+ * Sends an error to a gRPC client that a port cannot serve. Otherwise the connection would close
+ * without an explanation. Lets a TLS handshake pass. Implements only as much of HTTP/2 (RFC 9113)
+ * and its headers (RFC 7541) as that needs. One per connection, confined to its event loop.
  */
-final class EncryptionNotice extends ChannelInboundHandlerAdapter {
-
-  /** The first byte of an encrypted connection: a TLS handshake record (RFC 8446 5.1). */
-  private static final int HANDSHAKE = 0x16;
-
-  private static final String TEXT =
-      "this server takes encrypted connections only: use TLS, and send a token";
+public final class GrpcNotice extends ChannelInboundHandlerAdapter {
 
   /** The size of the connection preface ("PRI * HTTP/2.0..."), which precedes the first frame. */
   private static final int PREFACE_BYTES = 24;
@@ -38,13 +31,21 @@ final class EncryptionNotice extends ChannelInboundHandlerAdapter {
   /** The header of the frame being received. The frame's payload is skipped. */
   private final ByteBuf head = Unpooled.buffer(HEAD_BYTES, HEAD_BYTES);
 
+  private final Status.Code code;
+  private final String text;
   private int skip = PREFACE_BYTES;
   private boolean plain;
+
+  /** Each call fails with this code, and this text of at most 126 ASCII characters. */
+  public GrpcNotice(Status.Code code, String text) {
+    this.code = code;
+    this.text = text;
+  }
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object read) {
     if (read instanceof ByteBuf bytes && bytes.isReadable()) {
-      if (!plain && bytes.getUnsignedByte(bytes.readerIndex()) == HANDSHAKE) {
+      if (!plain && bytes.getUnsignedByte(bytes.readerIndex()) == ServerTls.HANDSHAKE) {
         context.pipeline().remove(this);
         context.fireChannelRead(read);
         return;
@@ -82,11 +83,11 @@ final class EncryptionNotice extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private static ByteBuf responseFor(int stream) {
+  private ByteBuf responseFor(int stream) {
     ByteBuf headers = Unpooled.buffer().writeByte(STATUS_200);
     header(headers, "content-type", "application/grpc");
-    header(headers, "grpc-status", Integer.toString(Status.Code.UNAUTHENTICATED.value()));
-    header(headers, "grpc-message", TEXT);
+    header(headers, "grpc-status", Integer.toString(code.value()));
+    header(headers, "grpc-message", text);
     return frame(HEADERS, END_OF_STREAM_AND_HEADERS, stream, headers);
   }
 

@@ -34,7 +34,7 @@ final class BrokerRules {
   /** The entry classes, and the types that a listener passes to them or implements. */
   private static final String ENTRIES =
       ".*\\.(Broker|\\w+Api(\\$.*)?|Admission|Arrival|Credentials|Caller|CallAccount"
-          + "|RequestStream|ResponseStream|StatusMapper)";
+          + "|ConnectionLogins(\\$.*)?|Login|RequestStream|ResponseStream|StatusMapper)";
 
   @ArchTest
   static final ArchRule membershipDoesNotLookUp =

@@ -229,7 +229,7 @@ public final class FlotillaNode implements AutoCloseable {
     var forPeers =
         new PeerService(router, identity, broker.self(), reports, membership, partitions.exports());
     grpc = new GrpcServer(calls, broker, identity, security, health, List.of(sessions, forPeers));
-    kafka = new KafkaPorts(config, broker);
+    kafka = new KafkaPorts(config, broker, security);
     broker.budget().limitBuffers(() -> memory.bufferBytes(config, raft.groups().size()));
     metricsSetup =
         new MetricsSetup(

@@ -3,6 +3,7 @@ package io.flotilla.node;
 import io.flotilla.node.broker.Broker;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.kafka.KafkaServer;
+import io.flotilla.node.security.NodeSecurity;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -12,9 +13,9 @@ final class KafkaPorts {
 
   private final Optional<KafkaServer> server;
 
-  KafkaPorts(NodeConfig config, Broker broker) {
+  KafkaPorts(NodeConfig config, Broker broker, NodeSecurity security) {
     boolean closed = config.kafka().listeners(config.self()).isEmpty();
-    server = closed ? Optional.empty() : Optional.of(new KafkaServer(config, broker));
+    server = closed ? Optional.empty() : Optional.of(new KafkaServer(config, broker, security));
   }
 
   void start() {

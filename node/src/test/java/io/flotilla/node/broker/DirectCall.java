@@ -60,7 +60,7 @@ final class DirectCall implements CallAccount, ResponseStream<Message>, AutoClos
     Account anonymous = broker.budget().anonymous("test", HOST, () -> {});
     account = anonymous;
     heap = account.hold(Pool.HEAP);
-    Credentials credentials = new Credentials(HOST, true, token, false, null, null);
+    Credentials credentials = new Credentials(HOST, true, token, false, null, null, null);
     try (anonymous) {
       admission =
           broker.admit(

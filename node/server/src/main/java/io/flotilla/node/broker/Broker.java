@@ -5,6 +5,7 @@ import io.flotilla.node.broker.access.Admission;
 import io.flotilla.node.broker.access.Arrival;
 import io.flotilla.node.broker.access.Audit;
 import io.flotilla.node.broker.access.Authentication;
+import io.flotilla.node.broker.access.ConnectionLogins;
 import io.flotilla.node.broker.access.ConsoleLogins;
 import io.flotilla.node.broker.access.Gate;
 import io.flotilla.node.broker.access.JoinApi;
@@ -67,6 +68,7 @@ public final class Broker {
   private final ClusterConnectivity connectivity;
   private final Gate gate;
   private final ConsoleLogins consoleLogins;
+  private final ConnectionLogins connectionLogins;
   private final SelfDescription self;
   private final OffsetCleaner cleaner;
   private final UnclaimedLag unclaimedLag;
@@ -120,6 +122,7 @@ public final class Broker {
             node.recovery()::obstacle,
             connectivity::isLost);
     consoleLogins = new ConsoleLogins(callers, audit);
+    connectionLogins = new ConnectionLogins(security, router, callers, rules, audit);
     PageToken pages = new PageToken(node.identity());
     SecurityReport report = new SecurityReport(security, router, streams);
     access = new AccessApi(router, pages, report, Time.SYSTEM);
@@ -214,6 +217,11 @@ public final class Broker {
   /** The console's login check. It authenticates users in the same way as {@link #admit}. */
   public ConsoleLogins consoleLogins() {
     return consoleLogins;
+  }
+
+  /** For listeners whose clients log in once for each connection. */
+  public ConnectionLogins connectionLogins() {
+    return connectionLogins;
   }
 
   /** For the services between nodes. */

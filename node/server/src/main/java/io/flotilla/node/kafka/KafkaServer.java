@@ -11,7 +11,9 @@ import io.flotilla.node.kafka.data.Fetch;
 import io.flotilla.node.kafka.data.InitProducerId;
 import io.flotilla.node.kafka.data.Offsets;
 import io.flotilla.node.kafka.data.Produce;
+import io.flotilla.node.kafka.login.Sasl;
 import io.flotilla.node.kafka.net.KafkaSockets;
+import io.flotilla.node.security.NodeSecurity;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +23,7 @@ import java.util.function.Supplier;
 public final class KafkaServer {
   private final KafkaSockets sockets;
 
-  public KafkaServer(NodeConfig config, Broker broker) {
+  public KafkaServer(NodeConfig config, Broker broker, NodeSecurity security) {
     // Loading Kafka's message classes would delay the start, and many ports never see a client.
     Supplier<Apis> apis = Suppliers.memoize(() -> new Apis(apis(broker)));
     sockets =
@@ -29,12 +31,13 @@ public final class KafkaServer {
             config.kafka().host(),
             config.kafka().listeners(config.self()),
             broker,
+            security,
             (listener, transport) -> new Connection(broker, apis.get(), listener, transport));
   }
 
   /** All APIs except ApiVersions, which lists them. */
   private static List<Api<?>> apis(Broker broker) {
-    List<Api<?>> all = new ArrayList<>();
+    List<Api<?>> all = new ArrayList<>(new Sasl(broker.connectionLogins()).apis());
     all.add(new Metadata(broker.topology()).api());
     all.add(new Produce(broker.publish().records()).api());
     all.add(new InitProducerId(broker.publish()).api());

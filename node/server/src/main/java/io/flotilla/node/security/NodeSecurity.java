@@ -4,7 +4,9 @@ import io.flotilla.ca.ClusterFile;
 import io.flotilla.ca.NodeTls;
 import io.flotilla.certs.Authorities;
 import io.flotilla.certs.WatchedFiles;
+import io.flotilla.node.config.ClusterNode;
 import io.flotilla.node.config.ConfigException;
+import io.flotilla.node.config.KafkaConfig;
 import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.config.SecurityConfig;
 import io.flotilla.node.config.SecurityConfig.Mode;
@@ -246,6 +248,9 @@ public final class NodeSecurity implements AutoCloseable {
     config.nodes().stream()
         .filter(node -> node.id() == config.id() && !node.host().isEmpty())
         .forEach(node -> names.add(bare(node.host())));
+    config.kafka().listeners(new ClusterNode(config.id(), machine, 0, 0)).stream()
+        .map(KafkaConfig.Listener::advertisedHost)
+        .forEach(names::add);
     try {
       NetworkInterface.networkInterfaces()
           .flatMap(NetworkInterface::inetAddresses)

@@ -14,6 +14,7 @@ import io.flotilla.node.model.Time;
 import io.flotilla.node.router.Router;
 import io.flotilla.node.security.AuthenticatedUser;
 import io.flotilla.proto.state.v1.AccessState;
+import io.flotilla.proto.state.v1.AccessToken;
 import io.flotilla.proto.state.v1.AlterAccess;
 import io.flotilla.proto.state.v1.MetadataCommand;
 import io.flotilla.proto.types.v1.ErrorReason;
@@ -84,8 +85,14 @@ public final class AccessApi {
             .setCreate(true)
             .addAllAddRoles(request.getRolesList())
             .addAllAddRules(request.getRulesList())
-            .addAddTokens(UserTokens.stored(token, time.unixMs()));
+            .addAddTokens(stored(request.getName(), token));
     return run(change, context, CreateUserResponse.newBuilder().setToken(token).build());
+  }
+
+  private AccessToken stored(String user, String token) {
+    return router.image().featureLevel() >= MetadataLimits.KAFKA_LEVEL
+        ? UserTokens.storedWithScram(user, token, time.unixMs())
+        : UserTokens.stored(token, time.unixMs());
   }
 
   public CompletableFuture<AlterUserResponse> alterUser(Admission call, AlterUserRequest request) {
@@ -119,7 +126,7 @@ public final class AccessApi {
     }
     if (request.getCreateToken()) {
       response.setToken(UserTokens.create(random));
-      change.addAddTokens(UserTokens.stored(response.getToken(), time.unixMs()));
+      change.addAddTokens(stored(request.getName(), response.getToken()));
     }
     return request.getDeleteTokensCount() == 0
         ? run(change, context, response.build())

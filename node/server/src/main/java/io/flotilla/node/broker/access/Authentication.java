@@ -123,6 +123,10 @@ public final class Authentication {
 
   private Caller caller(NodeTls tls, Arrival call) {
     Credentials shown = call.credentials();
+    Login login = shown.login();
+    if (login != null) {
+      return resumed(call, login);
+    }
     if (!shown.encrypted()) {
       throw AuthenticatedUser.rejection(
           "the connection is not encrypted: use TLS, and send a token");
@@ -142,6 +146,25 @@ public final class Authentication {
       return keyHolder(token.substring(NodeTls.KEY_HOLDER.length()), null);
     }
     return ofToken(tls, token, proof -> user(call, proof));
+  }
+
+  /** Checks the login of a connection again. */
+  private Caller resumed(Arrival call, Login login) {
+    AuthenticatedUser proof = login.user();
+    if (proof == null) {
+      throw login.failure();
+    }
+    if (login.validMs(time) <= 0) {
+      throw AuthenticatedUser.rejection(
+          "the token or certificate of " + proof.name() + " has expired");
+    }
+    if (proof.name().startsWith(AccessImage.KEY_HOLDER)) {
+      return Caller.administrator(proof.name(), proof.until());
+    }
+    if (!rules.current().isValid(proof.name(), proof.tokenId())) {
+      throw AuthenticatedUser.rejection(proof.name() + " is locked out, or its token was deleted");
+    }
+    return user(call, proof);
   }
 
   /** Authenticates a token outside of a call. Rejects it as a call would, but records nothing. */
@@ -185,7 +208,8 @@ public final class Authentication {
     return Caller.administrator(AccessImage.KEY_HOLDER + name, until);
   }
 
-  private AuthenticatedUser external(AuthenticatedUser proof) {
+  /** Checks the name and the roles that a provider or a CA has given a user. */
+  AuthenticatedUser external(AuthenticatedUser proof) {
     if (!AccessImage.isExternal(proof.name())) {
       throw AuthenticatedUser.rejection(
           "a token or certificate must have exactly one name, of 1 to 255 printable characters,"

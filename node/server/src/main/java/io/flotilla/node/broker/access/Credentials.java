@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param node whether the connection has a node's certificate
  * @param certified the user that the connection's certificate names; null if none
  * @param payer the user for whom a node calls; null if none
+ * @param login the login of the whole connection; null if each call brings its own credentials
  */
 public record Credentials(
     String host,
@@ -19,4 +20,11 @@ public record Credentials(
     @Nullable String token,
     boolean node,
     @Nullable String certified,
-    @Nullable Payer payer) {}
+    @Nullable Payer payer,
+    @Nullable Login login) {
+
+  /** For a connection that logs in once. It never counts as a node's. */
+  public static Credentials of(String host, boolean encrypted, Login login) {
+    return new Credentials(host, encrypted, null, false, null, null, login);
+  }
+}

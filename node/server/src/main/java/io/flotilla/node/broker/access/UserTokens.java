@@ -2,6 +2,7 @@ package io.flotilla.node.broker.access;
 
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
+import io.flotilla.node.security.Scram;
 import io.flotilla.proto.state.v1.AccessToken;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
@@ -32,6 +33,9 @@ final class UserTokens {
 
   private static final Pattern SECRET =
       Pattern.compile("(flt_[0-9a-z]{" + ID_CHARS + "}_|flj_[0-9a-f]{64}_)[0-9a-z]{40,}");
+
+  /** HMAC replaces a long password by its SHA-256, so SCRAM would accept a token's plain hash. */
+  private static final String BESIDE_SCRAM = "flotilla-token.";
 
   private UserTokens() {}
 
@@ -86,9 +90,19 @@ final class UserTokens {
         .build();
   }
 
+  /** Like {@link #stored}, with keys for SCRAM. They need feature level 3. */
+  static AccessToken storedWithScram(String user, String token, long nowMs) {
+    return stored(token, nowMs).toBuilder()
+        .setHash(ByteString.copyFrom(hash(BESIDE_SCRAM + token)))
+        .setScramSha256(Scram.SHA_256.keys(user, token))
+        .setScramSha512(Scram.SHA_512.keys(user, token))
+        .build();
+  }
+
   /** Compares in constant time, so that timing reveals nothing about the hash. */
   static boolean matches(AccessToken stored, String token) {
-    return MessageDigest.isEqual(stored.getHash().toByteArray(), hash(token));
+    byte[] shown = hash(stored.hasScramSha256() ? BESIDE_SCRAM + token : token);
+    return MessageDigest.isEqual(stored.getHash().toByteArray(), shown);
   }
 
   private static byte[] hash(String token) {

@@ -91,7 +91,8 @@ public record CallGate(Broker broker, IdentityCheck identity) implements ServerI
         header == null ? null : token(header),
         ClientCertificates.isNode(call),
         ClientCertificates.user(call),
-        Payer.of(headers));
+        Payer.of(headers),
+        null);
   }
 
   private static String token(String header) {

@@ -12,14 +12,18 @@ import io.flotilla.node.budget.Holding;
 import io.flotilla.node.budget.Pool;
 import io.flotilla.node.budget.Rooms;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.types.v1.ErrorReason;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +38,8 @@ public final class Call implements CallAccount {
   private final short version;
   private final AtomicInteger owners = new AtomicInteger(1);
   private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
+  private final Queue<Caller> callers = new ConcurrentLinkedQueue<>();
+  private volatile boolean loginEnded;
   private volatile String clientId = "";
   private volatile @Nullable Caller caller;
   volatile boolean allowsNext;
@@ -91,21 +97,34 @@ public final class Call implements CallAccount {
     try {
       return CompletableFuture.completedFuture(
           connection.broker.admit(
-              new Arrival(method, connection.credentials(), /* direct= */ false, null, null, this),
+              new Arrival(
+                  method,
+                  connection.session().credentials(),
+                  /* direct= */ false,
+                  null,
+                  null,
+                  this),
               this::loggedIn));
     } catch (FlotillaException why) {
       Duration delay = why.retryAfter();
-      if (delay == null || isOver()) {
-        connection.endAfterResponses(why); // The client logs in again, or tries another node.
-        return CompletableFuture.failedFuture(why);
+      if (delay != null && delay.compareTo(patience) <= 0 && !isOver()) {
+        return after(delay, () -> admit(request, patience.minus(delay)));
       }
-      if (delay.compareTo(patience) > 0) {
-        return CompletableFuture.failedFuture(why);
+      if (why.reason() == ErrorReason.ERROR_REASON_UNAUTHENTICATED) {
+        loginEnded = connection.session().hasUser();
+      } else if (delay == null) {
+        connection.endAfterResponses(why); // The client tries another node.
       }
-      return new CompletableFuture<Descriptor>()
-          .completeOnTimeout(request, delay.toMillis(), TimeUnit.MILLISECONDS)
-          .thenComposeAsync(same -> admit(same, patience.minus(delay)), this);
+      return CompletableFuture.failedFuture(why);
     }
+  }
+
+  /** Continues on a call thread after a delay, or as soon as the call has ended. */
+  public <T> CompletableFuture<T> after(Duration delay, Supplier<CompletableFuture<T>> next) {
+    return ended
+        .copy()
+        .completeOnTimeout(null, delay.toMillis(), TimeUnit.MILLISECONDS)
+        .thenComposeAsync(due -> next.get(), this);
   }
 
   private static MethodDescriptor method(Descriptor request) {
@@ -118,8 +137,14 @@ public final class Call implements CallAccount {
 
   private void loggedIn(Caller who) {
     caller = who;
-    connection.transport.loggedIn(who);
-    heap.moveTo(account());
+    if (!who.standsForMany()) {
+      callers.add(who);
+    }
+  }
+
+  /** Whether the login is still valid, and no permission that the call has used was revoked. */
+  boolean holds() {
+    return !loginEnded && callers.stream().allMatch(Caller::holds);
   }
 
   private Account account() {

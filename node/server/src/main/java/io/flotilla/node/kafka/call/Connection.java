@@ -2,13 +2,13 @@ package io.flotilla.node.kafka.call;
 
 import com.google.common.util.concurrent.RateLimiter;
 import io.flotilla.kafka.wire.protocol.ApiKeys;
-import io.flotilla.kafka.wire.protocol.Errors;
 import io.flotilla.node.broker.Broker;
-import io.flotilla.node.broker.access.Credentials;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.budget.Holding;
 import io.flotilla.node.config.KafkaConfig;
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.security.AuthenticatedUser;
+import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.retry.ErrorClass;
 import io.flotilla.text.DisplayFormat;
 import java.nio.ByteBuffer;
@@ -16,12 +16,15 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * The requests of one Kafka client's connection. They begin in the {@link Api.Order} of their APIs,
@@ -29,9 +32,9 @@ import org.slf4j.LoggerFactory;
  * that is not understood closes the connection, as in Kafka. Confined to the event loop, unless a
  * method says otherwise.
  */
-public final class Connection {
+public final class Connection implements Receiver {
   /** A frame begins with the API's key and version, and the correlation id. */
-  public static final int FRAME_BYTES_MIN = 8;
+  private static final int FRAME_BYTES_MIN = 8;
 
   private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
   private static final RateLimiter WARNINGS = RateLimiter.create(0.1);
@@ -41,12 +44,15 @@ public final class Connection {
 
   final Broker broker;
   final Transport transport;
-  private final Apis apis;
+  final Apis apis;
+  private final Session session;
   private final KafkaConfig.Listener listener;
   private final Deque<Exchange> open = new ArrayDeque<>();
   private final Map<Class<?>, Object> states = new ConcurrentHashMap<>();
   private volatile @Nullable FlotillaException ending;
   private long openBytes;
+  private boolean opening;
+  private boolean inputEnded;
   private boolean closed;
 
   public Connection(Broker broker, Apis apis, KafkaConfig.Listener listener, Transport transport) {
@@ -54,6 +60,7 @@ public final class Connection {
     this.apis = apis;
     this.listener = listener;
     this.transport = transport;
+    this.session = new Session(broker.connectionLogins(), transport);
   }
 
   /** The listener that accepted the connection. Thread-safe. */
@@ -66,29 +73,62 @@ public final class Connection {
     return type.cast(states.computeIfAbsent(type, any -> first.get()));
   }
 
-  Credentials credentials() {
-    return new Credentials(transport.host(), false, null, false, null, null);
+  /** Thread-safe. */
+  public Session session() {
+    return session;
   }
 
-  /** Takes a request. The holding has the frame's heap. */
+  @Override
+  public void opened(boolean encrypted, @Nullable AuthenticatedUser certified) {
+    opening = true;
+    pump();
+    var unused =
+        CompletableFuture.runAsync(() -> session.open(encrypted, certified), transport.account())
+            .whenCompleteAsync(
+                (done, thrown) -> {
+                  opening = false;
+                  if (thrown != null) {
+                    close(StatusMapper.rejection(thrown));
+                  }
+                  pump();
+                },
+                transport);
+  }
+
+  @Override
   public void receive(ByteBuffer frame, Holding heap) {
+    Exchange exchange;
+    try {
+      exchange = session.expectsRawSasl() ? rawSasl(frame, heap) : request(frame, heap);
+    } catch (FlotillaException why) {
+      heap.close();
+      close(why);
+      return;
+    }
+    open.add(exchange);
+    openBytes += exchange.bytes;
+    var unused = exchange.response.whenComplete((parts, thrown) -> wake());
+    pump();
+  }
+
+  private Exchange rawSasl(ByteBuffer frame, Holding heap) {
+    Api<?> api = Objects.requireNonNull(apis.get(ApiKeys.SASL_AUTHENTICATE.id));
+    return new Exchange(api, frame, new Call(this, heap, (short) 0), /* raw= */ true);
+  }
+
+  private Exchange request(ByteBuffer frame, Holding heap) {
+    if (frame.remaining() < FRAME_BYTES_MIN) {
+      throw FlotillaException.invalid("a request is shorter than its header");
+    }
     short key = frame.getShort(0);
     short version = frame.getShort(Short.BYTES);
     Api<?> api = apis.get(key);
     if (api == null || (!api.offers(version) && api.key() != ApiKeys.API_VERSIONS)) {
-      heap.close();
-      close("API %d is not offered in version %d".formatted(key, version));
-      return;
+      throw FlotillaException.invalid(
+          "API %d is not offered in version %d".formatted(key, version));
     }
-    Exchange exchange = new Exchange(api, frame, new Call(this, heap, version));
-    open.add(exchange);
-    openBytes += exchange.bytes;
-    if (!api.offers(version)) { // KIP-511
-      exchange.begun = true;
-      exchange.respond(apis.versions().setErrorCode(Errors.UNSUPPORTED_VERSION.code()), (short) 0);
-    }
-    var unused = exchange.response.whenComplete((parts, thrown) -> wake());
-    pump();
+    session.require(api.key());
+    return new Exchange(api, frame, new Call(this, heap, version), /* raw= */ false);
   }
 
   /** Runs {@link #pump} soon. Thread-safe. */
@@ -96,7 +136,7 @@ public final class Connection {
     transport.execute(this::pump);
   }
 
-  /** Sends the responses that are due, and begins the requests that may. */
+  @Override
   public void pump() {
     while (!open.isEmpty() && open.element().response.isDone()) {
       Exchange done = open.remove();
@@ -107,21 +147,54 @@ public final class Connection {
     FlotillaException why = ending;
     if (why != null && (open.isEmpty() || !open.element().begun)) {
       close(why);
+    } else if (inputEnded && open.stream().noneMatch(Exchange::outlivesItsClient)) {
+      closed();
     } else if (why == null && transport.isWritable()) {
       beginDue();
     }
-    transport.pause(closed || why != null || open.size() >= REQUESTS_MAX || openBytes >= BYTES_MAX);
+    // A step of a login decides how the next frame is read, and who pays for it.
+    boolean login = opening || (!open.isEmpty() && Session.isSasl(open.getLast().api.key()));
+    transport.pause(
+        closed || login || why != null || open.size() >= REQUESTS_MAX || openBytes >= BYTES_MAX);
   }
 
   private void send(Exchange done) {
     try {
       List<ByteBuffer> parts = done.response.join();
-      if (!parts.isEmpty()) {
+      if (!done.call.holds()) {
+        revoked();
+      } else if (!parts.isEmpty()) {
         transport.send(parts);
       }
     } catch (CompletionException e) {
       close(StatusMapper.rejection(e));
     }
+  }
+
+  @Override
+  public void checkLogin() {
+    if (session.isOverdue()) {
+      close("the client has not logged in within " + Session.LOGIN_MAX.toSeconds() + " s");
+    } else if (!session.holds() || !open.stream().allMatch(each -> each.call.holds())) {
+      revoked();
+    }
+  }
+
+  /** The client connects again, and then gets the error that it understands. */
+  private void revoked() {
+    LOG.debug("closing a Kafka connection that has lost a permission host={}", transport.host());
+    closed();
+  }
+
+  @Override
+  public boolean isBusy() {
+    return !open.isEmpty() && open.element().begun;
+  }
+
+  @Override
+  public void inputEnded() {
+    inputEnded = true;
+    pump();
   }
 
   private void beginDue() {
@@ -161,7 +234,8 @@ public final class Connection {
   }
 
   private void close(FlotillaException why) {
-    if (ErrorClass.isTransient(why.reason())) {
+    if (ErrorClass.isTransient(why.reason())
+        && why.reason() != ErrorReason.ERROR_REASON_CONNECTION_LIMIT) {
       LOG.debug("closing a Kafka connection host={}: {}", transport.host(), why.getMessage());
       closed();
     } else {
@@ -169,16 +243,19 @@ public final class Connection {
     }
   }
 
-  /** Closes the connection because of what its client has sent. */
+  @Override
   public void close(String why) {
-    if (!closed && WARNINGS.tryAcquire()) {
-      LOG.warn(
-          "closing a Kafka connection host={}: {}", transport.host(), DisplayFormat.printable(why));
+    if (!closed) {
+      LOG.atLevel(WARNINGS.tryAcquire() ? Level.WARN : Level.DEBUG)
+          .log(
+              "closing a Kafka connection host={}: {}",
+              transport.host(),
+              DisplayFormat.printable(why));
     }
     closed();
   }
 
-  /** Ends all requests. Also called when the client has closed the connection. */
+  @Override
   public void closed() {
     closed = true;
     List<Exchange> ended = List.copyOf(open);

@@ -1,10 +1,13 @@
 package io.flotilla.node.kafka.call;
 
-import io.flotilla.kafka.wire.message.RequestHeaderData;
+import io.flotilla.kafka.wire.message.SaslAuthenticateRequestData;
+import io.flotilla.kafka.wire.message.SaslAuthenticateResponseData;
+import io.flotilla.kafka.wire.protocol.ApiKeys;
 import io.flotilla.kafka.wire.protocol.ApiMessage;
 import io.flotilla.kafka.wire.protocol.Errors;
 import io.flotilla.kafka.wire.requests.AbstractRequest;
 import io.flotilla.kafka.wire.requests.AbstractResponse;
+import io.flotilla.kafka.wire.requests.SaslAuthenticateRequest;
 import io.flotilla.node.broker.request.StatusMapper;
 import io.flotilla.node.metrics.RequestMeters;
 import io.flotilla.node.model.FlotillaException;
@@ -32,17 +35,25 @@ final class Exchange {
   boolean begun;
 
   private final ByteBuffer frame;
-  private final int correlationId;
+  private final boolean raw;
   private final RequestMeters.Rpc meter;
   private final long arrivedNanos = System.nanoTime();
 
-  Exchange(Api<?> api, ByteBuffer frame, Call call) {
+  /**
+   * @param raw whether the frame and its response are bare SASL messages
+   */
+  Exchange(Api<?> api, ByteBuffer frame, Call call, boolean raw) {
     this.api = api;
     this.frame = frame;
     this.call = call;
     this.bytes = frame.remaining();
-    this.correlationId = frame.getInt(Integer.BYTES);
+    this.raw = raw;
     this.meter = call.connection().broker.meters().rpc("Kafka/" + api.key().name);
+  }
+
+  /** A producer that wants no responses may close its connection right after its last request. */
+  boolean outlivesItsClient() {
+    return api.key() == ApiKeys.PRODUCE;
   }
 
   void begin() {
@@ -52,15 +63,15 @@ final class Exchange {
   }
 
   private void serve() {
+    if (!api.offers(call.version())) { // Only ApiVersions: KIP-511.
+      short error = Errors.UNSUPPORTED_VERSION.code();
+      respond(call.connection().apis.versions().setErrorCode(error), (short) 0);
+      return;
+    }
     AbstractRequest request;
     try {
       request = parse();
-    } catch (RuntimeException e) {
-      FlotillaException why =
-          e instanceof FlotillaException known
-              ? known
-              : FlotillaException.invalid(
-                  "%s v%d cannot be parsed: %s".formatted(api.key().name, call.version(), e));
+    } catch (FlotillaException why) {
       meter.ended(ErrorCatalogue.nameOf(why.reason()));
       response.completeExceptionally(why);
       return;
@@ -78,10 +89,15 @@ final class Exchange {
     if (call.isOver()) {
       throw new FlotillaException(ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED, "the call has ended");
     }
-    RequestReader reader = new RequestReader(frame, call::reserve);
-    short version = call.version();
-    call.named(new RequestHeaderData(reader, api.key().requestHeaderVersion(version)).clientId());
-    return AbstractRequest.parseRequest(api.key(), version, reader).request;
+    if (raw) {
+      var message = new SaslAuthenticateRequestData().setAuthBytes(new byte[bytes]);
+      frame.get(message.authBytes());
+      return new SaslAuthenticateRequest(message, call.version());
+    }
+    RequestReader.Parsed parsed =
+        RequestReader.parse(api.key(), call.version(), frame, call::reserve);
+    call.named(parsed.clientId());
+    return parsed.request();
   }
 
   private void finish(
@@ -112,12 +128,18 @@ final class Exchange {
     return true;
   }
 
-  void respond(@Nullable ApiMessage reply, short version) {
-    List<ByteBuffer> parts =
-        reply == null ? List.of() : ResponseWriter.frame(correlationId, reply, version);
+  private void respond(@Nullable ApiMessage reply, short version) {
+    List<ByteBuffer> parts = reply == null || call.isOver() ? List.of() : frameOf(reply, version);
     if (!parts.isEmpty()) {
       call.add(parts.get(0).array().length); // A handler charges its records itself.
     }
     response.complete(parts);
+  }
+
+  private List<ByteBuffer> frameOf(ApiMessage reply, short version) {
+    if (raw && reply instanceof SaslAuthenticateResponseData sasl) { // It has no place for errors.
+      return sasl.errorCode() == 0 ? List.of(ByteBuffer.wrap(sasl.authBytes())) : List.of();
+    }
+    return ResponseWriter.frame(frame.getInt(Integer.BYTES), reply, version);
   }
 }

@@ -24,6 +24,7 @@ public final class KafkaErrors {
       case ERROR_REASON_POLICY_VIOLATION, ERROR_REASON_PARTITION_LIMIT -> Errors.POLICY_VIOLATION;
       case ERROR_REASON_DISK_FULL -> Errors.KAFKA_STORAGE_ERROR;
       case ERROR_REASON_SECURITY_OFF -> Errors.SECURITY_DISABLED;
+      case ERROR_REASON_UNAUTHENTICATED -> Errors.CLUSTER_AUTHORIZATION_FAILED;
       case ERROR_REASON_PERMISSION_DENIED -> denied(why);
       default ->
           ErrorClass.isTransient(why.reason())

@@ -1,8 +1,13 @@
 package io.flotilla.node.kafka.call;
 
+import io.flotilla.kafka.wire.message.RequestHeaderData;
+import io.flotilla.kafka.wire.protocol.ApiKeys;
 import io.flotilla.kafka.wire.protocol.ByteBufferAccessor;
+import io.flotilla.kafka.wire.requests.AbstractRequest;
+import io.flotilla.node.model.FlotillaException;
 import java.nio.ByteBuffer;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a request, and charges the heap of its objects before they exist. A byte of a frame can
@@ -15,24 +20,58 @@ final class RequestReader extends ByteBufferAccessor {
   /** The estimated heap of a field with its part of an object, a list and a response. */
   private static final int FIELD_BYTES = 128;
 
-  private static final int STEP_BYTES = 16 << 10;
+  /** The same for a number, which is an object only in an array. */
+  private static final int NUMBER_BYTES = 32;
+
+  /** The limit for one request's objects, as in gRPC. */
+  static final long OBJECT_BYTES_MAX = 34 << 20;
+
+  /** Up to this sum, the steps are so small that the budget takes them beside large frames. */
+  private static final int SMALL_BYTES_MAX = 256 << 10;
+
+  private static final int SMALL_STEP_BYTES = 8 << 10;
+  private static final int STEP_BYTES = 64 << 10;
+
+  /** A request, and the name that its client gives itself. */
+  record Parsed(@Nullable String clientId, AbstractRequest request) {}
 
   private final LongConsumer reserve;
-  private long unchargedBytes;
+  private long bytes;
+  private long chargedBytes;
 
-  /**
-   * @param reserve charges bytes, or throws
-   */
-  RequestReader(ByteBuffer frame, LongConsumer reserve) {
+  private RequestReader(ByteBuffer frame, LongConsumer reserve) {
     super(frame);
     this.reserve = reserve;
   }
 
-  private void charge(long bytes) {
-    unchargedBytes += bytes;
-    if (unchargedBytes > STEP_BYTES) {
-      reserve.accept(unchargedBytes);
-      unchargedBytes = 0;
+  /**
+   * Parses a frame. Throws only FlotillaException.
+   *
+   * @param reserve charges bytes, or throws
+   */
+  static Parsed parse(ApiKeys key, short version, ByteBuffer frame, LongConsumer reserve) {
+    RequestReader reader = new RequestReader(frame, reserve);
+    try {
+      var header = new RequestHeaderData(reader, key.requestHeaderVersion(version));
+      return new Parsed(
+          header.clientId(), AbstractRequest.parseRequest(key, version, reader).request);
+    } catch (FlotillaException e) {
+      throw e;
+    } catch (RuntimeException e) {
+      throw FlotillaException.invalid(
+          "%s v%d is malformed, or has an array of over %d elements: %.300s"
+              .formatted(key.name, version, ELEMENTS_MAX, e));
+    }
+  }
+
+  private void charge(long more) {
+    bytes += more;
+    if (bytes > OBJECT_BYTES_MAX) {
+      throw FlotillaException.invalid("the request has too many fields; split it into several");
+    }
+    if (bytes - chargedBytes > (bytes < SMALL_BYTES_MAX ? SMALL_STEP_BYTES : STEP_BYTES)) {
+      reserve.accept(bytes - chargedBytes);
+      chargedBytes = bytes;
     }
   }
 
@@ -40,6 +79,18 @@ final class RequestReader extends ByteBufferAccessor {
   @Override
   public int remaining() {
     return Math.min(super.remaining(), ELEMENTS_MAX);
+  }
+
+  @Override
+  public byte readByte() {
+    charge(NUMBER_BYTES);
+    return super.readByte();
+  }
+
+  @Override
+  public long readLong() {
+    charge(NUMBER_BYTES);
+    return super.readLong();
   }
 
   @Override

@@ -1,30 +1,37 @@
 package io.flotilla.node.kafka.net;
 
-import io.flotilla.node.broker.request.Caller;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.flotilla.node.budget.Account;
 import io.flotilla.node.budget.Budget;
 import io.flotilla.node.budget.Holding;
 import io.flotilla.node.budget.Pool;
-import io.flotilla.node.kafka.call.Connection;
+import io.flotilla.node.kafka.call.Receiver;
 import io.flotilla.node.kafka.call.Transport;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.net.ChargedSocket;
+import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFutureListener;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.handler.timeout.IdleStateEvent;
 import io.grpc.netty.shaded.io.netty.handler.timeout.IdleStateHandler;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +52,7 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
   /** Kafka's default of {@code connections.max.idle.ms}. */
   private static final Duration IDLE_MAX = Duration.ofMinutes(10);
 
-  /** How long the last responses may take to leave. */
+  /** How long the last requests and responses of a connection may take. */
   private static final Duration CLOSING_MAX = Duration.ofSeconds(5);
 
   private final Channel channel;
@@ -53,34 +60,49 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
   private final Account anonymous;
   private final Holding asNew;
   private final ChargedSocket socket;
+
+  /** By user. A connection has two if it logs in by SASL after a certificate, or in observe. */
+  @GuardedBy("this")
+  private final Map<Optional<String>, Account> accounts = new HashMap<>();
+
+  @GuardedBy("this")
+  private @Nullable Holding asAdmitted;
+
   private volatile boolean loggedIn;
-  private @Nullable Connection connection;
+  private @Nullable Receiver connection;
   private long chargedBytes;
   private boolean paused;
   private boolean awaitsRoom;
+  private boolean inputEnded;
   private boolean closing;
 
   /**
    * @param newMax the limit on connections without a login, including this one
    */
-  FrameChannel(Channel channel, Budget budget, int newMax) {
+  FrameChannel(Channel channel, Budget budget, long newMax) {
     this.channel = channel;
     this.budget = budget;
     this.anonymous = budget.anonymous("kafka", ChargedSocket.address(channel), this::disconnect);
     this.asNew = anonymous.hold(Pool.NEW_CONNECTIONS);
     this.socket = new ChargedSocket(anonymous, true);
-    anonymous.shrinkTo(Pool.NEW_CONNECTIONS, newMax - 1L);
+    anonymous.shrinkTo(Pool.NEW_CONNECTIONS, newMax - 1);
     asNew.add(1);
   }
 
-  void deliverTo(Connection receiver) {
+  /** Sets up the pipeline. */
+  void deliverTo(Receiver receiver, NodeSecurity security, @Nullable SslContext tls) {
     connection = receiver;
     var idle = new IdleStateHandler(0, 0, IDLE_MAX.toMillis(), TimeUnit.MILLISECONDS);
-    channel.pipeline().addLast(socket, idle, this);
+    channel.pipeline().addLast(socket, new ProtocolChoice(security, tls, receiver), idle, this);
     var unused = channel.closeFuture().addListener(closed -> closed());
+    if (tls != null) {
+      var checks =
+          channel.eventLoop().scheduleWithFixedDelay(receiver::checkLogin, 1, 1, TimeUnit.SECONDS);
+      var unusedToo = channel.closeFuture().addListener(closed -> checks.cancel(false));
+    }
   }
 
-  private Connection connection() {
+  private Receiver connection() {
     return Objects.requireNonNull(connection);
   }
 
@@ -102,8 +124,8 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
     }
     int length = in.getInt(in.readerIndex());
     int max = loggedIn ? FRAME_BYTES_MAX : ANONYMOUS_FRAME_BYTES_MAX;
-    if (length < Connection.FRAME_BYTES_MIN || length > max) {
-      connection().close(describe(length, max));
+    if (length < 0 || length > max) {
+      connection().close("a request has %d bytes; at most %d are allowed".formatted(length, max));
     } else if (in.readableBytes() - Integer.BYTES >= length) {
       Holding heap = account().hold(Pool.HEAP);
       if (heap.tryAdd((long) length + CALL_BYTES)) {
@@ -118,16 +140,6 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
                 .schedule(() -> awaitRoom(false), ROOM_PAUSE_MS, TimeUnit.MILLISECONDS);
       }
     }
-  }
-
-  private static String describe(int length, int max) {
-    int first = length >>> 24;
-    if (first == 0x16) {
-      return "the client uses TLS, and this port does not";
-    }
-    return first >= 'A' && first <= 'Z'
-        ? "the client speaks HTTP or gRPC, and this port is for Kafka clients"
-        : "a request has %d bytes; at most %d are allowed".formatted(length, max);
   }
 
   private void awaitRoom(boolean waits) {
@@ -155,6 +167,9 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
     try {
       if (context != null && !closing) {
         channelRead(context, Unpooled.EMPTY_BUFFER);
+        if (inputEnded && !paused && !awaitsRoom) {
+          connection().inputEnded();
+        }
       }
     } catch (Exception e) {
       exceptionCaught(context, e);
@@ -163,11 +178,13 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
 
   @Override
   public void send(List<ByteBuffer> parts) {
+    long before = Budget.threadNanos();
     int length = parts.stream().mapToInt(ByteBuffer::remaining).sum();
     socket.buffers().add(length);
     ByteBuf frame = channel.alloc().ioBuffer(Integer.BYTES + length).writeInt(length);
     parts.forEach(part -> frame.writeBytes(part.duplicate()));
     var unused = channel.writeAndFlush(frame).addListener(sent -> socket.buffers().add(-length));
+    var unusedToo = account().spend(Budget.threadNanos() - before); // Copying and encryption.
   }
 
   @Override
@@ -184,14 +201,24 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
-    if (event instanceof IdleStateEvent) {
+    if (event instanceof IdleStateEvent && !connection().isBusy()) {
       disconnect();
+    } else if (event instanceof ChannelInputShutdownEvent) {
+      inputEnded = true;
+      decodeBuffered();
+      disconnectSoon();
     }
   }
 
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable thrown) {
-    if (thrown instanceof IOException) {
+    if (thrown.getCause() instanceof SSLException failure) {
+      connection()
+          .close(
+              "TLS failed. The client must trust the cluster's CA and use a name in the node's"
+                  + " certificate, and security.user-ca must have signed its own certificate: "
+                  + failure.getMessage());
+    } else if (thrown instanceof IOException) {
       disconnect(); // The client has gone.
     } else {
       connection().close(String.valueOf(thrown));
@@ -218,24 +245,36 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
   }
 
   @Override
-  public synchronized void loggedIn(Caller caller) {
-    if (loggedIn || anonymous.isClosed()) {
+  public synchronized void chargeTo(@Nullable String user) {
+    if (anonymous.isClosed()) {
       return;
     }
     Account own =
-        caller.standsForMany()
-            ? budget.unlimited("anybody", this::disconnect)
-            : budget.user(caller.name(), this::disconnect);
-    if (!own.hold(Pool.CONNECTIONS).tryAdd(1)) {
-      own.close();
-      throw new FlotillaException(
-          ErrorReason.ERROR_REASON_CONNECTION_LIMIT,
-          "this node has reached its limit of connections (grpc.connections-max)");
+        accounts.computeIfAbsent(
+            Optional.ofNullable(user),
+            any ->
+                user == null
+                    ? budget.unlimited("anybody", this::disconnect)
+                    : budget.user(user, this::disconnect));
+    if (asAdmitted == null) {
+      asAdmitted = admit(own);
+      asNew.close();
     }
-    asNew.close();
+    asAdmitted.moveTo(own);
     own.payForLogin(anonymous);
     socket.chargeTo(own);
     loggedIn = true;
+  }
+
+  private Holding admit(Account own) {
+    Holding one = own.hold(Pool.CONNECTIONS);
+    if (!one.tryAdd(1)) {
+      throw new FlotillaException(
+          ErrorReason.ERROR_REASON_CONNECTION_LIMIT,
+          "this node has reached its limit of %d connections (grpc.connections-max)"
+              .formatted(budget.limit(Pool.CONNECTIONS)));
+    }
+    return one;
   }
 
   @Override
@@ -244,12 +283,17 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
       closing = true;
       var unused =
           channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
-      if (channel.isOpen()) {
-        var unusedToo =
-            channel
-                .eventLoop()
-                .schedule(this::disconnect, CLOSING_MAX.toMillis(), TimeUnit.MILLISECONDS);
-      }
+      disconnectSoon();
+    }
+  }
+
+  private void disconnectSoon() {
+    if (channel.isOpen()) {
+      var timer =
+          channel
+              .eventLoop()
+              .schedule(this::disconnect, CLOSING_MAX.toMillis(), TimeUnit.MILLISECONDS);
+      var unused = channel.closeFuture().addListener(closed -> timer.cancel(false));
     }
   }
 
@@ -257,10 +301,12 @@ final class FrameChannel extends ByteToMessageDecoder implements Transport {
     ChargedSocket.disconnect(channel);
   }
 
-  private synchronized void closed() {
+  private void closed() {
     closing = true;
     connection().closed();
-    anonymous.close();
-    account().close();
+    synchronized (this) {
+      anonymous.close();
+      accounts.values().forEach(Account::close);
+    }
   }
 }

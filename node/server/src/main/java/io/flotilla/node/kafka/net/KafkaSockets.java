@@ -1,11 +1,16 @@
 package io.flotilla.node.kafka.net;
 
+import com.google.common.util.concurrent.RateLimiter;
 import io.flotilla.node.broker.Broker;
+import io.flotilla.node.budget.Budget;
+import io.flotilla.node.budget.Pool;
 import io.flotilla.node.config.KafkaConfig;
 import io.flotilla.node.kafka.call.Connection;
 import io.flotilla.node.kafka.call.Transport;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.net.ChargedSocket;
+import io.flotilla.node.net.ServerTls;
+import io.flotilla.node.security.NodeSecurity;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.text.DisplayFormat;
 import io.grpc.netty.shaded.io.netty.bootstrap.ServerBootstrap;
@@ -20,6 +25,7 @@ import io.grpc.netty.shaded.io.netty.channel.epoll.EpollIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.UncheckedIOException;
 import java.net.BindException;
@@ -30,6 +36,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,6 +50,9 @@ public final class KafkaSockets {
   /** The limit on connections that have not logged in. */
   private static final int ANONYMOUS_MAX = 1_000;
 
+  /** Connections beyond the node's limit. They can replace those of a larger holder. */
+  private static final int SPARE = 32;
+
   /** No request begins while more than the upper size waits to be sent. */
   private static final WriteBufferWaterMark UNSENT = new WriteBufferWaterMark(256 << 10, 512 << 10);
 
@@ -51,6 +61,9 @@ public final class KafkaSockets {
   private final String host;
   private final List<KafkaConfig.Listener> listeners;
   private final Broker broker;
+  private final NodeSecurity security;
+  private final @Nullable SslContext tls;
+  private final RateLimiter warnings = RateLimiter.create(0.1);
   private final BiFunction<KafkaConfig.Listener, Transport, Connection> connections;
   private final List<Channel> ports = new CopyOnWriteArrayList<>();
   private final Map<Channel, Connection> open = new ConcurrentHashMap<>();
@@ -64,10 +77,13 @@ public final class KafkaSockets {
       String host,
       List<KafkaConfig.Listener> listeners,
       Broker broker,
+      NodeSecurity security,
       BiFunction<KafkaConfig.Listener, Transport, Connection> connections) {
     this.host = host;
     this.listeners = listeners;
     this.broker = broker;
+    this.security = security;
+    this.tls = ServerTls.context(security);
     this.connections = connections;
   }
 
@@ -82,6 +98,7 @@ public final class KafkaSockets {
                       : NioServerSocketChannel.class)
               .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, UNSENT)
               .childOption(ChannelOption.SO_KEEPALIVE, true)
+              .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
               .childHandler(
                   new ChannelInitializer<Channel>() {
                     @Override
@@ -110,12 +127,19 @@ public final class KafkaSockets {
 
   private void accept(KafkaConfig.Listener listener, Channel channel) {
     if (!broker.topology().allowsKafka()) {
+      if (warnings.tryAcquire()) {
+        LOG.warn(
+            "closing Kafka connections: the node is starting, or the cluster needs a higher feature"
+                + " level (flotilla cluster upgrade)");
+      }
       var unused = channel.close();
       return;
     }
-    FrameChannel frames = new FrameChannel(channel, broker.budget(), ANONYMOUS_MAX);
+    Budget budget = broker.budget();
+    long room = budget.limit(Pool.CONNECTIONS) - budget.held(Pool.CONNECTIONS) + SPARE;
+    FrameChannel frames = new FrameChannel(channel, budget, Math.min(room, ANONYMOUS_MAX));
     Connection connection = connections.apply(listener, frames);
-    frames.deliverTo(connection);
+    frames.deliverTo(connection, security, tls);
     open.put(channel, connection);
     broker.meters().connected();
     var unused =

@@ -40,7 +40,7 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
       run={run}
       onClose={onClose}
     >
-      <Field label="Name" hint="Up to 200 characters: letters, digits, . _ -">
+      <Field label="Name" hint="Up to 249 characters: letters, digits, . _ -">
         <input
           name="name"
           required

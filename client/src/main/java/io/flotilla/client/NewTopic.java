@@ -5,7 +5,7 @@ import io.flotilla.client.internal.common.Arguments;
 /**
  * A topic to create.
  *
- * @param name letters, digits, {@code . _ -}; at most 200
+ * @param name letters, digits, {@code . _ -}; at most 249
  * @param partitions 1 to 5,000; 0: the cluster's default, 1
  * @param replicationFactor 1 to 7; 0: the cluster's default, the smaller of 3 and the number of
  *     nodes

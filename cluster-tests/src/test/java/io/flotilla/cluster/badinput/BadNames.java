@@ -23,8 +23,8 @@ final class BadNames {
         "b\u00fccher",
         "\u202eabc",
         "a\u200bb",
-        "__internal",
-        "n".repeat(201),
+        "__coordinators",
+        "n".repeat(250),
         "n".repeat(100_000));
   }
 

@@ -213,7 +213,7 @@ class SecuredClusterTest {
           .untilAsserted(
               () ->
                   assertThatThrownBy(() -> stub.fetch(request))
-                      .hasMessage("INVALID_ARGUMENT: names have at most 200 characters"));
+                      .hasMessage("INVALID_ARGUMENT: names have at most 249 characters"));
     }
   }
 

@@ -201,7 +201,7 @@ public final class Controller {
 
   /** The topic with defaults filled in, and its Raft groups. */
   private CreateTopic placed(MetadataImage now, CreateTopic topic, Placement placement) {
-    TopicName.check(topic.getName());
+    TopicName.check(topic.getName(), now.featureLevel());
     SettingRules.check(topic.getSettings());
     FeatureLevel.require(topic, now.featureLevel()); // Or the other topics would fail, too.
     int partitions = topic.getPartitions() == 0 ? 1 : topic.getPartitions();

@@ -12,14 +12,27 @@ class TopicNameTest {
 
   @Test
   void allowedNamesPass() {
-    for (String name : List.of("a", "orders", "A.b_c-9", "_x", "...", "x".repeat(200))) {
+    for (String name : List.of("a", "orders", "A.b_c-9", "_x", "__x", "...", "x".repeat(249))) {
       assertThatCode(() -> TopicName.check(name)).as(name).doesNotThrowAnyException();
     }
   }
 
   @Test
   void otherNamesAreRefusedWithWhatIsAllowed() {
-    for (String name : List.of("", ".", "..", "__x", "a b", "ä", "a/b", "a\n", "x".repeat(201))) {
+    for (String name :
+        List.of(
+            "",
+            ".",
+            "..",
+            "__coordinators",
+            "__consumer_offsets",
+            "__transaction_state",
+            "__flotilla.x",
+            "a b",
+            "ä",
+            "a/b",
+            "a\n",
+            "x".repeat(250))) {
       assertThatThrownBy(() -> TopicName.check(name))
           .as(name)
           .hasMessageContaining("a-z A-Z 0-9")

@@ -46,7 +46,7 @@ final class TopicCreateCommand extends ClusterAction<List<TopicCreateCommand.Out
       paramLabel = "NAME",
       arity = "1..*",
       description =
-          "Letters, digits, '.', '_', '-'; at most 200 characters. Several topics can be given.")
+          "Letters, digits, '.', '_', '-'; at most 249 characters. Several topics can be given.")
   List<String> names = List.of();
 
   @Option(names = "--partitions", paramLabel = "N", description = "1 to 5,000. Default: 1.")

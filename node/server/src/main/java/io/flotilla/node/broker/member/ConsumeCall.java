@@ -139,6 +139,7 @@ final class ConsumeCall extends StreamCall<ConsumeResponse>
       throw FlotillaException.invalid("join may come only once");
     }
     JoinChecks.join(wanted);
+    JoinChecks.topicsAt(node.router().image().featureLevel(), wanted);
     JoinChecks.authorize(wanted, context.caller());
     enter(wanted);
   }

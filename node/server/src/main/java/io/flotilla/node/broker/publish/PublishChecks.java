@@ -100,6 +100,11 @@ final class PublishChecks {
   }
 
   static void producerName(String name) {
+    if (TopicName.isWide(name)) {
+      throw FlotillaException.invalid(
+          "a producer's name has at most %d characters, and does not begin with __"
+              .formatted(TopicName.NARROW_CHARS_MAX));
+    }
     if (!name.isEmpty()) {
       TopicName.check(name);
     }

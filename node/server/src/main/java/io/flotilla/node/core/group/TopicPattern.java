@@ -1,6 +1,7 @@
 package io.flotilla.node.core.group;
 
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.TopicName;
 import java.util.regex.Pattern;
 
 /**
@@ -10,7 +11,8 @@ import java.util.regex.Pattern;
  */
 public record TopicPattern(String text) {
 
-  private static final Pattern ALLOWED = Pattern.compile("[a-zA-Z0-9._*-]{1,200}");
+  private static final Pattern ALLOWED =
+      Pattern.compile("[a-zA-Z0-9._*-]{1," + TopicName.CHARS_MAX + "}");
 
   /**
    * Parses a topic name or pattern.
@@ -20,7 +22,7 @@ public record TopicPattern(String text) {
   public static TopicPattern of(String text) {
     if (!ALLOWED.matcher(text).matches()) {
       throw FlotillaException.invalid(
-          "topic \"" + text + "\" must match [a-zA-Z0-9._*-]{1,200}; * stands for any characters");
+          "topic \"" + text + "\" must match " + ALLOWED + "; * stands for any characters");
     }
     return new TopicPattern(text);
   }

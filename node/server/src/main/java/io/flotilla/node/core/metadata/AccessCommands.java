@@ -27,6 +27,7 @@ record AccessCommands(MetadataState state) {
   private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9._-]{1,100}");
   private static final Pattern RESOURCE =
       Pattern.compile("[a-zA-Z0-9._-]{0,200}\\*|[a-zA-Z0-9._-]{1,200}");
+  private static final Pattern TOPICS = Pattern.compile("[a-zA-Z0-9._-]*\\*|[a-zA-Z0-9._-]+");
 
   /** The operations that some call requires. A rule for any other operation could never match. */
   private static final Map<Resource, List<String>> OPERATIONS =
@@ -223,7 +224,7 @@ record AccessCommands(MetadataState state) {
               throw FlotillaException.invalid(
                   "role \"" + role + "\" must match [a-zA-Z0-9._-]{1,100}");
             });
-    next.getRulesList().forEach(AccessCommands::check);
+    next.getRulesList().forEach(this::check);
     checkLimit("the publish rate in bytes", next.getQuota().getPublishRate(), BYTE_RATE_MIN);
     checkLimit("the read rate in bytes", next.getQuota().getReadRate(), BYTE_RATE_MIN);
     checkLimit("the request rate", next.getQuota().getRequestRate(), 1);
@@ -247,7 +248,7 @@ record AccessCommands(MetadataState state) {
     }
   }
 
-  private static void check(AccessRule rule) {
+  private void check(AccessRule rule) {
     boolean cluster = rule.getResource() == Resource.RESOURCE_CLUSTER;
     if (rule.getOperation() == Operation.OPERATION_UNSPECIFIED
         || rule.getOperation() == Operation.UNRECOGNIZED
@@ -255,7 +256,8 @@ record AccessCommands(MetadataState state) {
         || rule.getResource() == Resource.UNRECOGNIZED) {
       throw FlotillaException.invalid("a rule needs an operation and a resource that are known");
     }
-    if (cluster ? !rule.getName().isEmpty() : !RESOURCE.matcher(rule.getName()).matches()) {
+    Pattern names = rule.getResource() == Resource.RESOURCE_TOPIC ? TOPICS : RESOURCE;
+    if (cluster ? !rule.getName().isEmpty() : !names.matcher(rule.getName()).matches()) {
       throw FlotillaException.invalid(
           cluster
               ? "a rule for the cluster has no name, not \"" + rule.getName() + "\""
@@ -272,7 +274,7 @@ record AccessCommands(MetadataState state) {
       String fixed = rule.getName().replace("*", "");
       // These prefixes are not names, but names begin with them.
       if (!List.of("*", ".*", "..*").contains(rule.getName())) {
-        TopicName.check(fixed);
+        TopicName.check(fixed, state.featureLevel());
       }
     }
   }

@@ -68,7 +68,7 @@ final class MetadataState {
               counters.getNextTopicId(),
               counters.getNextRaftGroup(),
               Set.copyOf(counters.getRemovedPeersList()),
-              Math.max(1, counters.getFeatureLevel()),
+              featureLevel(),
               counters.getJoinTokens(),
               access,
               hiddenTopic,
@@ -81,6 +81,10 @@ final class MetadataState {
       groupsOwned = false;
     }
     return image;
+  }
+
+  int featureLevel() {
+    return Math.max(1, counters.getFeatureLevel());
   }
 
   MetadataCounters counters() {

@@ -56,7 +56,7 @@ record TopicCommands(MetadataState state) {
   private int create(CreateTopic command, NewRaftGroups groups, long timeMs, WriteBatch batch) {
     TopicInfo hidden = state.hiddenTopic();
     if (!command.getName().equals(Coordinators.TOPIC)) {
-      TopicName.check(command.getName());
+      TopicName.check(command.getName(), state.featureLevel());
     } else if (hidden != null) {
       return hidden.topicId(); // Several nodes may request it at the same time.
     }

@@ -37,7 +37,7 @@ class TopicPatternTest {
 
   @Test
   void aPatternThatCanMatchNothingIsRefused() {
-    for (String bad : new String[] {"", "a b", "a/b", "x".repeat(201)}) {
+    for (String bad : new String[] {"", "a b", "a/b", "x".repeat(250)}) {
       assertThatThrownBy(() -> TopicPattern.of(bad)).isInstanceOf(FlotillaException.class);
     }
   }

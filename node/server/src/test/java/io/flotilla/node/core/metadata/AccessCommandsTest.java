@@ -218,7 +218,7 @@ class AccessCommandsTest {
             alter("role:cert:*", deny(OPERATION_ALL, RESOURCE_TOPIC, "t")),
             alter("anna", deny(OPERATION_WRITE, RESOURCE_GROUP, "g")),
             alter("anna", deny(OPERATION_READ, RESOURCE_CLUSTER, "")),
-            alter("anna", deny(OPERATION_READ, RESOURCE_TOPIC, "__*")),
+            alter("anna", deny(OPERATION_READ, RESOURCE_TOPIC, "__flotilla*")),
             alter("anna", deny(OPERATION_READ, RESOURCE_TOPIC, "t")).addAddRoles("admin"),
             alter("*").setLocked(true))) {
       assertThat(apply(wrong).getError()).isEqualTo(ErrorReason.ERROR_REASON_INVALID_ARGUMENT);

@@ -242,7 +242,7 @@ class MetadataMachineTest {
 
   @Test
   void anInvalidTopicIsAlsoRefusedOnApply() {
-    refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, newTopic("__a", 1, ""));
+    refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, newTopic("__flotilla", 1, ""));
     refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, newTopic("a", 0, ""));
     refused(ErrorReason.ERROR_REASON_INVALID_ARGUMENT, newTopic("a", 5_001, ""));
     for (ReplicaSet replicas :

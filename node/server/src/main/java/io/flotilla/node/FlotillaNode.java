@@ -216,7 +216,12 @@ public final class FlotillaNode implements AutoCloseable {
     var facts = Web.facts(config, leaderChanges, identity, lost);
     broker =
         new Broker(
-            new BrokerSettings(calls, limits, defaults, config.topics().autoCreate()),
+            new BrokerSettings(
+                calls,
+                limits,
+                defaults,
+                config.topics().autoCreate(),
+                config.topics().partitions()),
             router,
             new ClusterDependencies(
                 controller, replicas, recovery, identity, peers::silence, diskGuard::status, facts),

@@ -68,7 +68,7 @@ class EverydayCommandsTest {
             GrpcConfig.defaults(),
             PartitionConfig.defaults(),
             TracingConfig.defaults(),
-            new TopicConfig(Duration.ofDays(1), -1, Duration.ofMillis(100), false));
+            new TopicConfig(Duration.ofDays(1), -1, Duration.ofMillis(100), false, 1));
     client = FlotillaClient.connect(cluster.servers().get(0));
     producer = client.producer();
   }

@@ -44,7 +44,7 @@ class TopicsOnDemandTest {
 
   @BeforeAll
   static void start() throws Exception {
-    TopicConfig topics = new TopicConfig(Duration.ofDays(7), -1, Duration.ofSeconds(30), true);
+    TopicConfig topics = new TopicConfig(Duration.ofDays(7), -1, Duration.ofSeconds(30), true, 1);
     cluster =
         LocalCluster.of(
             1,

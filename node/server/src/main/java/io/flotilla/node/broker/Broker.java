@@ -31,6 +31,7 @@ import io.flotilla.node.broker.request.Caller;
 import io.flotilla.node.broker.request.CurrentRules;
 import io.flotilla.node.broker.request.PageToken;
 import io.flotilla.node.broker.stream.OpenStreams;
+import io.flotilla.node.broker.topic.CatalogApi;
 import io.flotilla.node.broker.topic.SelfDescription;
 import io.flotilla.node.broker.topic.TopicApi;
 import io.flotilla.node.broker.topic.TopicCalls;
@@ -76,6 +77,7 @@ public final class Broker {
   private final AccessApi access;
   private final JoinApi joins;
   private final TopicApi topics;
+  private final CatalogApi catalog;
   private final ClusterApi cluster;
   private final TopologyApi topology;
   private final PublishApi publish;
@@ -139,8 +141,10 @@ public final class Broker {
             Time.SYSTEM);
     ImageWait images = new ImageWait(router.metadataGroup().images(), ownWork);
     TopicCalls topicCalls = new TopicCalls(router, node.controller(), settings.defaults(), images);
-    TopicsOnDemand onDemand = new TopicsOnDemand(topicCalls, audit, settings.autoCreate());
+    TopicsOnDemand onDemand =
+        new TopicsOnDemand(topicCalls, audit, settings.autoCreate(), settings.partitions());
     topics = new TopicApi(topicCalls, onDemand, pages, self);
+    catalog = new CatalogApi(router, settings.defaults(), self);
     cluster = new ClusterApi(router, settings, node, connectivity, self);
     topology = new TopologyApi(router, node, onDemand);
     publish = new PublishApi(router, onDemand, settings, meters, traces);
@@ -175,6 +179,10 @@ public final class Broker {
 
   public TopicApi topics() {
     return topics;
+  }
+
+  public CatalogApi catalog() {
+    return catalog;
   }
 
   public ClusterApi cluster() {

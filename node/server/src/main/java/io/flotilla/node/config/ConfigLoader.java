@@ -195,7 +195,8 @@ public final class ConfigLoader {
         s.durationOrUnlimited("topics.retention-time", Duration.ofDays(7)),
         s.sizeOrUnlimited("topics.retention-bytes", TopicConfig.UNLIMITED),
         s.duration("topics.cleanup-interval", Duration.ofSeconds(30)),
-        s.flag("topics.auto-create", false));
+        s.flag("topics.auto-create", false),
+        s.integer("topics.partitions", 1));
   }
 
   private static DiskConfig disk(SettingsReader s) {

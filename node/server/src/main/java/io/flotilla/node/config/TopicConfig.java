@@ -17,15 +17,23 @@ import java.util.List;
  * @param cleanupInterval How often a leader checks for events to delete or compact. Default 30 s.
  *     Lower it to free space sooner; each check costs CPU for every partition that this node leads.
  * @param autoCreate Publishing to a topic that does not exist creates it. A topic that was deleted
- *     is not created again this way. Default false. Set it for development only: a misspelt name
- *     creates a topic.
+ *     is not created again this way, except by Kafka clients. Default false. Set it for development
+ *     only: a misspelt name creates a topic.
+ * @param partitions Partitions of a topic that {@code topics.auto-create} creates, or that a Kafka
+ *     client creates without a number. Default 1. Raise it so that more members can share such a
+ *     topic.
  */
 public record TopicConfig(
-    Duration retentionTime, long retentionBytes, Duration cleanupInterval, boolean autoCreate) {
+    Duration retentionTime,
+    long retentionBytes,
+    Duration cleanupInterval,
+    boolean autoCreate,
+    int partitions) {
 
   /** The value of retention time or size that means no limit. */
   public static final long UNLIMITED = -1;
 
+  private static final int PARTITIONS_MAX = 5_000;
   private static final Duration HUNDRED_YEARS = Duration.ofDays(36_525);
 
   public static TopicConfig defaults() {
@@ -44,6 +52,9 @@ public record TopicConfig(
     }
     if (!within(cleanupInterval, Duration.ofMillis(100), Duration.ofDays(1))) {
       faults.add("topics.cleanup-interval must be 100ms to 1d");
+    }
+    if (partitions < 1 || partitions > PARTITIONS_MAX) {
+      faults.add("topics.partitions must be 1 to " + PARTITIONS_MAX);
     }
     return faults;
   }

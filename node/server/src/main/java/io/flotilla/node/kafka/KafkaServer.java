@@ -3,9 +3,12 @@ package io.flotilla.node.kafka;
 import com.google.common.base.Suppliers;
 import io.flotilla.node.broker.Broker;
 import io.flotilla.node.config.NodeConfig;
+import io.flotilla.node.kafka.acl.Acls;
+import io.flotilla.node.kafka.admin.AdminApis;
 import io.flotilla.node.kafka.call.Api;
 import io.flotilla.node.kafka.call.Apis;
 import io.flotilla.node.kafka.call.Connection;
+import io.flotilla.node.kafka.cluster.DescribeCalls;
 import io.flotilla.node.kafka.cluster.Metadata;
 import io.flotilla.node.kafka.data.Fetch;
 import io.flotilla.node.kafka.data.InitProducerId;
@@ -25,7 +28,7 @@ public final class KafkaServer {
 
   public KafkaServer(NodeConfig config, Broker broker, NodeSecurity security) {
     // Loading Kafka's message classes would delay the start, and many ports never see a client.
-    Supplier<Apis> apis = Suppliers.memoize(() -> new Apis(apis(broker)));
+    Supplier<Apis> apis = Suppliers.memoize(() -> new Apis(apis(config, broker)));
     sockets =
         new KafkaSockets(
             config.kafka().host(),
@@ -36,13 +39,16 @@ public final class KafkaServer {
   }
 
   /** All APIs except ApiVersions, which lists them. */
-  private static List<Api<?>> apis(Broker broker) {
+  private static List<Api<?>> apis(NodeConfig config, Broker broker) {
     List<Api<?>> all = new ArrayList<>(new Sasl(broker.connectionLogins()).apis());
     all.add(new Metadata(broker.topology()).api());
     all.add(new Produce(broker.publish().records()).api());
     all.add(new InitProducerId(broker.publish()).api());
     all.add(new Fetch(broker.recordRead()).api());
     all.addAll(new Offsets(broker.recordRead()).apis());
+    all.addAll(new DescribeCalls(new Metadata(broker.topology())).apis());
+    all.addAll(AdminApis.of(config, broker));
+    all.addAll(new Acls(broker).apis());
     return all;
   }
 

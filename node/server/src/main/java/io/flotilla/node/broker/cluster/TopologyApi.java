@@ -12,6 +12,7 @@ import io.flotilla.node.core.metadata.TopicInfo;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.model.TopicName;
+import io.flotilla.node.router.Route;
 import io.flotilla.node.router.Router;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
@@ -25,15 +26,22 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the nodes and the leaders are, for Kafka clients. Answers from this node's metadata, and
- * asks no other node unless a topic is missing. Thread-safe.
+ * Where the nodes and the leaders are, for Kafka clients. Answers from this node's metadata, after
+ * a brief attempt to catch up. Thread-safe.
  */
 public final class TopologyApi {
   /** A node that has not reported for this long is left out. Nodes report every second. */
   private static final Duration SILENCE_MAX = Duration.ofSeconds(4);
+
+  /** After this time a node answers with the metadata that it has. */
+  private static final long CATCH_UP_MS_MAX = 500;
+
+  /** After this time a client is told to ask again for a topic that is being created. */
+  private static final long CREATE_MS_MAX = 500;
 
   /** A node and the advertised address of one of its listeners. */
   public record Endpoint(int nodeId, String host, int port, String rack) {}
@@ -103,8 +111,25 @@ public final class TopologyApi {
       Admission call, String listener, @Nullable List<String> names, boolean create) {
     return call.serveParts(
         (context, quota) ->
-            (names == null ? all(context) : named(names, create, context))
+            caughtUp(context)
+                .thenComposeAsync(
+                    any -> names == null ? all(context) : named(names, create, context),
+                    context.account())
                 .thenApply(topics -> new Topology(nodes(listener, topics), topics)));
+  }
+
+  /**
+   * Clients change a topic through one node, and at once ask another. Never fails: the leaders of
+   * partitions must be found while the metadata has none.
+   */
+  private CompletableFuture<?> caughtUp(RequestContext context) {
+    return router.metadataLeader() instanceof Route.Nowhere
+        ? CompletableFuture.completedFuture(router.image())
+        : router
+            .topics()
+            .fresh(context.account())
+            .orTimeout(CATCH_UP_MS_MAX, TimeUnit.MILLISECONDS)
+            .exceptionally(behind -> router.image());
   }
 
   private CompletableFuture<List<Topic>> all(RequestContext context) {
@@ -143,8 +168,27 @@ public final class TopologyApi {
   private CompletableFuture<TopicInfo> find(String name, boolean create, RequestContext context) {
     TopicName.check(name);
     context.caller().require(Operation.OPERATION_DESCRIBE, Resource.RESOURCE_TOPIC, name);
-    return (create ? onDemand.require(name, 0, context) : CompletableFuture.completedFuture(null))
+    return (create ? created(name, context) : CompletableFuture.completedFuture(null))
         .thenCompose(there -> router.topics().find(name, 0, 0, context.account()));
+  }
+
+  /** Does not wait long for the elections of a new topic. The creation goes on. */
+  private CompletableFuture<Void> created(String name, RequestContext context) {
+    CompletableFuture<Void> creation = onDemand.requireEvenIfDeleted(name, context);
+    if (creation.isDone()) {
+      return creation;
+    }
+    context.account().keepUntil(creation);
+    return creation
+        .thenApply(done -> true)
+        .completeOnTimeout(false, CREATE_MS_MAX, TimeUnit.MILLISECONDS)
+        .thenAcceptAsync(
+            done -> {
+              if (!done && router.image().topic(name) == null) {
+                throw FlotillaException.notLeader("topic \"" + name + "\" is being created", null);
+              }
+            },
+            context.account());
   }
 
   private Topic placed(TopicInfo topic, RequestContext context) {

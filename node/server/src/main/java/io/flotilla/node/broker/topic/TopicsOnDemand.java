@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Creates a missing topic when a client publishes to it, on nodes with {@code topics.auto-create}.
  * A topic that was deleted while this node was running is not recreated by publishing. It must be
- * created explicitly. Thread-safe.
+ * created explicitly, or by a Kafka client. Thread-safe.
  */
 public final class TopicsOnDemand {
 
@@ -32,6 +32,7 @@ public final class TopicsOnDemand {
   private final Router router;
   private final TopicCalls topics;
   private final boolean on;
+  private final int partitions;
   private final Audit audit;
 
   @GuardedBy("this")
@@ -42,11 +43,12 @@ public final class TopicsOnDemand {
 
   private MetadataImage checkedImage = MetadataImage.EMPTY;
 
-  public TopicsOnDemand(TopicCalls topics, Audit audit, boolean on) {
+  public TopicsOnDemand(TopicCalls topics, Audit audit, boolean on, int partitions) {
     this.router = topics.router();
     this.audit = audit;
     this.topics = topics;
     this.on = on;
+    this.partitions = partitions;
     if (on) {
       var unused = router.onImage(this::recordDeletions);
     }
@@ -71,6 +73,19 @@ public final class TopicsOnDemand {
         .thenCompose(image -> image.topics().containsKey(topic) ? THERE : create(topic, context));
   }
 
+  /**
+   * Like {@link #require}, but also creates a deleted topic again, as Kafka does. Its producers
+   * would otherwise wait for the topic until their time is up, and not learn why.
+   */
+  public CompletableFuture<Void> requireEvenIfDeleted(String topic, RequestContext context) {
+    if (!on || router.image().topics().containsKey(topic)) {
+      return THERE;
+    }
+    return context.caller().may(Operation.OPERATION_CREATE, Resource.RESOURCE_TOPIC, topic)
+        ? createNow(topic, context)
+        : require(topic, 0, context);
+  }
+
   private CompletableFuture<Void> create(String topic, RequestContext context) {
     context.caller().require(Operation.OPERATION_CREATE, Resource.RESOURCE_TOPIC, topic);
     if (wasDeleted(topic)) {
@@ -79,9 +94,15 @@ public final class TopicsOnDemand {
               ErrorReason.ERROR_REASON_TOPIC_NOT_FOUND,
               "topic \"" + topic + "\" was deleted, and publishing does not create it again"));
     }
+    return createNow(topic, context);
+  }
+
+  private CompletableFuture<Void> createNow(String topic, RequestContext context) {
     audit.beforeAutoCreate(context);
     return topics
-        .create(CreateTopicRequest.newBuilder().setTopic(topic).build(), context.asking(CREATE_MAX))
+        .create(
+            CreateTopicRequest.newBuilder().setTopic(topic).setPartitions(partitions).build(),
+            context.asking(CREATE_MAX))
         .handle(
             (created, thrown) -> {
               FlotillaException rejection = thrown == null ? null : StatusMapper.rejection(thrown);

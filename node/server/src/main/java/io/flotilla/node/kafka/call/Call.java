@@ -13,6 +13,8 @@ import io.flotilla.node.budget.Pool;
 import io.flotilla.node.budget.Rooms;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.types.v1.Resource;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -133,6 +135,12 @@ public final class Call implements CallAccount {
         .filter(method -> method.getInputType().equals(request))
         .findFirst()
         .orElseThrow();
+  }
+
+  /** Whether the caller is permitted an operation. False until a call has been admitted. */
+  public boolean may(Operation operation, Resource resource, String name) {
+    Caller who = caller;
+    return who != null && who.may(operation, resource, name);
   }
 
   private void loggedIn(Caller who) {

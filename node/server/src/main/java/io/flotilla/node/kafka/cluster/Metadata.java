@@ -69,7 +69,21 @@ public record Metadata(TopologyApi topology) {
     byId.values().forEach(ids::remove);
     boolean create = request.allowAutoTopicCreation() && byId.isEmpty();
     return describe(call, all ? null : names, create)
-        .thenApply(found -> response(found, byId, ids, call));
+        .thenApply(found -> response(found, byId, ids, call))
+        .thenApply(response -> withOperations(request, response, call));
+  }
+
+  private static MetadataResponseData withOperations(
+      MetadataRequestData request, MetadataResponseData response, Call call) {
+    if (request.includeClusterAuthorizedOperations()) {
+      response.setClusterAuthorizedOperations(AuthorizedOperations.ofCluster(call));
+    }
+    for (MetadataResponseTopic topic : response.topics()) {
+      if (request.includeTopicAuthorizedOperations() && topic.errorCode() == Errors.NONE.code()) {
+        topic.setTopicAuthorizedOperations(AuthorizedOperations.ofTopic(call, topic.name()));
+      }
+    }
+    return response;
   }
 
   /** The topology as the call's listener presents it. See {@link TopologyApi#describe}. */
@@ -150,7 +164,7 @@ public record Metadata(TopologyApi topology) {
         .setErrorCode(error.code());
   }
 
-  private MetadataResponseTopic topic(Topic topic, Set<Integer> nodes) {
+  MetadataResponseTopic topic(Topic topic, Set<Integer> nodes) {
     MetadataResponseTopic described =
         new MetadataResponseTopic()
             .setName(topic.name())

@@ -1,0 +1,5 @@
+/** Kafka's ACLs as our rules. Start with {@code AclMapping}. Runs on flotilla-call. */
+@NullMarked
+package io.flotilla.node.kafka.acl;
+
+import org.jspecify.annotations.NullMarked;

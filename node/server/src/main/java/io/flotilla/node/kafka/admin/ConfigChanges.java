@@ -1,0 +1,191 @@
+package io.flotilla.node.kafka.admin;
+
+import com.google.common.collect.Maps;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import io.flotilla.kafka.wire.config.ConfigDef;
+import io.flotilla.kafka.wire.config.ConfigResource;
+import io.flotilla.kafka.wire.message.AlterConfigsRequestData;
+import io.flotilla.kafka.wire.message.AlterConfigsResponseData;
+import io.flotilla.kafka.wire.message.IncrementalAlterConfigsRequestData;
+import io.flotilla.kafka.wire.message.IncrementalAlterConfigsResponseData;
+import io.flotilla.kafka.wire.protocol.ApiKeys;
+import io.flotilla.kafka.wire.protocol.Errors;
+import io.flotilla.node.broker.Broker;
+import io.flotilla.node.broker.topic.CatalogApi.View;
+import io.flotilla.node.kafka.call.Api;
+import io.flotilla.node.kafka.call.Call;
+import io.flotilla.node.kafka.call.Items;
+import io.flotilla.node.kafka.call.Items.Outcome;
+import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.v1.AlterTopicRequest;
+import io.flotilla.proto.v1.AlterTopicResponse;
+import io.flotilla.proto.v1.Topic;
+import io.flotilla.proto.v1.TopicSettings;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * AlterConfigs and IncrementalAlterConfigs, for topics. Only what differs from the current settings
+ * is proposed, because MirrorMaker sends all settings of all topics every few minutes. Thread-safe.
+ */
+record ConfigChanges(Broker broker, TopicConfigs configs) {
+  private static final byte SET = 0;
+  private static final byte DELETE = 1;
+  private static final byte APPEND = 2;
+  private static final byte SUBTRACT = 3;
+
+  private record Edit(String name, byte operation, @Nullable String value) {}
+
+  /**
+   * The edits of one resource.
+   *
+   * @param replaces whether the settings that it does not name return to their defaults
+   */
+  private record Change(byte type, String name, List<Edit> edits, boolean replaces) {}
+
+  List<Api<?>> apis() {
+    return List.of(
+        Api.of(ApiKeys.ALTER_CONFIGS, 0, 2, AlterConfigsRequestData.class, this::replace),
+        Api.of(
+            ApiKeys.INCREMENTAL_ALTER_CONFIGS,
+            0,
+            1,
+            IncrementalAlterConfigsRequestData.class,
+            this::edit));
+  }
+
+  private CompletableFuture<AlterConfigsResponseData> replace(
+      AlterConfigsRequestData request, Call call) {
+    List<Change> changes = new ArrayList<>();
+    for (var resource : request.resources()) {
+      List<Edit> edits =
+          resource.configs().stream()
+              .map(one -> new Edit(one.name(), one.value() == null ? DELETE : SET, one.value()))
+              .toList();
+      changes.add(new Change(resource.resourceType(), resource.resourceName(), edits, true));
+    }
+    return alter(changes, request.validateOnly(), call)
+        .thenApply(
+            all ->
+                new AlterConfigsResponseData()
+                    .setResponses(all.stream().map(ConfigChanges::replaced).toList()));
+  }
+
+  private static AlterConfigsResponseData.AlterConfigsResourceResponse replaced(
+      Outcome<Change, ?> one) {
+    return new AlterConfigsResponseData.AlterConfigsResourceResponse()
+        .setResourceType(one.item().type)
+        .setResourceName(one.item().name)
+        .setErrorCode(one.code())
+        .setErrorMessage(one.message());
+  }
+
+  private CompletableFuture<IncrementalAlterConfigsResponseData> edit(
+      IncrementalAlterConfigsRequestData request, Call call) {
+    List<Change> changes = new ArrayList<>();
+    for (var resource : request.resources()) {
+      List<Edit> edits =
+          resource.configs().stream()
+              .map(one -> new Edit(one.name(), one.configOperation(), one.value()))
+              .toList();
+      changes.add(new Change(resource.resourceType(), resource.resourceName(), edits, false));
+    }
+    return alter(changes, request.validateOnly(), call)
+        .thenApply(
+            all ->
+                new IncrementalAlterConfigsResponseData()
+                    .setResponses(all.stream().map(ConfigChanges::edited).toList()));
+  }
+
+  private static IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse edited(
+      Outcome<Change, ?> one) {
+    return new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
+        .setResourceType(one.item().type)
+        .setResourceName(one.item().name)
+        .setErrorCode(one.code())
+        .setErrorMessage(one.message());
+  }
+
+  private CompletableFuture<List<Outcome<Change, AlterTopicResponse>>> alter(
+      List<Change> changes, boolean validateOnly, Call call) {
+    return AdminApis.view(broker, call, AlterTopicRequest.getDescriptor())
+        .thenCompose(
+            view ->
+                Items.eachOnce(
+                    call,
+                    changes,
+                    one -> one.type + " " + one.name,
+                    one -> alter(one, validateOnly, view, call)));
+  }
+
+  private CompletableFuture<AlterTopicResponse> alter(
+      Change change, boolean validateOnly, View view, Call call) {
+    if (change.type != ConfigResource.Type.TOPIC.id()) {
+      throw Errors.INVALID_REQUEST.exception(
+          "only the settings of topics can be changed; those of a node are in its configuration");
+    }
+    Topic topic = view.topic(change.name, Operation.OPERATION_ALTER);
+    TopicSettings.Builder own = topic.getOwnSettings().toBuilder();
+    if (change.replaces) {
+      TopicSetting.ALL.values().forEach(setting -> TopicConfigs.clear(own, setting));
+    }
+    if (change.edits.stream().map(Edit::name).distinct().count() < change.edits.size()) {
+      throw Errors.INVALID_REQUEST.exception("the request names a setting more than once");
+    }
+    change.edits.forEach(edit -> apply(edit, own, view.defaults(), topic.getReplicationFactor()));
+    if (own.build().equals(topic.getOwnSettings())) {
+      return CompletableFuture.completedFuture(AlterTopicResponse.getDefaultInstance());
+    }
+    return call.ask(
+        broker.topics()::alterTopic,
+        difference(topic, own.build()).setValidateOnly(validateOnly).build());
+  }
+
+  private void apply(Edit edit, TopicSettings.Builder own, TopicSettings defaults, int replicas) {
+    if (edit.operation == DELETE && !TopicSetting.ALL.containsKey(edit.name)) {
+      return; // MirrorMaker deletes each setting that its source has, and leaves at the default.
+    }
+    TopicSetting setting = TopicConfigs.named(edit.name);
+    switch (edit.operation) {
+      case SET -> configs.set(own, setting, edit.value, replicas);
+      case DELETE -> TopicConfigs.clear(own, setting);
+      case APPEND, SUBTRACT -> {
+        if (setting.type() != ConfigDef.Type.LIST) {
+          throw Errors.INVALID_CONFIG.exception(edit.name + " is not a list");
+        }
+        Set<String> list =
+            new LinkedHashSet<>(configs.elements(own.build(), setting, defaults, replicas));
+        TopicConfigs.split(edit.value).forEach(edit.operation == APPEND ? list::add : list::remove);
+        configs.set(own, setting, String.join(",", list), replicas);
+      }
+      default -> throw Errors.INVALID_REQUEST.exception("there is no operation " + edit.operation);
+    }
+  }
+
+  private static AlterTopicRequest.Builder difference(Topic topic, TopicSettings after) {
+    TopicSettings before = topic.getOwnSettings();
+    var request =
+        AlterTopicRequest.newBuilder().setTopic(topic.getName()).setTopicId(topic.getTopicId());
+    for (FieldDescriptor field : TopicSettings.getDescriptor().getFields()) {
+      if (field.isMapField()) {
+        var entries = Maps.difference(before.getKafkaSettingsMap(), after.getKafkaSettingsMap());
+        TopicSettings.Builder set =
+            request.getSetBuilder().putAllKafkaSettings(entries.entriesOnlyOnRight());
+        entries
+            .entriesDiffering()
+            .forEach((name, both) -> set.putKafkaSettings(name, both.rightValue()));
+        entries.entriesOnlyOnLeft().keySet().forEach(name -> set.putKafkaSettings(name, ""));
+      } else if (before.hasField(field) && !after.hasField(field)) {
+        request.addResetSettings(field.getName());
+      } else if (after.hasField(field)
+          && !(before.hasField(field) && before.getField(field).equals(after.getField(field)))) {
+        request.getSetBuilder().setField(field, after.getField(field));
+      }
+    }
+    return request;
+  }
+}

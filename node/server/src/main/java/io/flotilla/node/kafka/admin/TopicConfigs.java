@@ -1,0 +1,180 @@
+package io.flotilla.node.kafka.admin;
+
+import com.google.common.base.Splitter;
+import io.flotilla.kafka.wire.config.ConfigDef;
+import io.flotilla.kafka.wire.config.ConfigException;
+import io.flotilla.kafka.wire.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
+import io.flotilla.kafka.wire.message.DescribeConfigsResponseData.DescribeConfigsSynonym;
+import io.flotilla.kafka.wire.protocol.Errors;
+import io.flotilla.kafka.wire.requests.DescribeConfigsResponse.ConfigSource;
+import io.flotilla.kafka.wire.requests.DescribeConfigsResponse.ConfigType;
+import io.flotilla.node.kafka.admin.TopicSetting.Field;
+import io.flotilla.proto.v1.Topic;
+import io.flotilla.proto.v1.TopicSettings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts between Kafka's topic settings and ours. A value that had to be rounded is stored twice,
+ * and is reported as it was given: tools that compare it would otherwise set it again and again.
+ * Pure.
+ *
+ * @param batchBytesMax the largest record batch that this node takes
+ */
+record TopicConfigs(int batchBytesMax) {
+  /** The bytes at the start of a record batch that {@code batch.max-bytes} does not count. */
+  static final int UNCOUNTED_BYTES = 21;
+
+  /** The estimated heap of one topic's settings in a response. */
+  static final long DESCRIBED_BYTES = 8 << 10;
+
+  /** The setting of this name, or throws INVALID_CONFIG. */
+  static TopicSetting named(String name) {
+    TopicSetting setting = TopicSetting.ALL.get(name);
+    if (setting == null) {
+      throw Errors.INVALID_CONFIG.exception("topics have no setting \"" + name + "\"");
+    }
+    return setting;
+  }
+
+  /** Sets a value, or throws INVALID_CONFIG. */
+  void set(TopicSettings.Builder own, TopicSetting setting, @Nullable String text, int replicas) {
+    if (text == null) {
+      throw Errors.INVALID_CONFIG.exception(setting.name() + " has no value");
+    }
+    Object value;
+    try {
+      value = parse(setting, text, replicas);
+    } catch (ConfigException e) {
+      throw Errors.INVALID_CONFIG.exception(e.getMessage());
+    }
+    clear(own, setting);
+    Field field = setting.field();
+    if (field != null) {
+      own.setField(field.descriptor(), field.ours().apply(value));
+    }
+    String given = setting.text(value);
+    if (!given.isEmpty() && !given.equals(ofField(own.build(), setting))) {
+      own.putKafkaSettings(setting.name(), given);
+    }
+  }
+
+  static void clear(TopicSettings.Builder own, TopicSetting setting) {
+    Field field = setting.field();
+    if (field != null) {
+      own.clearField(field.descriptor());
+    }
+    own.removeKafkaSettings(setting.name());
+  }
+
+  private Object parse(TopicSetting setting, String text, int replicas) {
+    Object value = setting.parse(text);
+    if (setting.name().equals(TopicSetting.MESSAGE_BYTES) && (Integer) value > batchBytesMax) {
+      throw new ConfigException(
+          setting.name(),
+          value,
+          "the nodes take %d at most; raise batch.max-bytes on each of them"
+              .formatted(batchBytesMax));
+    }
+    if (setting.name().equals(TopicSetting.IN_SYNC) && (Integer) value > majority(replicas)) {
+      throw new ConfigException(
+          setting.name(),
+          value,
+          "a write needs a majority of the replicas, which is %d of %d"
+              .formatted(majority(replicas), replicas));
+    }
+    return value;
+  }
+
+  private static int majority(int replicas) {
+    return replicas / 2 + 1;
+  }
+
+  /** The value that a topic sets; null if it sets none. */
+  private @Nullable String own(TopicSettings own, TopicSetting setting, int replicas) {
+    String given = own.getKafkaSettingsOrDefault(setting.name(), "");
+    return !given.isEmpty() && holds(own, setting, given, replicas) ? given : ofField(own, setting);
+  }
+
+  /** A gRPC client may have changed our setting or the replicas since, or stored any text. */
+  private boolean holds(TopicSettings own, TopicSetting setting, String given, int replicas) {
+    Object value;
+    try {
+      value = parse(setting, given, replicas);
+    } catch (ConfigException untrue) {
+      return false;
+    }
+    Field field = setting.field();
+    return field == null
+        || (own.hasField(field.descriptor())
+            && own.getField(field.descriptor()).equals(field.ours().apply(value)));
+  }
+
+  private static @Nullable String ofField(TopicSettings settings, TopicSetting setting) {
+    Field field = setting.field();
+    return field == null || !settings.hasField(field.descriptor())
+        ? null
+        : setting.text(field.theirs().apply(settings.getField(field.descriptor())));
+  }
+
+  @Nullable String byDefault(TopicSetting setting, TopicSettings defaults, int replicas) {
+    return switch (setting.name()) {
+      case TopicSetting.MESSAGE_BYTES -> String.valueOf(batchBytesMax);
+      case TopicSetting.IN_SYNC -> String.valueOf(majority(replicas));
+      default -> setting.field() == null ? setting.byDefault() : ofField(defaults, setting);
+    };
+  }
+
+  /** The elements of a list's value in force. */
+  List<String> elements(
+      TopicSettings own, TopicSetting setting, TopicSettings defaults, int replicas) {
+    String text = own(own, setting, replicas);
+    return split(text != null ? text : byDefault(setting, defaults, replicas));
+  }
+
+  static List<String> split(@Nullable String list) {
+    return Splitter.on(',')
+        .trimResults()
+        .omitEmptyStrings()
+        .splitToList(Objects.requireNonNullElse(list, ""));
+  }
+
+  /** All settings of a topic, with their synonyms and documentation. */
+  List<DescribeConfigsResourceResult> describe(Topic topic, TopicSettings defaults) {
+    List<DescribeConfigsResourceResult> all = new ArrayList<>();
+    for (TopicSetting setting : TopicSetting.ALL.values()) {
+      String own = own(topic.getOwnSettings(), setting, topic.getReplicationFactor());
+      String byDefault = byDefault(setting, defaults, topic.getReplicationFactor());
+      List<DescribeConfigsSynonym> values = new ArrayList<>();
+      if (own != null) {
+        values.add(value(setting.name(), own, ConfigSource.TOPIC_CONFIG));
+      }
+      if (byDefault != null) {
+        String name = setting.synonym().isEmpty() ? setting.name() : setting.synonym();
+        values.add(value(name, byDefault, ConfigSource.DEFAULT_CONFIG));
+      }
+      if (!values.isEmpty()) {
+        all.add(entry(setting.name(), setting.type(), values).setDocumentation(setting.effect()));
+      }
+    }
+    return all;
+  }
+
+  static DescribeConfigsSynonym value(String name, String value, ConfigSource source) {
+    return new DescribeConfigsSynonym().setName(name).setValue(value).setSource(source.id());
+  }
+
+  /** A setting whose first value is in force. */
+  static DescribeConfigsResourceResult entry(
+      String name, ConfigDef.Type type, List<DescribeConfigsSynonym> values) {
+    return new DescribeConfigsResourceResult()
+        .setName(name)
+        .setValue(values.get(0).value())
+        .setConfigSource(values.get(0).source())
+        .setConfigType(ConfigType.valueOf(type.name()).id())
+        .setDocumentation(null)
+        .setSynonyms(values);
+  }
+}

@@ -1,6 +1,8 @@
 package io.flotilla.client;
 
 import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * @param tombstoneRetention how long a tombstone is kept after compaction first saw it, 0 to 100
  *     years
  * @param compress whether the leader compresses batches that arrive uncompressed
+ * @param messageBytesMax the largest event before compression, or record batch of a Kafka client
+ * @param kafka what Kafka clients have set and expect to read back, by Kafka's names; it has no
+ *     effect. In a change, an empty value removes an entry
  */
 public record TopicSettings(
     @Nullable Duration retentionTime,
@@ -26,7 +31,9 @@ public record TopicSettings(
     @Nullable Duration compactionLagMax,
     @Nullable Integer compactionDirtyPercent,
     @Nullable Duration tombstoneRetention,
-    @Nullable Boolean compress) {
+    @Nullable Boolean compress,
+    @Nullable Integer messageBytesMax,
+    Map<String, String> kafka) {
 
   /** No time limit: events are not deleted, or not compacted, because of their age. */
   public static final Duration FOREVER = Duration.ofMillis(-1);
@@ -47,12 +54,15 @@ public record TopicSettings(
     COMPACTION_LAG_MAX,
     COMPACTION_DIRTY_PERCENT,
     TOMBSTONE_RETENTION,
-    COMPRESS
+    COMPRESS,
+    MESSAGE_BYTES_MAX
   }
 
-  /**
-   * The settings of version 0.1, without {@code compress}. Prefer {@link #NONE} and its methods.
-   */
+  public TopicSettings {
+    kafka = Map.copyOf(Objects.requireNonNull(kafka, "kafka"));
+  }
+
+  /** The settings of version 0.1. Prefer {@link #NONE} and its methods. */
   public TopicSettings(
       @Nullable Duration retentionTime,
       @Nullable Long retentionBytes,
@@ -69,7 +79,9 @@ public record TopicSettings(
         compactionLagMax,
         compactionDirtyPercent,
         tombstoneRetention,
-        null);
+        null,
+        null,
+        Map.of());
   }
 
   public TopicSettings withRetentionTime(Duration time) {
@@ -104,6 +116,10 @@ public record TopicSettings(
     return with(Name.COMPRESS, on);
   }
 
+  public TopicSettings withMessageBytesMax(int bytes) {
+    return with(Name.MESSAGE_BYTES_MAX, bytes);
+  }
+
   private TopicSettings with(Name changed, Object value) {
     return new TopicSettings(
         changed == Name.RETENTION_TIME ? (Duration) value : retentionTime,
@@ -113,7 +129,9 @@ public record TopicSettings(
         changed == Name.COMPACTION_LAG_MAX ? (Duration) value : compactionLagMax,
         changed == Name.COMPACTION_DIRTY_PERCENT ? (Integer) value : compactionDirtyPercent,
         changed == Name.TOMBSTONE_RETENTION ? (Duration) value : tombstoneRetention,
-        changed == Name.COMPRESS ? (Boolean) value : compress);
+        changed == Name.COMPRESS ? (Boolean) value : compress,
+        changed == Name.MESSAGE_BYTES_MAX ? (Integer) value : messageBytesMax,
+        kafka);
   }
 
   /** Whether the setting is set. */
@@ -132,6 +150,7 @@ public record TopicSettings(
       case COMPACTION_DIRTY_PERCENT -> compactionDirtyPercent;
       case TOMBSTONE_RETENTION -> tombstoneRetention;
       case COMPRESS -> compress;
+      case MESSAGE_BYTES_MAX -> messageBytesMax;
     };
   }
 }

@@ -82,7 +82,9 @@ final class TopicWire {
         wire.hasCompactionLagMaxMs() ? Duration.ofMillis(wire.getCompactionLagMaxMs()) : null,
         wire.hasCompactionDirtyPercent() ? (Integer) wire.getCompactionDirtyPercent() : null,
         wire.hasTombstoneRetentionMs() ? Duration.ofMillis(wire.getTombstoneRetentionMs()) : null,
-        wire.hasCompress() ? (Boolean) wire.getCompress() : null);
+        wire.hasCompress() ? (Boolean) wire.getCompress() : null,
+        wire.hasMessageBytesMax() ? (Integer) wire.getMessageBytesMax() : null,
+        wire.getKafkaSettingsMap());
   }
 
   /** Null for a value that this client does not know. */
@@ -126,7 +128,10 @@ final class TopicWire {
     if (settings.compress() != null) {
       wire.setCompress(settings.compress());
     }
-    return wire.build();
+    if (settings.messageBytesMax() != null) {
+      wire.setMessageBytesMax(settings.messageBytesMax());
+    }
+    return wire.putAllKafkaSettings(settings.kafka()).build();
   }
 
   /** Converts to milliseconds, saturating on overflow. The cluster rejects values out of range. */
@@ -145,6 +150,7 @@ final class TopicWire {
       case COMPACTION_DIRTY_PERCENT -> "compaction_dirty_percent";
       case TOMBSTONE_RETENTION -> "tombstone_retention_ms";
       case COMPRESS -> "compress";
+      case MESSAGE_BYTES_MAX -> "message_bytes_max";
     };
   }
 }

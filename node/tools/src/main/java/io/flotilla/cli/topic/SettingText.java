@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -27,7 +28,8 @@ final class SettingText {
           + " unlimited): how much is kept per partition. cleanup=delete|compact|both: delete by"
           + " age and size, compact by key. Also: compaction.lag.min=1m, compaction.lag.max=1d,"
           + " compaction.dirty.percent=50, tombstone.retention=1d. compress=false: do not compress"
-          + " batches that arrive uncompressed. Repeatable.";
+          + " batches that arrive uncompressed. message.bytes.max=100KiB: the largest event."
+          + " Repeatable.";
 
   private static final String UNLIMITED = "unlimited";
   private static final Pattern SIZE = Pattern.compile("(\\d{1,15})(B|KiB|MiB|GiB|TiB)?");
@@ -70,13 +72,15 @@ final class SettingText {
   private static TopicSettings with(TopicSettings settings, Name name, String text) {
     return switch (name) {
       case RETENTION_TIME -> settings.withRetentionTime(time(name, text));
-      case RETENTION_BYTES -> settings.withRetentionBytes(bytes(text));
+      case RETENTION_BYTES -> settings.withRetentionBytes(bytes(name, text, Long.MAX_VALUE));
       case CLEANUP -> settings.withCleanup(cleanup(text));
       case COMPACTION_LAG_MIN -> settings.withCompactionLagMin(time(name, text));
       case COMPACTION_LAG_MAX -> settings.withCompactionLagMax(time(name, text));
       case COMPACTION_DIRTY_PERCENT -> settings.withCompactionDirtyPercent(percent(text));
       case TOMBSTONE_RETENTION -> settings.withTombstoneRetention(time(name, text));
       case COMPRESS -> settings.withCompress(compress(text));
+      case MESSAGE_BYTES_MAX ->
+          settings.withMessageBytesMax((int) bytes(name, text, Integer.MAX_VALUE));
     };
   }
 
@@ -126,33 +130,38 @@ final class SettingText {
     }
   }
 
-  private static long bytes(String text) {
-    if (text.equals(UNLIMITED)) {
+  private static long bytes(Name name, String text, long max) {
+    if (name == Name.RETENTION_BYTES && text.equals(UNLIMITED)) {
       return TopicSettings.UNLIMITED;
     }
     Matcher size = SIZE.matcher(text);
     if (!size.matches()) {
-      throw notASize(text);
+      throw notASize(name, text);
     }
     String unit = size.group(2) == null ? "B" : size.group(2);
     int shift = 10 * List.of("B", "KiB", "MiB", "GiB", "TiB").indexOf(unit);
     long number = Long.parseLong(size.group(1));
-    if (number > Long.MAX_VALUE >> shift) {
-      throw notASize(text);
+    if (number > max >> shift) {
+      throw notASize(name, text);
     }
     return number << shift;
   }
 
-  private static CliException notASize(String text) {
+  private static CliException notASize(Name name, String text) {
     return CliException.usage(
-        "cannot set retention.bytes to \"" + text + "\"",
+        "cannot set " + name(name) + " to \"" + text + "\"",
         "it is not a size such as 512MiB or 1GiB",
-        "use for example --set retention.bytes=1GiB or --set retention.bytes=unlimited");
+        name == Name.RETENTION_BYTES
+            ? "use for example --set retention.bytes=1GiB or --set retention.bytes=unlimited"
+            : "use for example --set " + name(name) + "=100KiB, or --reset " + name(name));
   }
 
   /** A setting's value in the form that {@code --set} accepts. */
   static String value(TopicSettings settings, Name name) {
     Object value = settings.get(name);
+    if (name == Name.MESSAGE_BYTES_MAX) {
+      return value instanceof Integer bytes ? text(bytes.longValue()) : "batch.max-bytes";
+    }
     if (value instanceof Duration time) {
       return text(time);
     }
@@ -207,6 +216,8 @@ final class SettingText {
         rows.add(new SettingRow(name(name), value(inForce, name), source(own, name)));
       }
     }
+    new TreeMap<>(own.kafka())
+        .forEach((name, value) -> rows.add(new SettingRow("kafka:" + name, value, "topic")));
     return rows;
   }
 }

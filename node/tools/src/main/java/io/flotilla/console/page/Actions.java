@@ -1,6 +1,7 @@
 package io.flotilla.console.page;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.primitives.Ints;
 import io.flotilla.client.Admin;
 import io.flotilla.client.Cleanup;
 import io.flotilla.client.Event;
@@ -259,6 +260,8 @@ public final class Actions {
             case COMPACTION_DIRTY_PERCENT -> settings.withCompactionDirtyPercent(value.asInt());
             case TOMBSTONE_RETENTION -> settings.withTombstoneRetention(time);
             case COMPRESS -> settings.withCompress(compress(value.asText()));
+            case MESSAGE_BYTES_MAX ->
+                settings.withMessageBytesMax(Ints.saturatedCast(value.asLong()));
           };
     }
     return settings;

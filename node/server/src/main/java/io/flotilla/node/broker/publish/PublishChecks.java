@@ -74,6 +74,19 @@ final class PublishChecks {
       events(batch.getEvents().getEventsList(), limits);
       keys(topic, batch.getEvents().getEventsList());
     }
+    sizes(topic, batch, limits);
+  }
+
+  /** The topic's limit is for each event, since gRPC clients do not split a rejected batch. */
+  private static void sizes(TopicInfo topic, PublishBatch batch, BatchLimits limits) {
+    if (topic.messageBytesMax() == Integer.MAX_VALUE) {
+      return;
+    }
+    List<Event> events = batch.getEvents().getEventsList();
+    if (batch.getEncoded().getUncompressedBytes() > topic.messageBytesMax()) {
+      events = BatchCodec.view(batch.getEncoded(), limits);
+    }
+    events.forEach(event -> topic.requireFits(event.getSerializedSize()));
   }
 
   static void keys(TopicInfo topic, List<Event> events) {

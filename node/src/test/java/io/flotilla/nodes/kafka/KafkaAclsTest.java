@@ -1,0 +1,156 @@
+package io.flotilla.nodes.kafka;
+
+import static io.flotilla.nodes.kafka.AdminResults.outcome;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.nodes.fixture.AuditLines;
+import io.flotilla.nodes.kafka.SecuredKafka.User;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.common.ElectionType;
+import org.apache.kafka.common.TopicCollection;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AccessControlEntryFilter;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourcePatternFilter;
+import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Kafka's admin client grants and revokes rights, and its calls obey them. */
+class KafkaAclsTest {
+  private static SecuredKafka cluster;
+  private static Admin root;
+
+  @BeforeAll
+  static void start(@TempDir Path dir) throws Exception {
+    cluster = new SecuredKafka(1, dir);
+    root = cluster.admin(cluster.root());
+  }
+
+  @AfterAll
+  static void stop() {
+    root.close();
+    cluster.close();
+  }
+
+  private static AclBinding allow(String user, AclOperation operation, String prefix) {
+    return new AclBinding(
+        new ResourcePattern(ResourceType.TOPIC, prefix, PatternType.PREFIXED),
+        new AccessControlEntry("User:" + user, "*", operation, AclPermissionType.ALLOW));
+  }
+
+  private static NewTopic topic(String name) {
+    return new NewTopic(name, 1, (short) 1);
+  }
+
+  @Test
+  void aRightIsGrantedListedUsedAndRevoked() throws Exception {
+    AclBinding create = allow("ann", AclOperation.CREATE, "ann-");
+    AclBinding read = allow("ann", AclOperation.READ, "ann-");
+    AclBinding stranger = allow("nobody", AclOperation.READ, "ann-");
+    var ofTopic =
+        new AclBindingFilter(
+            new ResourcePatternFilter(ResourceType.TOPIC, "ann-1", PatternType.MATCH),
+            AccessControlEntryFilter.ANY);
+    try (Admin ann = cluster.admin(cluster.user("ann"));
+        AuditLines log = new AuditLines()) {
+      var granted = root.createAcls(List.of(create, stranger, read)).values();
+      assertThat(outcome(granted.get(stranger)))
+          .isEqualTo("INVALID_REQUEST: there is no user \"nobody\"");
+      assertThat(root.describeAcls(ofTopic).values().get()).containsExactlyInAnyOrder(create, read);
+
+      var created = ann.createTopics(List.of(topic("ann-1"), topic("bob-1"))).values();
+      assertThat(outcome(created.get("ann-1"))).isEqualTo("NONE");
+      assertThat(outcome(created.get("bob-1")))
+          .startsWith("TOPIC_AUTHORIZATION_FAILED")
+          .contains("flotilla acl allow");
+      var options = new DescribeTopicsOptions().includeAuthorizedOperations(true);
+      Uuid id =
+          root.describeTopics(List.of("ann-1"))
+              .allTopicNames()
+              .get()
+              .values()
+              .iterator()
+              .next()
+              .topicId();
+      assertThat(
+              ann.describeTopics(TopicCollection.ofTopicIds(List.of(id)), options)
+                  .allTopicIds()
+                  .get()
+                  .values())
+          .flatMap(topic -> topic.authorizedOperations())
+          .containsExactlyInAnyOrder(
+              AclOperation.CREATE,
+              AclOperation.READ,
+              AclOperation.DESCRIBE,
+              AclOperation.DESCRIBE_CONFIGS);
+
+      assertThat(root.deleteAcls(List.of(ofTopic)).all().get())
+          .containsExactlyInAnyOrder(create, read);
+      assertThat(ann.listTopics().names().get()).isEmpty();
+      assertThat(log.with("AlterUser", "add_rules", "ann-*", "\"OK\"")).hasSize(2);
+      assertThat(log.with("CreateTopic", "ann-1", "\"OK\"")).hasSize(1);
+      assertThat(log.with("CreateTopic", "ann may not create", "bob-1")).hasSize(1);
+    }
+  }
+
+  @Test
+  void aUserWithoutRightsChangesAndLearnsNothing() throws Exception {
+    Uuid id = root.createTopics(List.of(topic("secret"))).topicId("secret").get();
+    var settings = new ConfigResource(ConfigResource.Type.TOPIC, "secret");
+    var missing = new ConfigResource(ConfigResource.Type.TOPIC, "missing");
+    var partition = new TopicPartition("secret", 0);
+    var edit = new AlterConfigOp(new ConfigEntry("flush.ms", ""), AlterConfigOp.OpType.DELETE);
+    User user = cluster.user("eve");
+    try (Admin eve = cluster.admin(user)) {
+      assertThat(
+              Stream.of(
+                  eve.createTopics(List.of(topic("secret"))).all(),
+                  eve.deleteTopics(List.of("secret")).all(),
+                  eve.describeTopics(List.of("secret")).allTopicNames(),
+                  eve.describeConfigs(List.of(settings)).all(),
+                  eve.describeConfigs(List.of(missing)).all(),
+                  eve.incrementalAlterConfigs(Map.of(settings, List.of(edit))).all(),
+                  eve.createPartitions(Map.of("secret", NewPartitions.increaseTo(1))).all(),
+                  eve.deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(0))).all()))
+          .allSatisfy(call -> assertThat(outcome(call)).startsWith("TOPIC_AUTHORIZATION_FAILED"));
+      assertThat(outcome(eve.deleteTopics(TopicCollection.ofTopicIds(List.of(id))).all()))
+          .startsWith("TOPIC_AUTHORIZATION_FAILED")
+          .doesNotContain("secret");
+      assertThat(
+              Stream.of(
+                  eve.describeConfigs(List.of(new ConfigResource(ConfigResource.Type.BROKER, "1")))
+                      .all(),
+                  eve.listConfigResources().all(),
+                  eve.describeLogDirs(List.of(1)).allDescriptions(),
+                  eve.electLeaders(ElectionType.PREFERRED, Set.of(partition)).all(),
+                  eve.alterPartitionReassignments(Map.of(partition, Optional.empty())).all(),
+                  eve.describeAcls(AclBindingFilter.ANY).values(),
+                  eve.createAcls(List.of(allow("eve", AclOperation.ALL, "s"))).all(),
+                  eve.deleteAcls(List.of(AclBindingFilter.ANY)).all()))
+          .allSatisfy(call -> assertThat(outcome(call)).startsWith("CLUSTER_AUTHORIZATION_FAILED"));
+    }
+  }
+}

@@ -33,6 +33,8 @@ class FeatureLevelTest {
           Map.entry("MetadataCommand.change_voters", 2),
           Map.entry("AlterTopic.replication_factor", 2),
           Map.entry("RegisterNode.kafka_endpoints", 3),
+          Map.entry("AccessToken.scram_sha256", 3),
+          Map.entry("AccessToken.scram_sha512", 3),
           Map.entry("StoredTopicSettings.compress", 3),
           Map.entry("StoredTopicSettings.message_bytes_max", 3),
           Map.entry("StoredTopicSettings.kafka_settings", 3));

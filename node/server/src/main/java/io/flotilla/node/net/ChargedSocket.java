@@ -8,6 +8,7 @@ import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.socket.ChannelInputShutdownEvent;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -34,6 +35,7 @@ public final class ChargedSocket extends ChannelDuplexHandler {
   private boolean delayed;
   private boolean served;
   private boolean paused;
+  private boolean inputEnded;
 
   /**
    * @param firstReadWaits false if a connection's first bytes are cheap, and must never wait
@@ -79,7 +81,12 @@ public final class ChargedSocket extends ChannelDuplexHandler {
   /** Stops or resumes reading, for a later handler that has no room. */
   public void pause(Channel channel, boolean now) {
     paused = now;
-    channel.config().setAutoRead(!paused && waiting.isEmpty());
+    channel.config().setAutoRead(mayRead());
+  }
+
+  /** Netty closes a channel that reads again after the end of its input. */
+  private boolean mayRead() {
+    return !paused && waiting.isEmpty() && !inputEnded;
   }
 
   @Override
@@ -139,16 +146,29 @@ public final class ChargedSocket extends ChannelDuplexHandler {
     pass(context, part, whole ? 0 : TURN_NANOS);
     context.fireChannelReadComplete();
     if (waiting.isEmpty()) {
-      context.channel().config().setAutoRead(!paused);
+      context.channel().config().setAutoRead(mayRead());
+      if (inputEnded) {
+        context.fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
+      }
     } else {
       awaitTurn(context);
+    }
+  }
+
+  /** The end of the input must not overtake the bytes that wait. */
+  @Override
+  public void userEventTriggered(ChannelHandlerContext context, Object event) {
+    boolean end = event instanceof ChannelInputShutdownEvent;
+    inputEnded |= end;
+    if (!end || waiting.isEmpty()) {
+      context.fireUserEventTriggered(event);
     }
   }
 
   /** Decoders ask for more bytes by themselves when automatic reading is off. */
   @Override
   public void read(ChannelHandlerContext context) {
-    if (waiting.isEmpty() && !paused) {
+    if (mayRead()) {
       context.read();
     }
   }

@@ -171,8 +171,7 @@ final class RecordFetch {
   private boolean isEnough() {
     return space.bytes() >= request.bytesMin()
         || parts.isEmpty()
-        || parts.stream()
-            .anyMatch(part -> part.failure != null || (part.isBehind() && space.bytes() > 0));
+        || parts.stream().anyMatch(RecordPart::endsWait);
   }
 
   private void finish() {

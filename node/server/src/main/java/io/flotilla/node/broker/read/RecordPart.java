@@ -51,6 +51,7 @@ final class RecordPart {
   private long highWatermark = -1;
   private long logStartOffset = -1;
   private int bytes;
+  private boolean stopped;
 
   /** The next offset to read. */
   private long position;
@@ -78,8 +79,13 @@ final class RecordPart {
     return highWatermark >= 0 || failure != null;
   }
 
+  /** Whether waiting is useless, because the part has failed or the response is full. */
+  boolean endsWait() {
+    return stopped || failure != null || (isBehind() && space.bytes() > 0);
+  }
+
   /** Whether events were left out. */
-  boolean isBehind() {
+  private boolean isBehind() {
     return position < highWatermark;
   }
 
@@ -122,8 +128,9 @@ final class RecordPart {
 
   /** Without memory the part only waits. An error is reported when no records precede it. */
   void fail(FlotillaException why) {
-    if (bytes == 0 && why.reason() != ErrorReason.ERROR_REASON_THROTTLED) {
-      failure = why;
+    if (why.reason() != ErrorReason.ERROR_REASON_THROTTLED) {
+      stopped = true;
+      failure = bytes == 0 ? why : null;
     }
   }
 

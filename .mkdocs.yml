@@ -100,6 +100,7 @@ nav:
       - internals/architecture.md
       - internals/node.md
       - internals/ratis.md
+      - internals/kafka.md
       - Decisions:
           - Overview: internals/decisions/README.md
           - internals/decisions/raft.md

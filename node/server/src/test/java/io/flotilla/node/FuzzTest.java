@@ -3,6 +3,7 @@ package io.flotilla.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.batch.BatchFuzzer;
+import io.flotilla.batch.KafkaBatchFuzzer;
 import io.flotilla.ca.PemFuzzer;
 import io.flotilla.node.broker.access.TokenFuzzer;
 import io.flotilla.node.security.CertificateFuzzer;
@@ -35,6 +36,7 @@ class FuzzTest {
   @ValueSource(
       classes = {
         BatchFuzzer.class,
+        KafkaBatchFuzzer.class,
         TokenFuzzer.class,
         JwtFuzzer.class,
         CertificateFuzzer.class,
@@ -57,7 +59,7 @@ class FuzzTest {
             "com.code_intelligence.jazzer.Jazzer",
             "--target_class=" + target.getName(),
             "--instrumentation_includes=io.flotilla.**:com.nimbusds.**:net.jpountz.**"
-                + ":sun.security.x509.**",
+                + ":io.airlift.**:sun.security.x509.**",
             "--instrumentation_excludes=io.flotilla.proto.**",
             "--custom_hook_includes=io.flotilla.**:com.nimbusds.**",
             "--custom_hook_excludes=io.flotilla.proto.**",

@@ -1,24 +1,47 @@
 package io.flotilla.nodes.kafka;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import com.google.common.base.Splitter;
+import io.flotilla.client.Cleanup;
+import io.flotilla.client.Event;
 import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.Producer;
+import io.flotilla.client.ReceivedEvent;
+import io.flotilla.client.SkippedEvents;
+import io.flotilla.client.StartPosition;
+import io.flotilla.client.SubscribeOptions;
+import io.flotilla.client.Subscriber;
+import io.flotilla.client.TopicSettings;
 import io.flotilla.nodes.fixture.LocalCluster;
 import io.flotilla.proto.types.v1.StartFrom;
 import io.flotilla.proto.v1.ConsumerServiceGrpc;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.SubscribeRequest;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -32,7 +55,7 @@ class KafkaRecordsTest {
 
   @BeforeAll
   static void start(@TempDir Path dir) throws Exception {
-    cluster = new KafkaCluster(3, dir);
+    cluster = new KafkaCluster(3, dir, Map.of("FLOTILLA_TOPICS_CLEANUP_INTERVAL", "200ms"));
     client = FlotillaClient.connect(String.join(",", cluster.nodes.servers()));
   }
 
@@ -43,7 +66,7 @@ class KafkaRecordsTest {
   }
 
   private static TopicPartition topic(String name) {
-    client.admin().createTopic(io.flotilla.client.NewTopic.of(name, 1));
+    client.admin().createTopic(NewTopic.of(name, 1));
     return new TopicPartition(name, 0);
   }
 
@@ -61,8 +84,23 @@ class KafkaRecordsTest {
     }
   }
 
+  /** Closing a consumer waits for its last fetch. */
+  private static KafkaConsumer<String, String> consumer(Object... settings) {
+    return cluster.consumer(
+        Stream.concat(Stream.of("fetch.max.wait.ms", 20), Stream.of(settings)).toArray());
+  }
+
+  private static List<ReceivedEvent> events(FlotillaClient reader, String topic) {
+    List<ReceivedEvent> read = new ArrayList<>();
+    var all = SubscribeOptions.builder().topic(topic).from(StartPosition.earliest()).untilEnd(true);
+    try (Subscriber subscriber = reader.subscribe(all.build())) {
+      subscriber.forEach((ReceivedEvent event) -> read.add(event));
+    }
+    return read;
+  }
+
   private static List<String> read(List<TopicPartition> partitions, int count, Object... settings) {
-    try (KafkaConsumer<String, String> consumer = cluster.consumer(settings)) {
+    try (KafkaConsumer<String, String> consumer = consumer(settings)) {
       consumer.assign(partitions);
       consumer.seekToBeginning(partitions);
       return Records.poll(consumer, count).stream().map(ConsumerRecord::value).toList();
@@ -78,7 +116,7 @@ class KafkaRecordsTest {
       all.addAll(values(2_000));
     }
 
-    assertThat(read(List.of(codecs), all.size(), "fetch.max.wait.ms", 10)).isEqualTo(all);
+    assertThat(read(List.of(codecs), all.size())).isEqualTo(all);
     assertThat(LocalCluster.read(client, "codecs")).isEqualTo(all);
     var stub = ConsumerServiceGrpc.newBlockingStub(cluster.nodes.channel(2));
     List<String> subscribed = new ArrayList<>();
@@ -92,5 +130,149 @@ class KafkaRecordsTest {
     assertThat(subscribed).isEqualTo(all);
     var fetched = stub.fetch(FetchRequest.newBuilder().setTopic("codecs").setOffset(4_007).build());
     assertThat(fetched.getEvents(0).getEvent().getValue().toStringUtf8()).isEqualTo("value 7");
+  }
+
+  @Test
+  void bothJavaClientsPutAKeyIntoTheSamePartitionAndReadEachOthersFields() throws Exception {
+    client.admin().createTopic(NewTopic.of("keys", 5));
+    try (KafkaProducer<String, String> kafka = cluster.producer("linger.ms", 0);
+        Producer ours = client.producer()) {
+      for (int i = 0; i < 20; i++) {
+        String value = i == 0 ? null : i == 1 ? "" : "v";
+        var record = new ProducerRecord<>("keys", null, 1_000L + i, "key " + i, value);
+        record.headers().add("h", "1".getBytes(UTF_8));
+        Event event = Event.of("key " + i, value).withHeader("h", "1");
+        var position = ours.publish("keys", event.withTimestamp(Instant.ofEpochMilli(1_000 + i)));
+        assertThat(kafka.send(record).get().partition()).isEqualTo(position.get().partition());
+      }
+    }
+
+    List<String> ours =
+        events(client, "keys").stream()
+            .map(
+                e -> e.keyText() + e.valueText() + e.timestamp().toEpochMilli() + e.headerText("h"))
+            .toList();
+    assertThat(ours).hasSize(40).contains("key 0null10001", "key 110011", "key 2v10021");
+    assertThat(Set.copyOf(ours)).hasSize(20);
+    try (KafkaConsumer<String, String> consumer = consumer("auto.offset.reset", "earliest")) {
+      consumer.assign(IntStream.range(0, 5).mapToObj(i -> new TopicPartition("keys", i)).toList());
+      assertThat(Records.poll(consumer, 40))
+          .map(
+              r ->
+                  r.key()
+                      + r.value()
+                      + r.timestamp()
+                      + new String(r.headers().lastHeader("h").value(), UTF_8))
+          .containsExactlyInAnyOrderElementsOf(ours);
+    }
+  }
+
+  @Test
+  void aRecordThatIsNoValidEventIsSkippedAloneByOurReaders() throws Exception {
+    TopicPartition odd = topic("odd");
+    try (KafkaProducer<String, String> producer = cluster.producer("linger.ms", 5_000)) {
+      for (int headers : List.of(0, 101, 100)) {
+        var record = new ProducerRecord<String, String>("odd", headers + " headers");
+        IntStream.range(0, headers).forEach(i -> record.headers().add("h", null));
+        var unused = producer.send(record);
+      }
+    }
+
+    List<SkippedEvents> skipped = new ArrayList<>();
+    try (FlotillaClient reader =
+        FlotillaClient.builder(cluster.nodes.servers().get(0)).onSkipped(skipped::add).build()) {
+      assertThat(LocalCluster.read(reader, "odd")).containsExactly("0 headers", "100 headers");
+    }
+    assertThat(skipped)
+        .map(one -> one.from() + " " + one.to() + " " + one.reason())
+        .containsExactly("1 2 an event has more than 100 headers");
+    assertThat(read(List.of(odd), 3)).hasSize(3);
+  }
+
+  @Test
+  void theSinglePortReachesPartitionsWithoutAReplicaOnItsNode() throws Exception {
+    client.admin().createTopic(NewTopic.of("far", 3).withReplicationFactor(1));
+    String single = KafkaCluster.HOST + ":" + cluster.singlePort(1);
+    List<TopicPartition> partitions =
+        IntStream.range(0, 3).mapToObj(i -> new TopicPartition("far", i)).toList();
+    try (KafkaProducer<String, String> producer =
+        cluster.producer("bootstrap.servers", single, "batch.size", 500)) {
+      for (int i = 0; i < 900; i++) {
+        var unused = producer.send(new ProducerRecord<>("far", i % 3, 5L + i, null, "" + i));
+      }
+    }
+
+    try (KafkaConsumer<String, String> consumer =
+            consumer("bootstrap.servers", single, "max.partition.fetch.bytes", 2_000);
+        var admin = cluster.admin("bootstrap.servers", single)) {
+      consumer.assign(partitions);
+      consumer.seekToBeginning(partitions);
+      assertThat(Records.poll(consumer, 900))
+          .hasSize(900)
+          .allMatch(one -> one.value().equals("" + (3 * one.offset() + one.partition())));
+      for (TopicPartition each : partitions) {
+        var largest = admin.listOffsets(Map.of(each, OffsetSpec.maxTimestamp()));
+        assertThat(largest.partitionResult(each).get().offset()).isEqualTo(299);
+      }
+    }
+  }
+
+  @Test
+  void aTransactionalProducerGetsAnErrorThatItDoesNotRetry() throws Exception {
+    try (RawClient raw = new RawClient(cluster.port(1))) {
+      var request = new InitProducerIdRequestData().setTransactionalId("billing");
+      assertThat(raw.call(5, request, InitProducerIdResponseData.class).errorCode())
+          .isEqualTo(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code());
+    }
+  }
+
+  @Test
+  void consumersOfACompactedTopicReachItsEndFromEveryOffset() throws Exception {
+    TopicSettings settings =
+        TopicSettings.NONE
+            .withCleanup(Cleanup.COMPACT)
+            .withCompactionLagMin(Duration.ZERO)
+            .withCompactionDirtyPercent(1)
+            .withTombstoneRetention(Duration.ZERO);
+    client.admin().createTopic(NewTopic.of("latest", 1).withSettings(settings));
+    TopicPartition latest = new TopicPartition("latest", 0);
+    // Each string is a batch, and a capital letter deletes its key.
+    for (String keys : List.of("abcd", "ac", "c", "ee", "E")) {
+      try (KafkaProducer<String, String> producer =
+          cluster.producer("compression.type", "snappy", "linger.ms", 5_000)) {
+        for (String key : Splitter.fixedLength(1).split(keys)) {
+          String value = key.equals("E") ? null : keys;
+          var unused =
+              producer.send(new ProducerRecord<>("latest", key.toLowerCase(Locale.ROOT), value));
+        }
+      }
+    }
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .untilAsserted(
+            () ->
+                assertThat(events(client, "latest"))
+                    .map(event -> event.offset() + event.keyText())
+                    .containsExactly("1b", "3d", "4a", "6c"));
+
+    for (String isolation : List.of("read_uncommitted", "read_committed")) {
+      try (KafkaConsumer<String, String> consumer =
+          consumer("isolation.level", isolation, "max.partition.fetch.bytes", 1)) {
+        consumer.assign(List.of(latest));
+        for (long from : List.of(0L, 2L, 5L, 8L)) {
+          consumer.seek(latest, from);
+          List<Long> offsets = new ArrayList<>();
+          await()
+              .pollInSameThread()
+              .pollInterval(Duration.ofMillis(1))
+              .until(
+                  () -> {
+                    consumer.poll(Duration.ofMillis(20)).forEach(one -> offsets.add(one.offset()));
+                    return consumer.position(latest) == 10;
+                  });
+          assertThat(offsets).isEqualTo(Stream.of(1L, 3L, 4L, 6L).filter(o -> o >= from).toList());
+        }
+      }
+    }
   }
 }

@@ -1,0 +1,94 @@
+package io.flotilla.nodes.kafka;
+
+import static io.flotilla.nodes.kafka.Records.batch;
+import static io.flotilla.nodes.kafka.Records.fetch;
+import static io.flotilla.nodes.kafka.Records.numbered;
+import static io.flotilla.nodes.kafka.Records.only;
+import static io.flotilla.nodes.kafka.Records.produce;
+import static io.flotilla.nodes.kafka.Records.record;
+import static io.flotilla.nodes.kafka.Records.send;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.Quota;
+import io.flotilla.nodes.kafka.SecuredKafka.User;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The producer ids and the quotas of users who write and read with Kafka's protocol. */
+@Tag("long")
+class KafkaDataUsersTest {
+
+  private static SecuredKafka cluster;
+  private static FlotillaClient admin;
+
+  @BeforeAll
+  static void start(@TempDir Path dir) throws Exception {
+    cluster = new SecuredKafka(1, dir);
+    admin = cluster.nodes.admin();
+  }
+
+  @AfterAll
+  static void stop() {
+    admin.close();
+    cluster.close();
+  }
+
+  private static RawClient logIn(String name, Quota quota) throws IOException {
+    User user = new User(name, admin.access().createUser(name, List.of("admin"), List.of()));
+    if (!quota.equals(Quota.NONE)) {
+      admin.access().changeQuota(name, quota);
+    }
+    return cluster.raw(1, user);
+  }
+
+  @Test
+  void anotherUsersProducerIdNeitherFencesItNorHidesItsRecords() throws IOException {
+    admin.admin().createTopic(NewTopic.of("shared", 1));
+    try (RawClient victim = logIn("victim", Quota.NONE);
+        RawClient thief = logIn("thief", Quota.NONE)) {
+      var request = new InitProducerIdRequestData().setTransactionalId(null);
+      long id = victim.call(5, request, InitProducerIdResponseData.class).producerId();
+
+      send(thief, "shared", numbered(id, 0, 0, record(1, null, "forged")));
+      send(victim, "shared", numbered(id, 0, 0, record(1, null, "first")));
+      send(thief, "shared", numbered(id, Short.MAX_VALUE, 0, record(1, null, "fence")));
+      send(victim, "shared", numbered(id, 0, 1, record(1, null, "second")));
+
+      assertThat(Records.values(Records.read(victim, fetch("shared", 0))))
+          .containsExactly("forged", "first", "fence", "second");
+    }
+  }
+
+  @Test
+  void overItsQuotaAProducerIsDelayedAndAConsumerIsToldToPause() throws IOException {
+    admin.admin().createTopic(NewTopic.of("limited", 1));
+    var large = produce("limited", batch(List.of("x".repeat(400_000))));
+    try (RawClient client =
+        logIn("slow", Quota.NONE.withPublishRate(200_000).withReadRate(2_000))) {
+      long began = System.nanoTime();
+      int pauseMs = client.call(12, large, ProduceResponseData.class).throttleTimeMs();
+      assertThat(pauseMs).isBetween(1, 2_100);
+      assertThat(send(client, "limited", batch(List.of("late"))).baseOffset()).isEqualTo(1);
+      assertThat(Duration.ofNanos(System.nanoTime() - began).toMillis()).isGreaterThan(pauseMs - 2);
+
+      var first = client.call(12, fetch("limited", 0), FetchResponseData.class);
+      var second = client.call(12, fetch("limited", 0), FetchResponseData.class);
+      assertThat(Records.values(only(first))).hasSize(2);
+      assertThat(second.responses()).isEmpty();
+      assertThat(List.of(first, second)).allMatch(one -> one.throttleTimeMs() > 60_000);
+    }
+  }
+}

@@ -1,0 +1,92 @@
+package io.flotilla.nodes.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.client.FlotillaClient;
+import io.flotilla.client.NewTopic;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Kafka's Java clients write and read while leaders move and die. */
+@Tag("long")
+class KafkaLeaderChangeTest {
+
+  private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
+
+  private final List<Future<RecordMetadata>> sent = new ArrayList<>();
+  private final List<ConsumerRecord<String, String>> read = new ArrayList<>();
+
+  @Test
+  void everyRecordIsStoredOnceAndReadInOrder(@TempDir Path dir) throws Exception {
+    try (KafkaCluster cluster = new KafkaCluster(3, dir);
+        FlotillaClient client = FlotillaClient.connect(String.join(",", cluster.nodes.servers()));
+        var producer = cluster.producer("batch.size", 200, "linger.ms", 0);
+        var consumer = cluster.consumer("auto.offset.reset", "none")) {
+      client.admin().createTopic(NewTopic.of("orders", 1));
+      consumer.assign(List.of(ORDERS));
+      consumer.seek(ORDERS, 0);
+
+      for (int round = 0; round < 5; round++) {
+        int leader = Records.leader(cluster, "orders", 1, 2, 3);
+        send(producer);
+        read.addAll(Records.poll(consumer, 1));
+        send(producer);
+        if (round < 3) {
+          client.admin().moveLeader("orders", 0, leader % 3 + 1, false);
+        } else {
+          cluster.nodes.kill(leader);
+        }
+        send(producer);
+        read.addAll(Records.poll(consumer, sent.size() - read.size()));
+        if (!cluster.nodes.runs(leader)) {
+          cluster.nodes.begin(leader).get(60, TimeUnit.SECONDS);
+        }
+      }
+
+      assertThat(consumer.endOffsets(List.of(ORDERS))).containsValue((long) sent.size());
+      for (int i = 0; i < sent.size(); i++) {
+        assertThat(sent.get(i).get().offset()).isEqualTo(i);
+        assertThat(read.get(i).value()).isEqualTo("" + i);
+      }
+      aWaitingFetchEndsWhenItsLeaderMoves(cluster, client);
+    }
+  }
+
+  private void send(KafkaProducer<String, String> producer) {
+    for (int i = 0; i < 500; i++) {
+      sent.add(producer.send(new ProducerRecord<>("orders", "" + sent.size())));
+    }
+  }
+
+  private void aWaitingFetchEndsWhenItsLeaderMoves(KafkaCluster cluster, FlotillaClient client)
+      throws IOException {
+    int leader = Records.leader(cluster, "orders", 1, 2, 3);
+    try (RawClient raw = new RawClient(cluster.port(leader))) {
+      raw.send(12, Records.fetch("orders", sent.size()).setMaxWaitMs(30_000));
+      client.admin().moveLeader("orders", 0, leader % 3 + 1, false);
+      long moved = System.nanoTime();
+
+      assertThat(Records.only(raw.receive(FetchResponseData.class)).errorCode())
+          .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER.code());
+      assertThat(Duration.ofNanos(System.nanoTime() - moved)).isLessThan(Duration.ofSeconds(15));
+      assertThat(Records.read(raw, Records.fetch("orders", 1_000_000)).errorCode())
+          .as("only a leader may reset a consumer")
+          .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER.code());
+    }
+  }
+}

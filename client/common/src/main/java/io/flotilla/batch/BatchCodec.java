@@ -234,7 +234,7 @@ public final class BatchCodec {
     }
   }
 
-  private static void checkCrc(EventBatch batch) {
+  static void checkCrc(EventBatch batch) {
     int found = BatchChecksum.of(batch);
     if (found != batch.getCrc32C()) {
       throw BadBatchException.corrupt(

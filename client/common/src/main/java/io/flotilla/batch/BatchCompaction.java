@@ -68,6 +68,7 @@ public final class BatchCompaction {
   /** What was compressed with any codec gets the leader's compression instead. */
   private static @Nullable StoredBatch withoutRecords(StoredBatch stored, LongPredicate removed) {
     EventBatch batch = stored.getBatch();
+    BatchCodec.checkCrc(batch);
     long base = stored.getBaseOffset();
     List<Integer> deltas =
         IntStream.range(0, batch.getEventCount())

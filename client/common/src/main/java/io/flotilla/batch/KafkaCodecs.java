@@ -78,7 +78,7 @@ final class KafkaCodecs {
   private ByteString open(int codec) {
     try {
       switch (codec) {
-        case GZIP -> read(new GZIPInputStream(input.newInput(), GZIP_BUFFER_BYTES));
+        case GZIP -> read(new OneGzipMember(input.newInput()));
         case SNAPPY -> snappy();
         case LZ4 -> lz4();
         default -> zstd();
@@ -166,6 +166,24 @@ final class KafkaCodecs {
         require(e.getErrorCode() == Zstd.errDstSizeTooSmall(), String.valueOf(e.getMessage()));
         grow(plain.length + 1L);
       }
+    }
+  }
+
+  /** The JDK calls itself for each further member, so many of them overflow a reader's stack. */
+  private static final class OneGzipMember extends GZIPInputStream {
+    private boolean reading;
+
+    OneGzipMember(InputStream bytes) throws IOException {
+      super(bytes, GZIP_BUFFER_BYTES);
+    }
+
+    @Override
+    public int read(byte[] target, int from, int length) throws IOException {
+      require(!reading, "they have more than one gzip member");
+      reading = true;
+      int read = super.read(target, from, length);
+      reading = false;
+      return read;
     }
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.batch.BadBatchException;
 import io.flotilla.batch.BatchCodec;
 import io.flotilla.batch.BatchCompaction;
 import io.flotilla.batch.BatchLimits;
@@ -16,6 +17,7 @@ import io.flotilla.batch.KafkaOutput;
 import io.flotilla.proto.types.v1.Event;
 import io.flotilla.proto.types.v1.EventBatch;
 import io.flotilla.proto.types.v1.StoredBatch;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -26,6 +28,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.zip.GZIPOutputStream;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
@@ -144,6 +147,29 @@ class KafkaBatchTest {
                       throw full;
                     }))
         .isSameAs(full);
+  }
+
+  @Test
+  void gzipMayHaveOnlyOneMember() throws IOException {
+    ByteArrayOutputStream empty = new ByteArrayOutputStream();
+    new GZIPOutputStream(empty).close();
+    ByteBuffer valid = written("gzip", 3, 3).buffer();
+    ByteBuffer batch = ByteBuffer.allocate(1 << 20).put(valid);
+    while (batch.remaining() >= empty.size()) {
+      batch.put(empty.toByteArray());
+    }
+
+    assertThatThrownBy(() -> stored(Records.sealed(batch.flip())))
+        .isInstanceOf(BadBatchException.class);
+  }
+
+  @Test
+  void compactionGivesNoNewChecksumToADamagedBatch() {
+    StoredBatch.Builder damaged = stored(written("none", 3, 3)).toBuilder();
+    damaged.getBatchBuilder().setCrc32C(damaged.getBatch().getCrc32C() + 1);
+
+    assertThatThrownBy(() -> BatchCompaction.without(damaged.build(), at -> at == 0, LIMITS))
+        .hasMessageContaining("CRC-32C");
   }
 
   @Test

@@ -31,6 +31,8 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -126,6 +128,12 @@ class KafkaDataRequestsTest {
           .map(end -> end.leaderEpoch() + " " + end.endOffset())
           .containsExactly("7 10");
     }
+    var listed =
+        client.call(
+            3,
+            new ApiVersionsRequestData().setClientSoftwareName("a").setClientSoftwareVersion("1"),
+            ApiVersionsResponseData.class);
+    assertThat(listed.apiKeys().find((short) 0).minVersion()).as("librdkafka needs it").isZero();
     client.write(HexFormat.of().parseHex("00000014" + "0000000200000001ffff" + "00".repeat(10)));
     assertThat(client.isClosedByNode()).as("Produce v2").isTrue();
   }

@@ -255,6 +255,8 @@ class KafkaRecordsTest {
                     .map(event -> event.offset() + event.keyText())
                     .containsExactly("1b", "3d", "4a", "6c"));
 
+    cluster.nodes.flotilla(0, "verify", "latest");
+
     for (String isolation : List.of("read_uncommitted", "read_committed")) {
       try (KafkaConsumer<String, String> consumer =
           consumer("isolation.level", isolation, "max.partition.fetch.bytes", 1)) {

@@ -39,7 +39,10 @@ enum ReadFormat {
     return KafkaBatch.isIn(stored.getBatch());
   }
 
-  /** Converted batches are larger, so the result may end earlier. */
+  /**
+   * Converted batches are larger, so the result may end earlier. The first one may always take a
+   * whole read: each further read of it decompresses it again.
+   */
   private static ReadResult eventLists(ReadResult read, long from, int bytesMax, HeapCharge heap) {
     List<StoredBatch> lists = new ArrayList<>();
     long left = Math.max(1, bytesMax);
@@ -49,7 +52,7 @@ enum ReadFormat {
       if (!lists.isEmpty() && plainBytes > left) {
         break;
       }
-      int room = (int) left;
+      int room = (int) (lists.isEmpty() ? Math.max(left, Fetches.READ_BYTES) : left);
       List<StoredBatch> pieces =
           isKafka(stored)
               ? heap.during(plainBytes, () -> pieces(stored, from, room))

@@ -5,28 +5,35 @@ import io.flotilla.node.config.NodeConfig;
 import io.flotilla.node.kafka.KafkaServer;
 import io.flotilla.node.security.NodeSecurity;
 import java.time.Duration;
-import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** The node's Kafka listener, if it has one. Otherwise none of its classes is loaded. */
 final class KafkaPorts {
   private static final Duration DRAIN_MAX = Duration.ofSeconds(1);
 
-  private final Optional<KafkaServer> server;
+  /** Not an Optional, since a lambda would load the class of its parameter. */
+  private final @Nullable KafkaServer server;
 
   KafkaPorts(NodeConfig config, Broker broker, NodeSecurity security) {
     boolean closed = config.kafka().listeners(config.self()).isEmpty();
-    server = closed ? Optional.empty() : Optional.of(new KafkaServer(config, broker, security));
+    server = closed ? null : new KafkaServer(config, broker, security);
   }
 
   void start() {
-    server.ifPresent(open -> open.start());
+    if (server != null) {
+      server.start();
+    }
   }
 
   void shutdown(boolean killed) {
-    server.ifPresent(open -> open.shutdown(killed ? Duration.ZERO : DRAIN_MAX));
+    if (server != null) {
+      server.shutdown(killed ? Duration.ZERO : DRAIN_MAX);
+    }
   }
 
   void close() {
-    server.ifPresent(open -> open.close());
+    if (server != null) {
+      server.close();
+    }
   }
 }

@@ -6,6 +6,8 @@ import io.flotilla.batch.BatchFuzzer;
 import io.flotilla.batch.KafkaBatchFuzzer;
 import io.flotilla.ca.PemFuzzer;
 import io.flotilla.node.broker.access.TokenFuzzer;
+import io.flotilla.node.kafka.login.SaslFuzzer;
+import io.flotilla.node.kafka.net.FrameFuzzer;
 import io.flotilla.node.security.CertificateFuzzer;
 import io.flotilla.node.security.JwtFuzzer;
 import java.nio.charset.StandardCharsets;
@@ -20,9 +22,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs Jazzer on the parsers of batches, tokens and certificates. Each target gets its own process,
- * and {@code -Dflotilla.fuzz.seconds} (120 by default). A failure prints the input in Base64, and
- * keeps it in {@code target/fuzz}.
+ * Runs Jazzer on the parsers of batches, Kafka requests, tokens and certificates. Each target gets
+ * its own process, and {@code -Dflotilla.fuzz.seconds} (120 by default). A failure prints the input
+ * in Base64, and keeps it in {@code target/fuzz}.
  */
 @Tag("campaign")
 class FuzzTest {
@@ -37,6 +39,8 @@ class FuzzTest {
       classes = {
         BatchFuzzer.class,
         KafkaBatchFuzzer.class,
+        FrameFuzzer.class,
+        SaslFuzzer.class,
         TokenFuzzer.class,
         JwtFuzzer.class,
         CertificateFuzzer.class,

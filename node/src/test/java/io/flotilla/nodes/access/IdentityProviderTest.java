@@ -27,11 +27,13 @@ import io.flotilla.client.NewTopic;
 import io.flotilla.client.StartPosition;
 import io.flotilla.client.SubscribeOptions;
 import io.flotilla.client.Subscriber;
+import io.flotilla.node.config.FreePorts;
 import io.flotilla.nodes.fixture.LocalCluster;
 import io.flotilla.nodes.fixture.OtherCa;
 import io.flotilla.nodes.fixture.Responses;
 import io.flotilla.nodes.fixture.SecuredNodes;
 import io.flotilla.nodes.fixture.SteadyPublisher;
+import io.flotilla.nodes.kafka.BearerTokens;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.DescribeTopicRequest;
@@ -56,6 +58,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
+import org.apache.kafka.clients.admin.Admin;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -70,6 +73,7 @@ class IdentityProviderTest {
   private static final Duration SOON = Duration.ofMinutes(1);
   private static final String KUBERNETES = "https://kubernetes.default.svc.cluster.local";
   private static final String DISCOVERY = "/.well-known/openid-configuration";
+  private static final int KAFKA_PORT = FreePorts.take();
   private static final Map<String, String> documents = new ConcurrentHashMap<>();
 
   @TempDir static Path folder;
@@ -103,6 +107,8 @@ class IdentityProviderTest {
     Files.writeString(folder.resolve("token"), "of-the-node\n");
     settings =
         Map.of(
+            "kafka.port",
+            "" + KAFKA_PORT,
             "security.oidc.issuer",
             issuer,
             "security.oidc.ca",
@@ -223,6 +229,40 @@ class IdentityProviderTest {
     assertThat(nodes.flotilla(0, pod, "topic", "list")).doesNotContain("orders");
     Files.writeString(file, signed(claims("anna", "ops"), key));
     assertThat(nodes.flotilla(0, pod, "topic", "list")).contains("orders");
+  }
+
+  private static Admin kafka(Supplier<String> tokens) {
+    return BearerTokens.admin(KAFKA_PORT, nodes.cluster.caPem(), tokens);
+  }
+
+  @Test
+  void kafkaClientsLogInWithTheSameTokens() throws Exception {
+    nodes.flotilla("acl", "allow", "k8s:shop/kafka", "publish", "orders");
+    var pod = claims("system:serviceaccount:shop:kafka").issuer(KUBERNETES);
+    try (Admin admin = kafka(() -> signed(pod, podKey))) {
+      assertThat(admin.listTopics().names().get()).containsExactly("orders");
+    }
+    try (Admin admin = kafka(() -> signed(claims("anna").audience("shop"), key))) {
+      assertThatThrownBy(() -> admin.listTopics().names().get())
+          .hasMessageContaining("the token is not valid");
+    }
+  }
+
+  @Test
+  void aKafkaClientLogsInAgainOnItsConnectionBeforeItsTokenEnds() {
+    // The allowed clock skew leaves each token two seconds.
+    try (Admin admin = kafka(() -> signed(claims("anna", "ops").expirationTime(in(-58)), key))) {
+      await()
+          .atMost(SOON)
+          .untilAsserted(
+              () -> {
+                assertThat(admin.listTopics().names().get()).contains("orders");
+                assertThat(admin.metrics().values())
+                    .filteredOn(
+                        one -> one.metricName().name().equals("successful-reauthentication-total"))
+                    .anyMatch(one -> (double) one.metricValue() > 0);
+              });
+    }
   }
 
   @Test

@@ -102,6 +102,15 @@ class KafkaMetadataTest {
   }
 
   @Test
+  void aClientThatWantsToLogInIsToldThatThereAreNoUsers() throws IOException {
+    try (RawClient client = new RawClient(cluster.port(1))) {
+      var response = SecuredKafka.handshake(client, 1, "PLAIN");
+      assertThat(response.errorCode()).isEqualTo(Errors.UNSUPPORTED_SASL_MECHANISM.code());
+      assertThat(response.mechanisms().toString()).contains("set security.protocol=PLAINTEXT");
+    }
+  }
+
+  @Test
   void aClientFromTheFutureLearnsTheVersions() throws IOException {
     try (RawClient client = new RawClient(cluster.port(1))) {
       client.write(HexFormat.of().parseHex("0000000a" + "0012" + "0063" + "00000007" + "ffff"));

@@ -8,6 +8,7 @@ import java.net.SocketException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import javax.net.ssl.SSLException;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.AbstractResponse;
@@ -39,16 +40,20 @@ final class RawClient implements AutoCloseable {
   }
 
   void send(int version, ApiMessage request) throws IOException {
+    write(frameOf(version, request));
+  }
+
+  /** The bytes of the next request, which the caller must write. */
+  byte[] frameOf(int version, ApiMessage request) {
     RequestHeader header =
         new RequestHeader(ApiKeys.forId(request.apiKey()), (short) version, "raw", ++lastId);
     unanswered.add(header);
     ByteBuffer frame =
         RequestUtils.serialize(header.data(), header.headerVersion(), request, (short) version);
-    write(
-        ByteBuffer.allocate(Integer.BYTES + frame.remaining())
-            .putInt(frame.remaining())
-            .put(frame)
-            .array());
+    return ByteBuffer.allocate(Integer.BYTES + frame.remaining())
+        .putInt(frame.remaining())
+        .put(frame)
+        .array();
   }
 
   void write(byte[] bytes) throws IOException {
@@ -68,7 +73,7 @@ final class RawClient implements AutoCloseable {
   boolean isClosedByNode() throws IOException {
     try {
       return in.read() < 0;
-    } catch (SocketException reset) {
+    } catch (SocketException | SSLException reset) {
       return true;
     }
   }

@@ -125,6 +125,11 @@ public final class SecuredKafka implements AutoCloseable {
     return tls.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), port(node));
   }
 
+  /** TLS on a connection that the caller can close while a write blocks. */
+  Socket encrypt(Socket tcp) throws IOException {
+    return tls.getSocketFactory().createSocket(tcp, "localhost", tcp.getPort(), true);
+  }
+
   /** A connection that has logged in by PLAIN. */
   RawClient raw(int node, User user) throws IOException {
     RawClient client = raw(node);

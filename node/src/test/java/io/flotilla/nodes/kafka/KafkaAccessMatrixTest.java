@@ -1,0 +1,154 @@
+package io.flotilla.nodes.kafka;
+
+import static io.flotilla.nodes.kafka.SecuredKafka.handshake;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.primitives.Bytes;
+import io.flotilla.nodes.kafka.SecuredKafka.User;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Every API that a node lists, with no, wrong and right credentials. */
+class KafkaAccessMatrixTest {
+  private static final Set<ApiKeys> BEFORE_LOGIN =
+      Set.of(ApiKeys.API_VERSIONS, ApiKeys.SASL_HANDSHAKE, ApiKeys.SASL_AUTHENTICATE);
+
+  /** These need no rule. They leave out what the user may not describe. */
+  private static final Set<ApiKeys> FOR_ANY_USER =
+      Set.of(
+          ApiKeys.INIT_PRODUCER_ID,
+          ApiKeys.LIST_GROUPS,
+          ApiKeys.DESCRIBE_CLUSTER,
+          ApiKeys.LIST_PARTITION_REASSIGNMENTS);
+
+  private static SecuredKafka cluster;
+  private static List<AnyRequest> offered;
+
+  @BeforeAll
+  static void start(@TempDir Path dir) throws Exception {
+    cluster = new SecuredKafka(1, dir);
+    cluster.nodes.flotilla("topic", "create", AnyRequest.NAME);
+    try (RawClient client = cluster.raw(1)) {
+      offered = AnyRequest.offeredTo(client);
+    }
+    assertThat(offered).hasSizeGreaterThan(40);
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  private static List<AnyRequest> needingLogin() {
+    return offered.stream().filter(request -> !BEFORE_LOGIN.contains(request.key)).toList();
+  }
+
+  private static Collection<AnyRequest> newestOfEach() {
+    Map<ApiKeys, AnyRequest> newest = new TreeMap<>();
+    needingLogin().forEach(request -> newest.put(request.key, request));
+    return newest.values();
+  }
+
+  /** Reads the response's text, since Kafka's own count of errors misses some fields. */
+  private static boolean has(AbstractResponse response, Errors... errors) {
+    return Stream.of(errors)
+        .anyMatch(error -> response.toString().matches("(?s).*rrorCode=" + error.code() + "\\b.*"));
+  }
+
+  private static boolean isDenied(AbstractResponse response) {
+    return has(
+        response,
+        Errors.TOPIC_AUTHORIZATION_FAILED,
+        Errors.GROUP_AUTHORIZATION_FAILED,
+        Errors.CLUSTER_AUTHORIZATION_FAILED,
+        Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+  }
+
+  @Test
+  void withoutALoginNothingIsAnswered() throws IOException {
+    for (AnyRequest request : newestOfEach()) {
+      try (RawClient client = cluster.raw(1)) {
+        client.write(request.frame());
+        assertThat(client.isClosedByNode()).as("%s", request).isTrue();
+      }
+    }
+  }
+
+  @Test
+  void aRequestBehindAWrongTokenIsNotAnswered() throws IOException {
+    var login = new SaslAuthenticateRequestData().setAuthBytes("\0anna\0wrong".getBytes(UTF_8));
+    for (AnyRequest request : newestOfEach()) {
+      try (RawClient client = cluster.raw(1)) {
+        handshake(client, 1, "PLAIN");
+        client.write(Bytes.concat(client.frameOf(2, login), request.frame()));
+        assertThat(client.receive(SaslAuthenticateResponseData.class).errorCode())
+            .isEqualTo(Errors.SASL_AUTHENTICATION_FAILED.code());
+        assertThat(client.isClosedByNode()).as("%s", request).isTrue();
+      }
+    }
+  }
+
+  @Test
+  void aUserWithoutRulesIsDeniedInEveryVersion() throws IOException {
+    List<String> served = new ArrayList<>();
+    try (RawClient client = cluster.raw(1, cluster.user("nobody"))) {
+      for (AnyRequest request : needingLogin()) {
+        AbstractResponse response = answer(request, client);
+        boolean hasNoErrorField = request.key == ApiKeys.DESCRIBE_LOG_DIRS && request.version < 3;
+        if ((FOR_ANY_USER.contains(request.key) || hasNoErrorField)
+            ? response.toString().contains(AnyRequest.NAME)
+            : !isDenied(response)) {
+          served.add(request + ": " + response);
+        }
+      }
+    }
+    assertThat(served).isEmpty();
+  }
+
+  @Test
+  void anAdministratorIsAnsweredInEveryVersion() throws IOException {
+    List<String> failed = new ArrayList<>();
+    User anna = cluster.user("anna", "--role", "admin");
+    try (RawClient shared = cluster.raw(1, anna)) {
+      for (AnyRequest request : offered) {
+        AbstractResponse response;
+        if (BEFORE_LOGIN.contains(request.key)) {
+          try (RawClient own = cluster.raw(1)) {
+            response = answer(request, own);
+          }
+        } else {
+          response = answer(request, shared);
+        }
+        if (isDenied(response) || has(response, Errors.UNKNOWN_SERVER_ERROR)) {
+          failed.add(request + ": " + response);
+        }
+      }
+    }
+    assertThat(failed).isEmpty();
+  }
+
+  private static AbstractResponse answer(AnyRequest request, RawClient client) {
+    try {
+      return request.call(client);
+    } catch (IOException | RuntimeException e) {
+      throw new AssertionError(request + " has no valid response", e);
+    }
+  }
+}

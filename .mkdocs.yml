@@ -64,6 +64,7 @@ nav:
       - coding/from-kafka.md
   - Kafka clients:
       - kafka/addresses.md
+      - kafka/security.md
       - kafka/topics.md
   - Operating:
       - operating/install.md

@@ -66,6 +66,7 @@ nav:
       - kafka/addresses.md
       - kafka/security.md
       - kafka/topics.md
+      - kafka/groups.md
   - Operating:
       - operating/install.md
       - operating/docker.md

@@ -70,6 +70,7 @@
     <opentelemetry-semconv.version>1.37.0-alpha</opentelemetry-semconv.version>
     <jackson.version>2.22.4</jackson.version>
     <nimbus.version>10.11.1</nimbus.version>
+    <re2j.version>1.8</re2j.version>
     <picocli.version>4.7.7</picocli.version>
     <zstd.version>1.5.7-28</zstd.version>
     <aircompressor.version>2.0.3</aircompressor.version>
@@ -250,6 +251,11 @@
         <groupId>com.nimbusds</groupId>
         <artifactId>nimbus-jose-jwt</artifactId>
         <version>${nimbus.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.re2j</groupId>
+        <artifactId>re2j</artifactId>
+        <version>${re2j.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

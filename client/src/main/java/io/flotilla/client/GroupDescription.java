@@ -18,6 +18,10 @@ import org.jspecify.annotations.Nullable;
  * @param partitions every partition that is assigned, has a committed offset, or appeared while the
  *     group had no members; empty in lists
  * @param changes its latest changes, newest first; empty in lists
+ * @param kafkaProtocol "classic" or "consumer" if its present or last members are Kafka clients;
+ *     otherwise empty
+ * @param kafkaAssignor under Kafka's classic protocol, the assignor that the members chose; it
+ *     replaces {@code assignor}
  */
 public record GroupDescription(
     String name,
@@ -29,7 +33,9 @@ public record GroupDescription(
     @Nullable Integer coordinator,
     List<GroupMemberDescription> members,
     List<GroupPartitionDescription> partitions,
-    List<GroupChange> changes) {
+    List<GroupChange> changes,
+    String kafkaProtocol,
+    String kafkaAssignor) {
 
   /** The state of a group. */
   public enum State {
@@ -47,5 +53,32 @@ public record GroupDescription(
     members = List.copyOf(members);
     partitions = List.copyOf(partitions);
     changes = List.copyOf(changes);
+  }
+
+  /** A group without Kafka clients. */
+  public GroupDescription(
+      String name,
+      State state,
+      long generation,
+      Assignor assignor,
+      int memberCount,
+      Instant created,
+      @Nullable Integer coordinator,
+      List<GroupMemberDescription> members,
+      List<GroupPartitionDescription> partitions,
+      List<GroupChange> changes) {
+    this(
+        name,
+        state,
+        generation,
+        assignor,
+        memberCount,
+        created,
+        coordinator,
+        members,
+        partitions,
+        changes,
+        "",
+        "");
   }
 }

@@ -44,6 +44,14 @@ final class LibraryRules {
           .dependOnClassesThat(resideInAPackage("com.nimbusds.."));
 
   @ArchTest
+  static final ArchRule onlyGroupsUseRe2 =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(NODE + ".broker.group..")
+          .should()
+          .dependOnClassesThat(resideInAPackage("com.google.re2j.."));
+
+  @ArchTest
   static final ArchRule onlyMetricsUsesMicrometer =
       noClasses()
           .that()

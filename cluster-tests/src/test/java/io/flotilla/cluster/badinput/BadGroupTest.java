@@ -63,7 +63,7 @@ class BadGroupTest {
   static Stream<BadRequest> joins() {
     return Stream.of(
         join("no group", join -> join.clearGroup()),
-        join("a group with a slash", join -> join.setGroup("a/b")),
+        join("a group with a line break", join -> join.setGroup("a\nb")),
         join("a group of 201 characters", join -> join.setGroup("g".repeat(201))),
         join("no topics", join -> join.clearTopics()),
         join("a topic that can be none", join -> join.clearTopics().addTopics("a b")),

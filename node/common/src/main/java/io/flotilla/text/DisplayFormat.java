@@ -51,6 +51,11 @@ public final class DisplayFormat {
         : String.format(Locale.ROOT, "%.1f s", duration.toMillis() / 1000.0);
   }
 
+  /** Quotes a word for a suggested command, unless a shell takes it as it is. */
+  public static String shellWord(String word) {
+    return word.matches("[\\w.,:/=@%+-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+  }
+
   /**
    * Makes untrusted text safe for one line of a terminal. Escapes control characters, so that an
    * event cannot move the cursor or fake a row.

@@ -198,9 +198,9 @@ public final class GroupDiagnosis {
           "start a member, such as: flotilla subscribe "
               + topic
               + " --group "
-              + group.name()
+              + DisplayFormat.shellWord(group.name())
               + "; or delete the group: flotilla group delete "
-              + group.name();
+              + DisplayFormat.shellWord(group.name());
       case OWNER_LOST ->
           "wait for its session timeout of "
               + GroupText.span(Objects.requireNonNull(lag.owner()).sessionTimeout())
@@ -208,12 +208,12 @@ public final class GroupDiagnosis {
       case NOT_COMMITTING ->
           "look at that member: its processing hangs, or it never commits; restart it, or:"
               + " flotilla group remove-member "
-              + group.name()
+              + DisplayFormat.shellWord(group.name())
               + " MEMBER";
       case NO_OWNER ->
           group.state() == State.REBALANCING
               ? "wait: members release partitions within seconds; if not: flotilla group describe "
-                  + group.name()
+                  + DisplayFormat.shellWord(group.name())
               : "start a member that subscribes to " + topic;
       case FALLING_BEHIND ->
           group.members().size() < group.partitions().size()

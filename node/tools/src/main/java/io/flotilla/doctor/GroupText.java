@@ -20,6 +20,17 @@ public final class GroupText {
     return value.name().toLowerCase(Locale.ROOT);
   }
 
+  /** How the members are connected: grpc, kafka-classic or kafka-consumer. */
+  public static String protocol(GroupDescription group) {
+    return group.kafkaProtocol().isEmpty() ? "grpc" : "kafka-" + group.kafkaProtocol();
+  }
+
+  /** The assignment strategy. Under Kafka's classic protocol the members choose it, if any. */
+  public static String assignor(GroupDescription group) {
+    String chosen = group.kafkaAssignor().isEmpty() ? "none" : group.kafkaAssignor();
+    return group.kafkaProtocol().equals("classic") ? chosen : word(group.assignor());
+  }
+
   /** The group's status in one sentence. */
   public static String headline(GroupDescription group) {
     List<GroupPartitionDescription> known =

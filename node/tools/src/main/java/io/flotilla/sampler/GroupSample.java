@@ -49,7 +49,9 @@ public record GroupSample(GroupDescription group, long atMs, long nanos, History
             partitions,
             group.changes().stream()
                 .filter(one -> mask.text(one.description()).equals(one.description()))
-                .toList());
+                .toList(),
+            group.kafkaProtocol(),
+            group.kafkaAssignor());
     boolean whole = partitions.size() == group.partitions().size();
     return new GroupSample(rest, atMs, nanos, whole ? history : new History());
   }

@@ -156,7 +156,9 @@ record GroupAdminCalls(ClusterConnection cluster, Duration timeout) {
         Wire.nodeId(group.getCoordinatorNode()),
         group.getMembersList().stream().map(GroupAdminCalls::member).toList(),
         group.getPartitionsList().stream().map(GroupAdminCalls::partition).toList(),
-        group.getChangesList().stream().map(GroupAdminCalls::change).toList());
+        group.getChangesList().stream().map(GroupAdminCalls::change).toList(),
+        group.getKafkaProtocol(),
+        group.getKafkaAssignor());
   }
 
   private static State state(GroupState state) {

@@ -17,6 +17,7 @@ import io.flotilla.node.broker.cluster.TopologyApi;
 import io.flotilla.node.broker.group.GroupApi;
 import io.flotilla.node.broker.group.GroupCalls;
 import io.flotilla.node.broker.group.GroupDependencies;
+import io.flotilla.node.broker.group.KafkaGroupApi;
 import io.flotilla.node.broker.group.LeaderOffsetCalls;
 import io.flotilla.node.broker.group.OffsetCleaner;
 import io.flotilla.node.broker.group.OffsetRouting;
@@ -84,6 +85,7 @@ public final class Broker {
   private final ReadApi read;
   private final RecordReadApi recordRead;
   private final GroupApi groups;
+  private final KafkaGroupApi kafkaGroups;
   private final MemberApi members;
 
   public Broker(
@@ -154,6 +156,7 @@ public final class Broker {
     GroupCalls groupCalls = new GroupCalls(router);
     OffsetRouting offsets = new OffsetRouting(router, new LeaderOffsetCalls(router, Time.SYSTEM));
     groups = new GroupApi(router, pages, groupCalls, offsets);
+    kafkaGroups = new KafkaGroupApi(router, groupCalls, offsets, grouping.coordinators());
     members = new MemberApi(router, groupCalls, offsets, settings, traces);
     cleaner = new OffsetCleaner(grouping, groupCalls, ownWork);
     unclaimedLag = new UnclaimedLag(grouping.coordinators(), router, offsets, ownWork);
@@ -207,6 +210,10 @@ public final class Broker {
 
   public GroupApi groups() {
     return groups;
+  }
+
+  public KafkaGroupApi kafkaGroups() {
+    return kafkaGroups;
   }
 
   public MemberApi members() {

@@ -99,7 +99,7 @@ final class Coordinator {
     leads = true;
     for (GroupImage image : groups().values()) {
       for (MemberState member : image.members().values()) {
-        if (!sessions.containsKey(member.getMemberId())) {
+        if (!member.hasKafka() && !sessions.containsKey(member.getMemberId())) {
           expireAfter(image, member, member.getSessionTimeoutMs() + FAIL_OVER.toMillis());
         }
       }

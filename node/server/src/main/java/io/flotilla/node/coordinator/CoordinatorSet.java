@@ -16,12 +16,15 @@ import io.flotilla.node.partition.Partition;
 import io.flotilla.node.partition.PartitionSet;
 import io.flotilla.node.store.Store;
 import io.flotilla.proto.internal.v1.GroupSnapshot;
+import io.flotilla.proto.internal.v1.KafkaCallRequest;
+import io.flotilla.proto.internal.v1.KafkaCallResponse;
 import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.internal.v1.SessionJoin;
 import io.flotilla.proto.state.v1.AppendOutcome;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
 import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.task.Slots;
 import io.flotilla.task.TaskThread;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -57,6 +60,7 @@ public final class CoordinatorSet implements AutoCloseable {
   private final Duration retention;
   private final GroupTime time;
   private final List<Coordinator> coordinators = new ArrayList<>(); // by partition number
+  private final List<KafkaCoordinator> kafka = new ArrayList<>(); // by partition number
   private final Map<PartitionId, Hosted> machines = new ConcurrentHashMap<>();
   private final List<CoordinatorQueue> queues = new ArrayList<>(); // by partition number
   private final TaskThread thread =
@@ -82,11 +86,15 @@ public final class CoordinatorSet implements AutoCloseable {
     this.metadata = metadata;
     this.retention = retention;
     this.time = time;
+    Slots joining = new Slots(KafkaHost.JOINING_BYTES_MAX);
     for (int i = 0; i < Coordinators.COUNT; i++) {
       int number = i;
       queues.add(new CoordinatorQueue(thread, this::after, Time.SYSTEM));
       coordinators.add(
           new Coordinator(number, () -> groups(number), this::replicate, metadata, this::after));
+      var host =
+          new KafkaHost(number, () -> machine(number), this::replicate, metadata, time, joining);
+      kafka.add(new KafkaCoordinator(host, this::after, retention));
     }
   }
 
@@ -133,9 +141,14 @@ public final class CoordinatorSet implements AutoCloseable {
   }
 
   private Map<String, GroupImage> groups(int number) {
+    ConsumerGroupMachine machine = machine(number);
+    return machine == null ? Map.of() : machine.images();
+  }
+
+  private @Nullable ConsumerGroupMachine machine(int number) {
     TopicInfo topic = metadata.get().hiddenTopic();
     Hosted hosted = topic == null ? null : machines.get(topic.partition(number));
-    return hosted == null ? Map.of() : hosted.machine.images();
+    return hosted == null ? null : hosted.machine;
   }
 
   /** A coordinator's partition, if this node leads it. */
@@ -191,8 +204,10 @@ public final class CoordinatorSet implements AutoCloseable {
   private void checkRole(int number) {
     if (ledPartition(number) != null) {
       coordinators.get(number).lead();
+      kafka.get(number).lead();
     } else {
       coordinators.get(number).follow();
+      kafka.get(number).follow();
     }
   }
 
@@ -202,6 +217,7 @@ public final class CoordinatorSet implements AutoCloseable {
           checkRole(number); // Its state machine may have been replaced meanwhile.
           Coordinator coordinator = coordinators.get(number);
           coordinator.changed(names);
+          names.forEach(kafka.get(number)::settle);
           rebalanceTimes.update(coordinator, names);
         });
   }
@@ -250,6 +266,23 @@ public final class CoordinatorSet implements AutoCloseable {
     return onThread(() -> replicate(command));
   }
 
+  /** Serves a Kafka client. Completes on the coordinators' thread. */
+  public CompletableFuture<KafkaCallResponse> call(KafkaCallRequest request) {
+    int number = Coordinators.of(request.getGroup());
+    Supplier<CompletableFuture<KafkaCallResponse>> serve =
+        () -> {
+          checkRole(number);
+          return kafka.get(number).call(request);
+        };
+    // A former leader could miss the group, and with it all of its offsets.
+    Supplier<CompletableFuture<KafkaCallResponse>> confirmed =
+        () -> send(number, led -> led.committer().barrier()).thenCompose(done -> onThread(serve));
+    return onThread(
+        request.hasFetch()
+            ? () -> queues.get(number).submit(request.getOwner(), "", 0, confirmed)
+            : serve);
+  }
+
   /** Reads consumer groups. The result includes all changes acknowledged before the call. */
   public CompletableFuture<List<GroupSnapshot>> read(ReadGroupsRequest request) {
     int number = request.getCoordinator();
@@ -265,7 +298,8 @@ public final class CoordinatorSet implements AutoCloseable {
 
   private List<GroupSnapshot> snapshots(int number, ReadGroupsRequest request) {
     long before = Budget.threadNanos();
-    List<GroupSnapshot> found = GroupSnapshots.of(coordinators.get(number), request);
+    List<GroupSnapshot> found =
+        GroupSnapshots.of(coordinators.get(number), kafka.get(number).groups(), request);
     queues.get(number).charge(request.getOwner(), Budget.threadNanos() - before);
     return found;
   }
@@ -284,6 +318,7 @@ public final class CoordinatorSet implements AutoCloseable {
   @Override
   public void close() {
     thread.execute(() -> coordinators.forEach(Coordinator::follow));
+    thread.execute(() -> kafka.forEach(KafkaCoordinator::follow));
     thread.finish();
   }
 

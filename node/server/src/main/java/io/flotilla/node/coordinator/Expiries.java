@@ -4,8 +4,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Session timeouts of members whose stream has ended, with at most one timer per member. Confined
- * to flotilla-coordinator.
+ * Session timeouts of members whose stream has ended, with at most one timer per member. {@link
+ * KafkaCoordinator} has one per group instead. Confined to flotilla-coordinator.
  */
 final class Expiries {
 
@@ -40,6 +40,10 @@ final class Expiries {
   long leftMs(String memberId) {
     Pending one = pending.get(memberId);
     return one == null ? 0 : Math.max(0, (one.dueNanos - System.nanoTime()) / 1_000_000);
+  }
+
+  boolean has(String memberId) {
+    return pending.containsKey(memberId);
   }
 
   void cancel(String memberId) {

@@ -6,8 +6,10 @@ import io.flotilla.proto.internal.v1.ReadGroupsRequest;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.MemberState;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Converts consumer groups to the messages that describe them to other nodes. Stateless; runs on
@@ -17,7 +19,11 @@ final class GroupSnapshots {
 
   private GroupSnapshots() {}
 
-  static List<GroupSnapshot> of(Coordinator coordinator, ReadGroupsRequest request) {
+  /**
+   * @param kafka by name, the groups whose members are Kafka clients
+   */
+  static List<GroupSnapshot> of(
+      Coordinator coordinator, Map<String, LiveGroup> kafka, ReadGroupsRequest request) {
     Stream<String> wanted =
         request.getNamesCount() > 0
             ? request.getNamesList().stream().distinct()
@@ -28,13 +34,17 @@ final class GroupSnapshots {
     return (request.getNamesCount() > 0 ? sorted : sorted.limit(request.getLimit()))
         .map(coordinator.groups()::get)
         .filter(Objects::nonNull)
-        .map(image -> snapshot(coordinator, image, request))
+        .map(image -> snapshot(coordinator, kafka.get(image.state().getName()), image, request))
         .toList();
   }
 
   /** Leaves out topics, subscriptions and history, which may take megabytes. */
   private static ConsumerGroupState brief(ConsumerGroupState state) {
-    return ConsumerGroupState.newBuilder()
+    ConsumerGroupState.Builder brief = ConsumerGroupState.newBuilder();
+    if (state.hasKafka()) {
+      brief.setKafka(state.getKafka());
+    }
+    return brief
         .setName(state.getName())
         .setBornGeneration(state.getBornGeneration())
         .setGeneration(state.getGeneration())
@@ -44,20 +54,29 @@ final class GroupSnapshots {
   }
 
   private static GroupSnapshot snapshot(
-      Coordinator coordinator, GroupImage image, ReadGroupsRequest request) {
+      Coordinator coordinator,
+      @Nullable LiveGroup live,
+      GroupImage stored,
+      ReadGroupsRequest request) {
+    GroupImage image = live == null ? stored : live.describe(stored);
     ConsumerGroupState state = request.getBrief() ? brief(image.state()) : image.state();
     GroupSnapshot.Builder snapshot =
         GroupSnapshot.newBuilder()
             .setState(state.toByteString())
             .setMemberCount(image.members().size())
-            .setRebalancing(image.isRebalancing());
+            .setRebalancing(image.isRebalancing())
+            .setCompleting(live != null && live.isCompleting());
     if (request.getMembers()) {
       for (MemberState member : image.members().values()) {
         snapshot.addMembers(member.toByteString());
         String id = member.getMemberId();
-        snapshot.addNodes(coordinator.nodeOf(id));
-        if (coordinator.nodeOf(id) == 0) {
-          snapshot.putExpiresInMs(id, coordinator.expiresInMs(id));
+        LiveGroup.Presence seen =
+            live == null
+                ? new LiveGroup.Presence(coordinator.nodeOf(id), coordinator.expiresInMs(id))
+                : live.presence(id);
+        snapshot.addNodes(seen.node());
+        if (seen.node() == 0) {
+          snapshot.putExpiresInMs(id, seen.expiresInMs());
         }
       }
     }

@@ -69,6 +69,11 @@ final class Subscriptions {
     return described(image, matching(image, namesAndPatterns));
   }
 
+  /** The topics with these names. Kafka clients have no patterns. */
+  static List<GroupTopic> named(MetadataImage image, Stream<String> names) {
+    return described(image, names.map(image::topic).filter(Objects::nonNull));
+  }
+
   /** Matches the patterns of a joining member on this thread, so that its user pays. */
   void prepare(MetadataImage image, SessionJoin join) {
     try {
@@ -138,8 +143,11 @@ final class Subscriptions {
     Map<Integer, GroupTopic> known = new HashMap<>();
     group.state().getTopicsList().forEach(topic -> known.put(topic.getTopicId(), topic));
     UpdateTopics.Builder news = UpdateTopics.newBuilder();
-    for (GroupTopic topic :
-        described(image, wanted.stream().flatMap(each -> matching(image, each)))) {
+    List<GroupTopic> all =
+        group.state().hasKafka()
+            ? named(image, wanted.stream().flatMap(List::stream))
+            : described(image, wanted.stream().flatMap(each -> matching(image, each)));
+    for (GroupTopic topic : all) {
       GroupTopic before = known.get(topic.getTopicId());
       if (before == null || !sameFacts(before, topic)) {
         news.addTopics(topic);

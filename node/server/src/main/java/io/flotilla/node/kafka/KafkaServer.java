@@ -14,6 +14,7 @@ import io.flotilla.node.kafka.data.Fetch;
 import io.flotilla.node.kafka.data.InitProducerId;
 import io.flotilla.node.kafka.data.Offsets;
 import io.flotilla.node.kafka.data.Produce;
+import io.flotilla.node.kafka.group.GroupApis;
 import io.flotilla.node.kafka.login.Sasl;
 import io.flotilla.node.kafka.net.KafkaSockets;
 import io.flotilla.node.security.NodeSecurity;
@@ -49,6 +50,7 @@ public final class KafkaServer {
     all.addAll(new DescribeCalls(new Metadata(broker.topology())).apis());
     all.addAll(AdminApis.of(config, broker));
     all.addAll(new Acls(broker).apis());
+    all.addAll(GroupApis.all(broker));
     return all;
   }
 

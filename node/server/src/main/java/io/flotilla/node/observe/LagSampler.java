@@ -72,7 +72,7 @@ final class LagSampler {
             partition.committedOffsets().all().entrySet()) {
           String group = committed.getKey();
           Lag lag =
-              partition.committedOffsets().isUnread(group)
+              partition.committedOffsets().isUnread(group) || committed.getValue().getNoOffset()
                   ? Lag.NONE
                   : lag(partition, group, committed.getValue().getOffset(), known);
           sums.merge(group, lag, Lag::plus);

@@ -103,7 +103,8 @@ public final class OffsetProposer {
 
   /** A consumer group's committed offset; null when it has none. */
   public @Nullable OffsetState get(String group) {
-    return OffsetRows.read(view, partition.id(), group);
+    OffsetState row = OffsetRows.read(view, partition.id(), group);
+    return row == null || row.getNoOffset() ? null : row;
   }
 
   /**
@@ -123,7 +124,7 @@ public final class OffsetProposer {
     }
   }
 
-  /** All committed offsets, by consumer group. */
+  /** All rows, by consumer group. See {@link OffsetRows#all}. */
   public Map<String, OffsetState> all() {
     return OffsetRows.all(view, partition.id());
   }
@@ -139,7 +140,8 @@ public final class OffsetProposer {
 
   /** The next event at or after an offset. Reads one or two batches. */
   public Waiting waitingFrom(long offset) {
-    long from = Math.max(offset, partition.logStartOffset());
+    // A Kafka client may commit beyond the end.
+    long from = Math.max(Math.min(offset, partition.highWatermark()), partition.logStartOffset());
     while (true) {
       ReadResult read = partition.read(from, 1);
       for (StoredBatch batch : read.batches()) {

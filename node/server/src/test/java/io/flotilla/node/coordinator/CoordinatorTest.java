@@ -103,7 +103,7 @@ class CoordinatorTest {
   void aListOfGroupsLeavesOutTheirSubscriptionsAndHistory() {
     var list = ReadGroupsRequest.newBuilder().setLimit(10).setBrief(true).build();
 
-    assertThat(GroupSnapshots.of(coordinator, list))
+    assertThat(GroupSnapshots.of(coordinator, Map.of(), list))
         .singleElement()
         .satisfies(group -> assertThat(group.getState().size()).isLessThan(30));
   }
@@ -247,6 +247,10 @@ class CoordinatorTest {
   }
 
   private MetadataImage topics() {
+    return topics(partitions, recoveries);
+  }
+
+  static MetadataImage topics(int partitions, int recoveries) {
     List<Long> raftGroups = Collections.nCopies(partitions, 1_000L);
     TopicInfo topic =
         new TopicInfo(

@@ -22,7 +22,9 @@ record GroupDetail(
     @Doc("A summary of its status.") String headline,
     @Doc("empty (it has no members), stable, rebalancing or unknown.") String state,
     @Doc("Increases with each change of the target assignment.") long generation,
-    @Doc("The assignment strategy: sticky, range or rack_aware.") String assignor,
+    @Doc("The protocol of its members: grpc, kafka-classic or kafka-consumer.") String protocol,
+    @Doc("The assignment strategy: sticky, range, rack_aware, or what classic Kafka clients chose.")
+        String assignor,
     @Doc("When it was created.") Instant created,
     @Doc("The node that leads its coordinator; null when none is known.")
         @Nullable Integer coordinator,
@@ -83,7 +85,8 @@ record GroupDetail(
         GroupText.headline(group),
         GroupText.word(group.state()),
         group.generation(),
-        GroupText.word(group.assignor()),
+        GroupText.protocol(group),
+        GroupText.assignor(group),
         group.created(),
         group.coordinator(),
         group.partitions().stream()

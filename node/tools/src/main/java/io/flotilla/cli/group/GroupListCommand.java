@@ -25,6 +25,7 @@ final class GroupListCommand extends WatchableAction<List<GroupListCommand.Row>>
   record Row(
       @Doc("Its name.") String name,
       @Doc("empty (it has no members), stable, rebalancing or unknown.") String state,
+      @Doc("The protocol of its members: grpc, kafka-classic or kafka-consumer.") String protocol,
       @Doc("How many members.") int members,
       @Doc("Increases with each change of the target assignment.") long generation,
       @Doc("The node that leads its coordinator; null when none is known.")
@@ -51,6 +52,7 @@ final class GroupListCommand extends WatchableAction<List<GroupListCommand.Row>>
             .text("STATE", Row::state)
             .number("MEMBERS", Row::members)
             .text("CREATED", row -> Text.time(row.created(), utc()))
+            .wideText("PROTOCOL", Row::protocol)
             .wideNumber("GENERATION", row -> String.valueOf(row.generation()))
             .wideNumber("COORDINATOR", Row::coordinator);
     printer.list(rows, table, whenEmpty());
@@ -60,6 +62,7 @@ final class GroupListCommand extends WatchableAction<List<GroupListCommand.Row>>
     return new Row(
         group.name(),
         GroupText.word(group.state()),
+        GroupText.protocol(group),
         group.memberCount(),
         group.generation(),
         group.coordinator(),

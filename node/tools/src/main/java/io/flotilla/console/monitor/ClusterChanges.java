@@ -6,6 +6,8 @@ import io.flotilla.client.TopicPartition;
 import io.flotilla.sampler.ClusterSample;
 import io.flotilla.sampler.TopicSample;
 import io.flotilla.text.DisplayFormat;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -51,7 +53,11 @@ final class ClusterChanges {
 
   private static ClusterChange ofGroup(ClusterSample now, String group, String what) {
     return new ClusterChange(
-        now.atMs(), "Group " + group + what, "groups/" + group, List.of(), List.of(group));
+        now.atMs(),
+        "Group " + group + what,
+        "groups/" + URLEncoder.encode(group, StandardCharsets.UTF_8).replace("+", "%20"),
+        List.of(),
+        List.of(group));
   }
 
   private static void nodes(ClusterSample before, ClusterSample now, List<ClusterChange> found) {

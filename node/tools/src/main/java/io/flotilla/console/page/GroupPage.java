@@ -7,12 +7,12 @@ import io.flotilla.client.GroupPartitionDescription.Progress;
 import io.flotilla.console.web.Params;
 import io.flotilla.doctor.GroupDiagnosis;
 import io.flotilla.doctor.GroupDiagnosis.Standing;
+import io.flotilla.doctor.GroupText;
 import io.flotilla.sampler.GroupSample;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -101,7 +101,8 @@ record GroupPage(
     return new GroupPage(
         group.name(),
         String.valueOf(group.generation()),
-        group.assignor().name().toLowerCase(Locale.ROOT),
+        GroupText.assignor(group)
+            + (group.kafkaProtocol().isEmpty() ? "" : " (" + GroupText.protocol(group) + ")"),
         coordinator == null ? 0 : coordinator,
         sample.atMs(),
         sample.lagEvents(),

@@ -13,6 +13,7 @@ import io.flotilla.proto.internal.v1.GroupSnapshot;
 import io.flotilla.proto.internal.v1.OffsetSnapshot;
 import io.flotilla.proto.state.v1.ConsumerGroupCommand;
 import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
+import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.DeleteGroup;
 import io.flotilla.proto.state.v1.DeleteOffset;
 import io.flotilla.proto.state.v1.FenceGroup;
@@ -36,6 +37,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
@@ -218,6 +220,43 @@ record GroupChanges(
                   ? found.thenAccept(snapshot -> requireUnread(snapshot, topic))
                   : found.thenCompose(snapshot -> forget(request.getGroup(), topic, context));
             });
+  }
+
+  /** Deletes the committed offsets in some partitions of a topic that no member reads. */
+  CompletableFuture<?> deleteOffsets(
+      DeleteGroupRequest request,
+      TopicInfo topic,
+      Set<Integer> partitions,
+      RequestContext context) {
+    String group = request.getGroup();
+    List<PartitionId> ids = partitions.stream().map(topic::partition).toList();
+    if (ids.size() == topic.partitionCount()) {
+      return deleteOffsets(request, context);
+    }
+    return calls
+        .read(group, true, context)
+        .thenCompose(
+            snapshot -> {
+              requireUnread(snapshot, topic);
+              ConsumerGroupState state = GroupDescriber.state(snapshot);
+              var generations =
+                  ConsumerGroupOutcome.newBuilder()
+                      .setGeneration(state.getGeneration())
+                      .setBornGeneration(state.getBornGeneration());
+              return updateAll(
+                  group,
+                  generations.build(),
+                  ids,
+                  (id, command) -> command.getDeleteBuilder(),
+                  context);
+            })
+        .thenRun(
+            () ->
+                LOG.info(
+                    "offsets deleted by request consumerGroup={} topic={} partitions={}",
+                    group,
+                    topic.name(),
+                    partitions));
   }
 
   private static void requireUnread(GroupSnapshot snapshot, TopicInfo topic) {

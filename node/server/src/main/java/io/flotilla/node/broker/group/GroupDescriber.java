@@ -65,9 +65,16 @@ record GroupDescriber(Router router, GroupCalls calls, OffsetRouting committedOf
         .setState(doing)
         .setGeneration(state.getGeneration())
         .setAssignor(named ? assignor : Assignor.ASSIGNOR_STICKY)
+        .setKafkaProtocol(kafkaProtocol(state))
+        .setKafkaAssignor(state.getKafka().getProtocol())
         .setMemberCount(snapshot.getMemberCount())
         .setCreatedUnixMs(state.getCreatedUnixMs())
         .setCoordinatorNode(calls.leaderOf(Coordinators.of(state.getName())));
+  }
+
+  private static String kafkaProtocol(ConsumerGroupState state) {
+    String protocol = state.getKafka().getClassic() ? "classic" : "consumer";
+    return state.hasKafka() ? protocol : "";
   }
 
   /**

@@ -36,6 +36,9 @@ final class GroupLag {
    * commits there. Of a group with members, only the topics that they read count.
    */
   static Set<PartitionId> discovered(ConsumerGroupState group, MetadataImage image) {
+    if (group.hasKafka()) {
+      return Set.of(); // Kafka clients decide themselves where they begin.
+    }
     boolean empty = group.getIdleSinceUnixMs() != 0;
     Map<Integer, Integer> known = new HashMap<>();
     for (GroupTopic topic : empty ? group.getLeftList() : group.getTopicsList()) {

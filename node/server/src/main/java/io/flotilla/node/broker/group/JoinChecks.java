@@ -17,10 +17,10 @@ import io.flotilla.proto.types.v1.Position;
 import io.flotilla.proto.types.v1.Resource;
 import io.flotilla.proto.v1.Assignor;
 import io.flotilla.proto.v1.JoinGroup;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.UUID;
-import java.util.regex.Pattern;
 
 /** Validates and interprets a join request. Stateless. */
 public final class JoinChecks {
@@ -30,21 +30,24 @@ public final class JoinChecks {
 
   private static final int SESSION_MS_DEFAULT = 1_500;
   private static final int STATIC_SESSION_MS_DEFAULT = 45_000;
-  private static final int SESSION_MS_MAX = 3_600_000;
+  static final int SESSION_MS_MAX = 3_600_000;
   private static final int REVOKE_MS_MAX = 3_600_000;
-  private static final int TIMEOUT_MS_MIN = 100;
+  static final int TIMEOUT_MS_MIN = 100;
   private static final int TEXT_CHARS_MAX = 200;
   private static final int MEMBER_ID_CHARS_MAX = 300;
   private static final int DENIED_MAX = 100;
-  private static final Pattern GROUP = Pattern.compile("[a-zA-Z0-9._-]{1,200}");
+  private static final int GROUP_BYTES_MAX = 200;
 
   private JoinChecks() {}
 
   /** Validates the name of a consumer group. */
   static void group(String name) {
-    if (!GROUP.matcher(name).matches()) {
-      throw FlotillaException.invalid("group \"" + name + "\" must match [a-zA-Z0-9._-]{1,200}");
+    int bytes = name.getBytes(StandardCharsets.UTF_8).length;
+    if (bytes < 1 || bytes > GROUP_BYTES_MAX) {
+      throw FlotillaException.invalid(
+          "group must have 1 to " + GROUP_BYTES_MAX + " bytes of UTF-8, had " + bytes);
     }
+    text("group", name);
   }
 
   public static void join(JoinGroup join) {
@@ -129,7 +132,7 @@ public final class JoinChecks {
     text(field, value, TEXT_CHARS_MAX);
   }
 
-  private static void text(String field, String value, int charsMax) {
+  static void text(String field, String value, int charsMax) {
     if (!PrintableName.isPrintable(value)) {
       throw FlotillaException.invalid(field + " must not have control or invisible characters");
     }

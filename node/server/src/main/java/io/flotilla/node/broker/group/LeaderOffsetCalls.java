@@ -186,8 +186,10 @@ public record LeaderOffsetCalls(Router router, Time time) {
             .setNowUnixMs(time.unixMs());
     OffsetState committed = partition.committedOffsets().get(request.getGroup());
     if (committed != null && committed.getGeneration() >= request.getBornGeneration()) {
-      snapshot.setCommittedOffset(committed.toByteString());
-      if (!request.getLinearizable()) {
+      if (request.getLinearizable()) {
+        snapshot.setCommittedOffset(committed.toByteString());
+      } else {
+        snapshot.setCommittedOffset(committed.toBuilder().clearKafka().build().toByteString());
         waiting(partition, committed.getOffset(), snapshot);
       }
     } else if (request.getDiscovered()) {

@@ -167,7 +167,7 @@ public record OffsetRouting(Router router, LeaderOffsetCalls local) {
         .setBornGeneration(group.getBornGeneration());
   }
 
-  private CompletableFuture<Map<PartitionId, OffsetSnapshot>> read(
+  CompletableFuture<Map<PartitionId, OffsetSnapshot>> read(
       ReadOffsetsRequest request, Collection<PartitionId> ids, RequestContext context) {
     return context.toPartitions(
         ids.size(),

@@ -59,6 +59,9 @@ public final class Quotas {
   public QuotaMeter open(RequestContext context, String method, boolean unary) {
     Caller caller = context.caller();
     List<AccessState> rights = caller.rights();
+    if (context.account().keepsMembership()) {
+      return QuotaMeter.NONE;
+    }
     // Streams are always tracked, since the user may get a quota later.
     if (rights.isEmpty() || (unary && rights.stream().noneMatch(AccessState::hasQuota))) {
       return QuotaMeter.NONE;

@@ -44,6 +44,11 @@ public interface CallAccount extends Executor {
   /** Whether the call's connection is closed. The call is cancelled a little later. */
   boolean isDisconnected();
 
+  /** Whether the call keeps a membership alive, like a heartbeat. No quota delays it. */
+  default boolean keepsMembership() {
+    return false;
+  }
+
   /** Whether nobody waits for a response. */
   boolean isOver();
 

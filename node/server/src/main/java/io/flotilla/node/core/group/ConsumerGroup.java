@@ -22,6 +22,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,7 +40,7 @@ final class ConsumerGroup {
   private final SortedMap<Integer, GroupTopic> left = new TreeMap<>();
 
   /** Whether the generation must increase, to fence commits from previous owners. */
-  private boolean fenceDue;
+  boolean fenceDue;
 
   ConsumerGroup(ConsumerGroupState row) {
     this.state = row;
@@ -64,11 +65,16 @@ final class ConsumerGroup {
     return state;
   }
 
+  void change(UnaryOperator<ConsumerGroupState.Builder> how) {
+    state = how.apply(state.toBuilder()).build();
+  }
+
   void join(JoinMember join, long timeMs) {
     if (join.getMemberId().isEmpty() || join.getSessionToken().isEmpty()) {
       throw FlotillaException.invalid("a member needs an id and a session token");
     }
-    if (join.getTopicsCount() < 1 || join.getTopicsCount() > GroupLimits.SUBSCRIPTIONS_MAX) {
+    if (!join.hasKafka()
+        && (join.getTopicsCount() < 1 || join.getTopicsCount() > GroupLimits.SUBSCRIPTIONS_MAX)) {
       throw limit(
           join.getTopicsCount()
               + " subscriptions of a member, allowed are 1 to "
@@ -83,7 +89,7 @@ final class ConsumerGroup {
 
     Member.requireReplaceable(instance, join);
     addTopics(join, timeMs);
-    Member member = Member.of(row(join, before, timeMs));
+    Member member = Member.of(Member.rowOf(join, before, timeMs));
     if (before != null) {
       member.owned.putAll(before.owned);
       member.target = before.target;
@@ -124,11 +130,13 @@ final class ConsumerGroup {
         .anyMatch(topic -> remembered(topic.getTopicId()) == null && firstDiscovered(topic) > 0)) {
       GroupLimits.requireTopics(topics, join.getKnownTopicsList());
     }
-    ConsumerGroupState subscribed = Discovery.subscribe(state, join);
-    for (GroupTopic topic : join.getKnownTopicsList()) {
-      put(topic, firstDiscovered(topic), timeMs);
-    }
+    ConsumerGroupState subscribed = join.hasKafka() ? state : Discovery.subscribe(state, join);
+    join.getKnownTopicsList().forEach(topic -> put(topic, timeMs));
     state = subscribed;
+  }
+
+  void put(GroupTopic topic, long timeMs) {
+    put(topic, firstDiscovered(topic), timeMs);
   }
 
   private int firstDiscovered(GroupTopic topic) {
@@ -139,7 +147,7 @@ final class ConsumerGroup {
     return Discovery.isNew(state, topic.getTopicId(), topic.getName()) ? 0 : topic.getPartitions();
   }
 
-  private @Nullable GroupTopic remembered(int topicId) {
+  @Nullable GroupTopic remembered(int topicId) {
     return topics.getOrDefault(topicId, left.get(topicId));
   }
 
@@ -160,29 +168,14 @@ final class ConsumerGroup {
         ErrorReason.ERROR_REASON_GROUP_LIMIT, "the consumer group would have " + what);
   }
 
-  private static MemberState row(JoinMember join, @Nullable Member before, long timeMs) {
-    return MemberState.newBuilder()
-        .setMemberId(join.getMemberId())
-        .setSessionToken(join.getSessionToken())
-        .setInstanceId(join.getInstanceId())
-        .addAllTopics(join.getTopicsList())
-        .addAllDeniedTopics(join.getDeniedTopicsList())
-        .setFormerMemberId(join.getFormerMemberId())
-        .setRack(join.getRack())
-        .setClientId(join.getClientId())
-        .setHost(join.getHost())
-        .setOwner(join.getOwner())
-        .setSessionTimeoutMs(join.getSessionTimeoutMs())
-        .setAssignor(join.getAssignor())
-        .setJoinedUnixMs(before == null ? timeMs : before.row().getJoinedUnixMs())
-        .build();
-  }
-
   /** Removes a member. Does nothing if it was already removed. */
   void remove(RemoveMember command, long timeMs) {
     Member gone = members.remove(command.getMemberId());
     if (gone != null) {
       fenceDue |= !gone.owned.isEmpty();
+      if (isClassic()) {
+        change(row -> row.setKafka(row.getKafka().toBuilder().setRebalanceDue(true)));
+      }
       String how =
           switch (command.getReason()) {
             case REMOVAL_REASON_LEFT -> " left";
@@ -191,6 +184,11 @@ final class ConsumerGroup {
           };
       addEvent(timeMs, gone.name() + how);
     }
+  }
+
+  /** Whether a member assigns the partitions, by Kafka's classic protocol. */
+  boolean isClassic() {
+    return state.getKafka().getClassic();
   }
 
   void release(ReleaseOwned command) {
@@ -263,7 +261,7 @@ final class ConsumerGroup {
 
   void fence(FenceGroup command, long timeMs) {
     if (command.hasTopic()) {
-      put(command.getTopic(), firstDiscovered(command.getTopic()), timeMs);
+      put(command.getTopic(), timeMs);
     }
     fenceDue = true;
     touch(timeMs);
@@ -278,7 +276,7 @@ final class ConsumerGroup {
     if (state.getGeneration() >= generationMin) {
       return false;
     }
-    state = state.toBuilder().setGeneration(generationMin).build();
+    state = state.toBuilder().setGeneration(generationMin).clearListsAllTopics().build();
     if (!members.isEmpty()) {
       members.clear();
       addEvent(timeMs, "all members were removed after a recovery or a restore");
@@ -286,7 +284,7 @@ final class ConsumerGroup {
     return true;
   }
 
-  private void addEvent(long timeMs, String what) {
+  void addEvent(long timeMs, String what) {
     ConsumerGroupState.Builder next = state.toBuilder();
     next.addEvents(GroupEvent.newBuilder().setTimeUnixMs(timeMs).setWhat(what));
     while (next.getEventsCount() > GroupLimits.EVENTS_KEPT) {
@@ -301,14 +299,19 @@ final class ConsumerGroup {
         members.values(), topics.values().stream().map(GroupTopic::getName).toList());
     leaveTopics(timeMs);
     state = Discovery.markEnded(state, members.values(), timeMs);
-    int assignor = assignorInForce();
+    int assignor = PartitionAssignor.chosen(members.values(), state.getAssignor());
     Map<String, SortedSet<PartitionId>> shares =
-        PartitionAssignor.of(assignor).assign(members, topics.values());
+        isClassic()
+            ? KafkaCommands.assigned(this)
+            : PartitionAssignor.of(assignor).assign(members, topics.values());
     boolean changed = fenceDue;
     for (Member member : members.values()) {
       SortedSet<PartitionId> share = shares.getOrDefault(member.id(), new TreeSet<>());
       changed |= !share.equals(member.target);
       member.target = share;
+      if (member.row().getKafka().getPaused()) {
+        member.owned.keySet().retainAll(share); // It reads nothing, and cannot release.
+      }
     }
     fenceDue = false;
     long generation = state.getGeneration() + (changed ? 1 : 0);
@@ -316,6 +319,9 @@ final class ConsumerGroup {
     ConsumerGroupState.Builder next =
         state.toBuilder().setGeneration(generation).setAssignor(assignor).clearTopics();
     next.addAllTopics(topics.values()).clearLeft().addAllLeft(left.values());
+    if (changed && state.hasKafka() && !isClassic()) {
+      next.getKafkaBuilder().setGeneration(GroupImage.nextGeneration(state.getKafka()));
+    }
     next.setIdleSinceUnixMs(members.isEmpty() ? idleSince(timeMs) : 0);
     for (int i = 0; i < next.getEventsCount(); i++) {
       if (next.getEvents(i).getGeneration() == 0) {
@@ -343,25 +349,9 @@ final class ConsumerGroup {
     }
   }
 
-  private boolean exists(PartitionId id) {
+  boolean exists(PartitionId id) {
     GroupTopic topic = topics.get(id.topicId());
     return topic != null && id.partition() < topic.getPartitions();
-  }
-
-  private int assignorInForce() {
-    Map<Integer, Integer> votes = new TreeMap<>();
-    for (Member member : members.values()) {
-      votes.merge(Math.max(PartitionAssignor.STICKY, member.row().getAssignor()), 1, Integer::sum);
-    }
-    int best = members.isEmpty() ? Math.max(PartitionAssignor.STICKY, state.getAssignor()) : 0;
-    int most = 0;
-    for (Map.Entry<Integer, Integer> vote : votes.entrySet()) {
-      if (vote.getValue() > most) {
-        best = vote.getKey();
-        most = vote.getValue();
-      }
-    }
-    return best;
   }
 
   private void handOver(long generation) {
@@ -379,7 +369,7 @@ final class ConsumerGroup {
   /** Returns an immutable snapshot. The members' rows must have been refreshed. */
   GroupImage image() {
     SortedMap<String, MemberState> rows = new TreeMap<>();
-    boolean moving = false;
+    boolean moving = state.getKafka().getRebalanceDue() && !members.isEmpty();
     for (Member member : members.values()) {
       rows.put(member.id(), member.row());
       moving |= !member.owned.keySet().equals(member.target);

@@ -7,7 +7,6 @@ import io.flotilla.node.core.Applied;
 import io.flotilla.node.core.StateMachine;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.node.model.Owners;
-import io.flotilla.node.model.PartitionId;
 import io.flotilla.node.store.Keys;
 import io.flotilla.node.store.Store;
 import io.flotilla.node.store.Table;
@@ -20,8 +19,8 @@ import io.flotilla.proto.state.v1.CoordinatorCommand;
 import io.flotilla.proto.state.v1.CoordinatorCounters;
 import io.flotilla.proto.state.v1.CoordinatorOutcome;
 import io.flotilla.proto.state.v1.JoinMember;
+import io.flotilla.proto.state.v1.KafkaGroup;
 import io.flotilla.proto.state.v1.MemberState;
-import io.flotilla.proto.state.v1.OwnedPartition;
 import io.flotilla.proto.state.v1.UpdateTopics;
 import io.flotilla.proto.types.v1.ErrorReason;
 import java.util.ArrayList;
@@ -56,7 +55,7 @@ public final class ConsumerGroupMachine implements StateMachine {
   private final Map<String, Set<String>> written = new HashMap<>(); // group → members with a row
   private final SortedSet<String> changed = new TreeSet<>();
   private final GroupMemory memory = new GroupMemory();
-  private long generationFloor;
+  private volatile long generationFloor;
   private volatile Map<String, GroupImage> images = Map.of();
 
   /** A machine whose work is not measured. */
@@ -129,6 +128,11 @@ public final class ConsumerGroupMachine implements StateMachine {
   /** The consumer groups by name, as last published. Safe to call from any thread. */
   public Map<String, GroupImage> images() {
     return images;
+  }
+
+  /** The generation in which a new group would be born. Safe to call from any thread. */
+  public long nextBornGeneration() {
+    return generationFloor + 1;
   }
 
   @Override
@@ -204,7 +208,7 @@ public final class ConsumerGroupMachine implements StateMachine {
         long bytes = GroupMemory.growth(group, join);
         GroupLimits.requireRoom(group, groups.values(), join);
         memory.require(join.getOwner(), bytes);
-        group.join(join, timeMs);
+        KafkaCommands.join(group, join, timeMs);
         memory.charge(name, join.getOwner(), bytes);
         groups.put(name, group);
       }
@@ -220,16 +224,19 @@ public final class ConsumerGroupMachine implements StateMachine {
         ConsumerGroup group = existingOrNew(command, timeMs);
         group.requireEmpty();
         group.touch(timeMs);
+        group.change(ConsumerGroupState.Builder::clearListsAllTopics);
         groups.put(name, group);
       }
       case RESTORE -> {
         long generation = command.getRestore().getGeneration();
         boolean lost = generation > generationFloor && generation < command.getGenerationMin();
         groups.put(name, lost ? existingOrNew(command, timeMs) : existing(name));
-        ConsumerGroup group = existing(name);
-        if (isAssigned(group, command.getRestore().getFencedClaim())) {
-          group.skipTo(Math.max(generation, group.row().getGeneration()) + 1, timeMs);
-        }
+        LostGenerations.skip(existing(name), command.getRestore(), timeMs);
+      }
+      case COMPLETE_ROUND, NOTE_TOPICS -> {
+        ConsumerGroup group = existingOrNew(command, timeMs);
+        new KafkaCommands(group, groups, memory).apply(command, timeMs);
+        groups.put(name, group);
       }
       case FENCE -> {
         ConsumerGroup group = existing(name);
@@ -280,7 +287,7 @@ public final class ConsumerGroupMachine implements StateMachine {
     if (group != null) {
       return group;
     }
-    long owner = command.hasJoin() ? command.getJoin().getOwner() : command.getOpen().getOwner();
+    long owner = creator(command);
     LongStream owners = groups.values().stream().mapToLong(each -> each.row().getOwner());
     if (!Owners.hasRoom(owner, groups.size(), GroupLimits.GROUPS_MAX, owners)) {
       throw new FlotillaException(
@@ -294,17 +301,21 @@ public final class ConsumerGroupMachine implements StateMachine {
     memory.require(owner, name.length());
     // It is born below the minimum, so the committed offsets of a lost group belong to it.
     ConsumerGroup created = ConsumerGroup.create(name, owner, generationFloor + 1, timeMs);
+    if (command.hasNoteTopics() || command.getJoin().hasKafka()) {
+      var simple = KafkaGroup.newBuilder().setClassic(true);
+      created.change(row -> row.setKafka(simple).setListsAllTopics(true));
+    }
     created.skipTo(command.getGenerationMin(), timeMs);
     return created;
   }
 
-  private static boolean isAssigned(ConsumerGroup group, OwnedPartition claim) {
-    if (claim.getTopicId() <= 0 || claim.getPartition() < 0) {
-      return false;
-    }
-    PartitionId id = new PartitionId(claim.getTopicId(), claim.getPartition());
-    Long generation = claim.getGeneration();
-    return group.members.values().stream().anyMatch(one -> generation.equals(one.owned.get(id)));
+  private static long creator(ConsumerGroupCommand command) {
+    return switch (command.getCommandCase()) {
+      case JOIN -> command.getJoin().getOwner();
+      case NOTE_TOPICS -> command.getNoteTopics().getOwner();
+      case COMPLETE_ROUND -> command.getOwner();
+      default -> command.getOpen().getOwner();
+    };
   }
 
   private void delete(String name, long ifIdleSinceBefore, WriteBatch batch) {

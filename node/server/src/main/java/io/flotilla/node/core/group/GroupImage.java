@@ -3,6 +3,7 @@ package io.flotilla.node.core.group;
 import io.flotilla.node.model.Owners;
 import io.flotilla.proto.state.v1.ConsumerGroupState;
 import io.flotilla.proto.state.v1.JoinMember;
+import io.flotilla.proto.state.v1.KafkaGroup;
 import io.flotilla.proto.state.v1.MemberState;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +20,8 @@ public record GroupImage(
   /** The member that a request resumes; null if the caller has none with this session token. */
   public @Nullable MemberState resumedBy(JoinMember join) {
     for (MemberState member : members.values()) {
-      if (member.getSessionToken().equals(join.getSessionToken())
+      if (!member.hasKafka()
+          && member.getSessionToken().equals(join.getSessionToken())
           && Owners.mayUse(join.getOwner(), member.getOwner())) {
         return member;
       }
@@ -33,6 +35,11 @@ public record GroupImage(
         .filter(member -> Member.isInstance(member, instanceId, owner))
         .findFirst()
         .orElse(null);
+  }
+
+  /** The next generation for Kafka clients. It is positive, even after an overflow. */
+  public static int nextGeneration(KafkaGroup group) {
+    return group.getGeneration() % Integer.MAX_VALUE + 1;
   }
 
   /** Whether the group has members, and has not reached the generation. */

@@ -44,6 +44,9 @@ public final class GroupLimits {
    */
   public static final int SUBSCRIPTIONS_KEPT = 500;
 
+  /** Maximum different topic names of the members of a classic Kafka group. */
+  public static final int CLASSIC_TOPICS_MAX = 10_000;
+
   /** How many recent changes are kept in a consumer group's history. */
   public static final int EVENTS_KEPT = 20;
 
@@ -71,7 +74,10 @@ public final class GroupLimits {
     if (group.members.containsKey(join.getMemberId()) || group.holder(join) != null) {
       return;
     }
-    long owner = join.getOwner();
+    requireRoom(group, all, join.getOwner());
+  }
+
+  static void requireRoom(ConsumerGroup group, Collection<ConsumerGroup> all, long owner) {
     if (!hasRoom(owner, List.of(group), MEMBERS_MAX)) {
       throw ConsumerGroup.limit(
           (group.members.size() + 1) + " members; the limit is " + MEMBERS_MAX + share(owner));

@@ -70,6 +70,8 @@ final class GroupMemory {
   /** About what a member adds. Both it and its group keep its subscriptions. */
   static long growth(ConsumerGroup group, JoinMember join) {
     return ROW_BYTES
+        + join.getKafka().getSerializedSize()
+        + ITEM_BYTES * join.getKafka().getNamesCount()
         + 2 * join.getTopicsList().stream().mapToLong(name -> ITEM_BYTES + name.length()).sum()
         + join.getDeniedTopicsList().stream().mapToLong(name -> ITEM_BYTES + name.length()).sum()
         + growth(group, join.getKnownTopicsList());
@@ -88,10 +90,16 @@ final class GroupMemory {
     return bytes;
   }
 
-  private static long bytes(MemberState row) {
+  static long bytes(GroupTopic topic) {
+    return topic.getSerializedSize() + ITEM_BYTES * (1 + topic.getRacksCount());
+  }
+
+  static long bytes(MemberState row) {
     int items =
         row.getTopicsCount()
             + row.getDeniedTopicsCount()
+            + row.getKafka().getNamesCount()
+            + row.getKafka().getProtocolsCount()
             + row.getOwnedCount()
             + row.getTargetCount();
     return ROW_BYTES + row.getSerializedSize() + ITEM_BYTES * items;

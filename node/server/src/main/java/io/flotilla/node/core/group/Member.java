@@ -8,6 +8,9 @@ import io.flotilla.proto.state.v1.MemberState;
 import io.flotilla.proto.state.v1.OwnedPartition;
 import io.flotilla.proto.state.v1.PartitionRef;
 import io.flotilla.proto.types.v1.ErrorReason;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -20,6 +23,10 @@ final class Member {
   private MemberState state;
   final WantedTopics wanted;
 
+  // A Kafka client has no patterns, but may have thousands of names.
+  private final Set<String> names;
+  private final Set<String> deniedNames;
+
   /** The owned partitions: partition → the generation in which it was assigned. */
   final SortedMap<PartitionId, Long> owned = new TreeMap<>();
 
@@ -30,7 +37,12 @@ final class Member {
 
   private Member(MemberState row, boolean rewritten) {
     this.rewritten = rewritten;
-    this.wanted = new WantedTopics(row.getTopicsList(), row.getDeniedTopicsList());
+    this.wanted =
+        row.hasKafka()
+            ? new WantedTopics(List.of(), List.of())
+            : new WantedTopics(row.getTopicsList(), row.getDeniedTopicsList());
+    this.names = row.hasKafka() ? new HashSet<>(row.getTopicsList()) : Set.of();
+    this.deniedNames = row.hasKafka() ? new HashSet<>(row.getDeniedTopicsList()) : Set.of();
     for (OwnedPartition one : row.getOwnedList()) {
       owned.put(new PartitionId(one.getTopicId(), one.getPartition()), one.getGeneration());
     }
@@ -48,6 +60,28 @@ final class Member {
   /** Creates a member from its join request, without partitions. */
   static Member of(MemberState row) {
     return new Member(row, true);
+  }
+
+  /** The row of a member that joins, without partitions. */
+  static MemberState rowOf(JoinMember join, @Nullable Member before, long timeMs) {
+    MemberState.Builder row = MemberState.newBuilder();
+    if (join.hasKafka()) {
+      row.setKafka(join.getKafka());
+    }
+    return row.setMemberId(join.getMemberId())
+        .setSessionToken(join.getSessionToken())
+        .setInstanceId(join.getInstanceId())
+        .addAllTopics(join.getTopicsList())
+        .addAllDeniedTopics(join.getDeniedTopicsList())
+        .setFormerMemberId(join.getFormerMemberId())
+        .setRack(join.getRack())
+        .setClientId(join.getClientId())
+        .setHost(join.getHost())
+        .setOwner(join.getOwner())
+        .setSessionTimeoutMs(join.getSessionTimeoutMs())
+        .setAssignor(join.getAssignor())
+        .setJoinedUnixMs(before == null ? timeMs : before.row().getJoinedUnixMs())
+        .build();
   }
 
   /** Each user has its own instance ids, so nobody can replace or block another user's member. */
@@ -81,7 +115,13 @@ final class Member {
   }
 
   boolean wants(String topic) {
-    return wanted.contains(topic);
+    return state.hasKafka()
+        ? names.contains(topic) || state.getKafka().getOpaque()
+        : wanted.contains(topic);
+  }
+
+  boolean isDenied(String topic) {
+    return deniedNames.contains(topic) || wanted.isDenied(topic);
   }
 
   /** The display name: the member's own name, or else its instance id, or else its id. */

@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /** Assigns partitions to members. A pure function of its arguments: the same on every replica. */
@@ -32,8 +33,25 @@ interface PartitionAssignor {
    * that they report the denial.
    */
   static Predicate<Member> candidates(Collection<Member> members, String topic) {
-    Predicate<Member> permitted = member -> member.wants(topic) && !member.wanted.isDenied(topic);
+    Predicate<Member> permitted = member -> member.wants(topic) && !member.isDenied(topic);
     return members.stream().anyMatch(permitted) ? permitted : member -> member.wants(topic);
+  }
+
+  /** The assignor that most members want. An empty group keeps its last one. */
+  static int chosen(Collection<Member> members, int last) {
+    Map<Integer, Integer> votes = new TreeMap<>();
+    for (Member member : members) {
+      votes.merge(Math.max(STICKY, member.row().getAssignor()), 1, Integer::sum);
+    }
+    int best = members.isEmpty() ? Math.max(STICKY, last) : 0;
+    int most = 0;
+    for (Map.Entry<Integer, Integer> vote : votes.entrySet()) {
+      if (vote.getValue() > most) {
+        best = vote.getKey();
+        most = vote.getValue();
+      }
+    }
+    return best;
   }
 
   static PartitionAssignor of(int number) {

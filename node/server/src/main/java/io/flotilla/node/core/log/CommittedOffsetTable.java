@@ -68,7 +68,10 @@ final class CommittedOffsetTable {
       return refused(ErrorReason.ERROR_REASON_GROUP_LIMIT, null);
     }
     return switch (command.getActionCase()) {
-      case CLAIM -> claim(command, now, timeMs, log, batch);
+      case CLAIM ->
+          command.getClaim().getFenceOnly()
+              ? fence(command, now, timeMs, batch)
+              : claim(command, now, timeMs, log, batch);
       case COMMIT -> commit(command, now, timeMs, log, batch);
       case RESET -> reset(command, now, timeMs, log, batch);
       case DELETE -> delete(command, stored, batch);
@@ -100,6 +103,19 @@ final class CommittedOffsetTable {
     return now == null ? outcome.build() : outcome.setCommittedOffset(now).build();
   }
 
+  private AppendOutcome fence(
+      OffsetCommand command, @Nullable OffsetState now, long timeMs, WriteBatch batch) {
+    long generation = command.getGeneration();
+    if (now == null || now.getGeneration() < generation) {
+      OffsetState.Builder next =
+          now == null
+              ? OffsetState.newBuilder().setNoOffset(true).setCommittedUnixMs(timeMs)
+              : inGeneration(now, generation);
+      put(command, next.setGeneration(generation).build(), batch);
+    }
+    return AppendOutcome.getDefaultInstance();
+  }
+
   private AppendOutcome claim(
       OffsetCommand command,
       @Nullable OffsetState now,
@@ -109,7 +125,7 @@ final class CommittedOffsetTable {
     OffsetState.Builder next;
     AppendOutcome.Builder outcome = AppendOutcome.newBuilder();
     long start = log.getLogStartOffset();
-    if (now == null) {
+    if (now == null || now.getNoOffset()) {
       long initial = command.getClaim().getInitialOffset();
       next =
           OffsetState.newBuilder()
@@ -122,6 +138,8 @@ final class CommittedOffsetTable {
         outcome.setResetFromOffset(now.getOffset());
         // A rate measured across the jump would count trimmed events as processed.
         next.setOffset(start).clearMark().clearOlderMark();
+      } else if (now.hasKafka() && now.getOffset() > log.getNextOffset()) {
+        next.setOffset(log.getNextOffset()).clearMark().clearOlderMark();
       }
     }
     next.setGeneration(command.getGeneration());
@@ -136,7 +154,7 @@ final class CommittedOffsetTable {
       WriteBatch batch) {
     CommitOffset commit = command.getCommit();
     long offset = commit.getOffset();
-    if (offset < 0 || offset > log.getNextOffset()) {
+    if (!commit.hasKafka() && (offset < 0 || offset > log.getNextOffset())) {
       return refused(ErrorReason.ERROR_REASON_OFFSET_OUT_OF_RANGE, now);
     }
     if (now == null && commit.getClaimed()) {
@@ -155,7 +173,11 @@ final class CommittedOffsetTable {
     } else if (offset < next.getOffset()) {
       next.clearMark().clearOlderMark(); // A rate across the jump would be too low.
     }
-    next.setOffset(offset)
+    next.clearKafka().setNoOffset(offset < 0);
+    if (commit.hasKafka()) {
+      next.setKafka(commit.getKafka());
+    }
+    next.setOffset(Math.max(0, offset))
         .setGeneration(command.getGeneration())
         .setCommittedUnixMs(Math.max(timeMs, next.getCommittedUnixMs()))
         .clearUncommitted();

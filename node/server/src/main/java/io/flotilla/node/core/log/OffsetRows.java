@@ -33,13 +33,14 @@ public final class OffsetRows {
     return row == null ? null : parse(place.partition(), row);
   }
 
-  /** All committed offsets in a partition, by consumer group. */
+  /** All rows of a partition, by consumer group. Without Kafka's metadata, which may be large. */
   public static Map<String, OffsetState> all(View view, PartitionId partition) {
     KeyPrefix place = KeyPrefix.of(view, partition);
     Map<String, OffsetState> all = new TreeMap<>();
     try (View.Cursor rows = view.scan(Table.COMMITTED_OFFSETS, place.from(), place.to())) {
       while (rows.next()) {
-        all.put(group(rows.key()), parse(partition, rows.value()));
+        OffsetState row = parse(partition, rows.value());
+        all.put(group(rows.key()), row.hasKafka() ? row.toBuilder().clearKafka().build() : row);
       }
     }
     return all;

@@ -1,6 +1,7 @@
 package io.flotilla.node.core.metadata;
 
 import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.PrintableName;
 import io.flotilla.node.model.TopicName;
 import io.flotilla.node.store.WriteBatch;
 import io.flotilla.proto.state.v1.AccessState;
@@ -248,6 +249,18 @@ record AccessCommands(MetadataState state) {
     }
   }
 
+  /** Kafka clients use any printable text as a group's name. */
+  private boolean isWideGroup(AccessRule rule) {
+    String name = rule.getName();
+    String fixed = name.endsWith("*") ? name.substring(0, name.length() - 1) : name;
+    return rule.getResource() == Resource.RESOURCE_GROUP
+        && state.featureLevel() >= MetadataLimits.KAFKA_LEVEL
+        && !fixed.isEmpty()
+        && fixed.length() <= 200
+        && !fixed.contains("*")
+        && PrintableName.isPrintable(fixed);
+  }
+
   private void check(AccessRule rule) {
     boolean cluster = rule.getResource() == Resource.RESOURCE_CLUSTER;
     if (rule.getOperation() == Operation.OPERATION_UNSPECIFIED
@@ -257,7 +270,9 @@ record AccessCommands(MetadataState state) {
       throw FlotillaException.invalid("a rule needs an operation and a resource that are known");
     }
     Pattern names = rule.getResource() == Resource.RESOURCE_TOPIC ? TOPICS : RESOURCE;
-    if (cluster ? !rule.getName().isEmpty() : !names.matcher(rule.getName()).matches()) {
+    if (cluster
+        ? !rule.getName().isEmpty()
+        : !names.matcher(rule.getName()).matches() && !isWideGroup(rule)) {
       throw FlotillaException.invalid(
           cluster
               ? "a rule for the cluster has no name, not \"" + rule.getName() + "\""

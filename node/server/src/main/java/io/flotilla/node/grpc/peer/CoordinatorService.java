@@ -9,6 +9,8 @@ import io.flotilla.node.coordinator.CoordinatorSet;
 import io.flotilla.node.grpc.call.GrpcStream;
 import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.internal.v1.CoordinatorServiceGrpc;
+import io.flotilla.proto.internal.v1.KafkaCallRequest;
+import io.flotilla.proto.internal.v1.KafkaCallResponse;
 import io.flotilla.proto.internal.v1.OpenSessionRequest;
 import io.flotilla.proto.internal.v1.OpenSessionResponse;
 import io.flotilla.proto.internal.v1.ProposeGroupRequest;
@@ -66,6 +68,11 @@ public final class CoordinatorService extends CoordinatorServiceGrpc.Coordinator
       throw FlotillaException.invalid("command is not a ConsumerGroupCommand: " + e.getMessage());
     }
     throw FlotillaException.invalid("command is empty, or of a kind this node does not know");
+  }
+
+  @Override
+  public void kafkaCall(KafkaCallRequest request, StreamObserver<KafkaCallResponse> observer) {
+    PeerService.respond(observer, coordinators.call(request));
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.flotilla.node.kafka.call;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Message;
+import io.flotilla.kafka.wire.protocol.ByteBufferAccessor;
 import io.flotilla.node.broker.access.Admission;
 import io.flotilla.node.broker.access.Arrival;
 import io.flotilla.node.broker.request.CallAccount;
@@ -15,6 +16,8 @@ import io.flotilla.node.model.FlotillaException;
 import io.flotilla.proto.types.v1.ErrorReason;
 import io.flotilla.proto.types.v1.Operation;
 import io.flotilla.proto.types.v1.Resource;
+import io.flotilla.proto.v1.ConsumeRequest;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -44,6 +47,7 @@ public final class Call implements CallAccount {
   private volatile boolean loginEnded;
   private volatile String clientId = "";
   private volatile @Nullable Caller caller;
+  private volatile boolean keepsMembership;
   volatile boolean allowsNext;
 
   Call(Connection connection, Holding heap, short version) {
@@ -127,6 +131,24 @@ public final class Call implements CallAccount {
         .copy()
         .completeOnTimeout(null, delay.toMillis(), TimeUnit.MILLISECONDS)
         .thenComposeAsync(due -> next.get(), this);
+  }
+
+  /** Admits a call of a group's member. It counts as part of a Consume stream, without a delay. */
+  public CompletableFuture<Admission> admitMember() {
+    keepsMembership = true;
+    CompletableFuture<Admission> admitted = admit(ConsumeRequest.getDescriptor());
+    keepsMembership = false;
+    return admitted;
+  }
+
+  @Override
+  public boolean keepsMembership() {
+    return keepsMembership;
+  }
+
+  /** Reads a structure within a field of the request, with the request's limits. */
+  public ByteBufferAccessor reader(byte[] field) {
+    return new RequestReader(ByteBuffer.wrap(field), this::reserve);
   }
 
   private static MethodDescriptor method(Descriptor request) {

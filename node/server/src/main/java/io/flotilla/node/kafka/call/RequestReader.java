@@ -39,7 +39,7 @@ final class RequestReader extends ByteBufferAccessor {
   private long bytes;
   private long chargedBytes;
 
-  private RequestReader(ByteBuffer frame, LongConsumer reserve) {
+  RequestReader(ByteBuffer frame, LongConsumer reserve) {
     super(frame);
     this.reserve = reserve;
   }

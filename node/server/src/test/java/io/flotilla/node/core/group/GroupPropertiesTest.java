@@ -43,7 +43,13 @@ class GroupPropertiesTest {
   private static ConsumerGroupCommand.Builder command(Random random, Groups model) {
     String id = "m" + random.nextInt(5);
     GroupImage image = model.images().get(Groups.GROUP);
-    return switch (random.nextInt(12)) {
+    return switch (random.nextInt(16)) {
+      case 12 -> round(random, model);
+      case 13 -> consumer(random, model, image, id);
+      case 14 -> note(random);
+      case 15 ->
+          Groups.remove(
+              image == null || image.members().isEmpty() ? id : image.members().firstKey(), true);
       case 0, 1 -> Groups.remove(id, random.nextBoolean());
       case 2 ->
           Groups.join(
@@ -62,6 +68,37 @@ class GroupPropertiesTest {
       case 9 -> Groups.restore(random.nextInt(2_000));
       default -> release(random, image, id);
     };
+  }
+
+  /** The leader may assign a partition twice, or one that does not exist. */
+  private static ConsumerGroupCommand.Builder round(Random random, Groups model) {
+    ConsumerGroupCommand.Builder command = ConsumerGroupCommand.newBuilder().setGroup(Groups.GROUP);
+    var round = command.getCompleteRoundBuilder();
+    round.addAllKnownTopics(model.member("", "t1").getKnownTopicsList());
+    for (int i = random.nextInt(3); i < 3; i++) {
+      var member = round.addMembersBuilder().setMemberId("m" + i).addTopics("t1");
+      member.getKafkaBuilder().setOpaque(random.nextInt(5) == 0);
+      random.ints(4, 0, 7).forEach(at -> member.addTargetBuilder().setTopicId(1).setPartition(at));
+    }
+    return command;
+  }
+
+  private static ConsumerGroupCommand.Builder consumer(
+      Random random, Groups model, @Nullable GroupImage image, String id) {
+    var join = model.member(id, "t1").setInstanceId(random.nextBoolean() ? "i" : "");
+    MemberState known = image == null ? null : image.members().get(id);
+    int epoch = known == null || random.nextBoolean() ? 0 : known.getKafka().getFirstEpoch();
+    join.getKafkaBuilder().setFirstEpoch(epoch).setPaused(epoch > 0);
+    return Groups.join(join);
+  }
+
+  private static ConsumerGroupCommand.Builder note(Random random) {
+    ConsumerGroupCommand.Builder command = ConsumerGroupCommand.newBuilder().setGroup(Groups.GROUP);
+    command
+        .getNoteTopicsBuilder()
+        .addTopics(Groups.known("t2", 3))
+        .setWithoutMembers(random.nextBoolean());
+    return command;
   }
 
   private static ConsumerGroupCommand.Builder release(
@@ -129,6 +166,9 @@ class GroupPropertiesTest {
               }
               if (!groups.images().containsKey(Groups.GROUP)) {
                 return;
+              }
+              if (groups.image().state().getKafka().getClassic()) {
+                return; // A member assigns.
               }
               groups.releaseAll();
               GroupImage image = groups.image();

@@ -45,6 +45,19 @@ class RecoveredGroupTest {
   }
 
   @Test
+  void aKafkaCommitThatAnUnknownGenerationFencedSkipsGenerations() {
+    groups.apply(groups.join("a", "t1"));
+    var report = Groups.restore(7);
+    report.getRestoreBuilder().setSkipIfBehind(true);
+
+    groups.apply(report);
+    groups.apply(groups.join("b", "t1"));
+    groups.apply(report);
+
+    assertThat(groups.picture()).isEqualTo("gen 9 | b: 1-0@9");
+  }
+
+  @Test
   void withoutARecoveryNoGroupIsRestored() {
     assertThat(groups.apply(Groups.restore(7)).get(0).getError())
         .isEqualTo(ERROR_REASON_GROUP_NOT_FOUND);

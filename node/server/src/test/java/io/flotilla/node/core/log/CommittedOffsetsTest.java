@@ -107,6 +107,24 @@ class CommittedOffsetsTest {
   }
 
   @Test
+  void aKafkaClientsClaimFencesALateCommitAndCommitsNothing() {
+    apply(of(8).setClaim(ClaimOffset.newBuilder().setFenceOnly(true)));
+
+    assertThat(stored().getNoOffset()).isTrue();
+    refused(commit(7, 3), ErrorReason.ERROR_REASON_MEMBER_FENCED);
+    assertThat(apply(claim(9, 4)).getCommittedOffset().getOffset()).isEqualTo(4);
+  }
+
+  @Test
+  void aKafkaClientMayCommitBeyondTheEndWhereAGrpcMemberThenBegins() {
+    var beyond = commit(1, 99);
+    beyond.getCommitBuilder().getKafkaBuilder().setMetadata("m");
+
+    assertThat(apply(beyond).getCommittedOffset().getOffset()).isEqualTo(99);
+    assertThat(apply(claim(2, 0)).getCommittedOffset().getOffset()).isEqualTo(10);
+  }
+
+  @Test
   void aLowerGenerationIsFenced() {
     apply(claim(5, 0));
     refused(claim(4, 0), ErrorReason.ERROR_REASON_MEMBER_FENCED);

@@ -1,0 +1,139 @@
+package io.flotilla.node.broker.group;
+
+import com.google.common.collect.Lists;
+import io.flotilla.node.broker.group.KafkaGroupApi.Offset;
+import io.flotilla.node.broker.request.PeerCalls;
+import io.flotilla.node.broker.request.RequestContext;
+import io.flotilla.node.broker.request.StatusMapper;
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.KafkaRefusal;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.router.Router;
+import io.flotilla.proto.internal.v1.KafkaCallResponse;
+import io.flotilla.proto.state.v1.OffsetCommand;
+import io.flotilla.proto.state.v1.OffsetState;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.proto.types.v1.Operation;
+import io.flotilla.proto.types.v1.Resource;
+import io.flotilla.retry.ErrorClass;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The offsets of a Kafka client's request, with their partitions. Each ends with a result or a
+ * failure. Also has the steps that commits and fetches share. Thread-safe once it is filled.
+ */
+final class OffsetParts {
+  /** The most partitions in one step. With their metadata, they fit into a call between nodes. */
+  private static final int STEP = 250;
+
+  /** A connection's later responses wait meanwhile, also those to heartbeats. */
+  static final Duration ANSWER_MAX = Duration.ofSeconds(5);
+
+  final List<Offset> wanted;
+  final Map<String, TopicInfo> topics = new ConcurrentHashMap<>();
+  final Map<String, FlotillaException> topicFailures = new ConcurrentHashMap<>();
+  final Map<PartitionId, FlotillaException> failures = new ConcurrentHashMap<>();
+  final Map<PartitionId, OffsetState> found = new ConcurrentHashMap<>();
+
+  OffsetParts(List<Offset> wanted) {
+    this.wanted = wanted;
+  }
+
+  @Nullable PartitionId id(Offset one) {
+    TopicInfo topic = topics.get(one.topic());
+    boolean exists =
+        topic != null && one.partition() >= 0 && one.partition() < topic.partitionCount();
+    return topic != null && exists ? topic.partition(one.partition()) : null;
+  }
+
+  List<PartitionId> ids() {
+    return wanted.stream().map(this::id).filter(Objects::nonNull).distinct().toList();
+  }
+
+  List<Offset> results() {
+    List<Offset> results = new ArrayList<>();
+    for (Offset one : wanted) {
+      PartitionId id = id(one);
+      FlotillaException failure =
+          id == null ? topicFailures.getOrDefault(one.topic(), missing()) : failures.get(id);
+      results.add(
+          new Offset(one.topic(), one.partition(), id == null ? null : found.get(id), failure));
+    }
+    return results;
+  }
+
+  static FlotillaException missing() {
+    return new FlotillaException(
+        ErrorReason.ERROR_REASON_PARTITION_NOT_FOUND, "there is no such partition");
+  }
+
+  /** Authorizes and finds the topics. Each fails alone. */
+  static CompletableFuture<OffsetParts> find(
+      Router router, List<Offset> wanted, Operation operation, RequestContext context) {
+    OffsetParts parts = new OffsetParts(wanted);
+    Map<String, Integer> highest = new HashMap<>();
+    wanted.forEach(one -> highest.merge(one.topic(), Math.max(0, one.partition()), Math::max));
+    List<CompletableFuture<Object>> lookups = new ArrayList<>();
+    highest.forEach(
+        (name, partition) ->
+            lookups.add(
+                CompletableFuture.completedFuture(name)
+                    .thenAccept(
+                        same -> context.caller().require(operation, Resource.RESOURCE_TOPIC, name))
+                    .thenCompose(
+                        allowed -> router.topics().find(name, 0, partition, context.account()))
+                    .handle(
+                        (topic, fault) ->
+                            fault == null
+                                ? parts.topics.put(name, topic)
+                                : parts.topicFailures.put(
+                                    name, ofTopic(StatusMapper.rejection(fault))))));
+    return PeerCalls.all(lookups).thenApply(done -> parts);
+  }
+
+  private static FlotillaException ofTopic(FlotillaException why) {
+    return why.reason() == ErrorReason.ERROR_REASON_INVALID_ARGUMENT ? missing() : passing(why);
+  }
+
+  /** The client must try again, but need not look for another coordinator. */
+  static FlotillaException passing(FlotillaException why) {
+    return ErrorClass.isTransient(why.reason())
+        ? KafkaRefusal.COORDINATOR_LOAD_IN_PROGRESS.because(String.valueOf(why.getMessage()))
+        : why;
+  }
+
+  static <T> CompletableFuture<Void> inSteps(
+      List<T> all, RequestContext context, Function<List<T>, CompletableFuture<Void>> step) {
+    CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
+    for (List<T> some : Lists.partition(all, STEP)) {
+      done =
+          done.thenCompose(
+              before ->
+                  step.apply(some).whenCompleteAsync((result, fault) -> {}, context.account()));
+    }
+    return done;
+  }
+
+  static OffsetCommand.Builder command(String group, KafkaCallResponse permit, int index) {
+    return OffsetCommand.newBuilder()
+        .setGroup(group)
+        .setGeneration(permit.getGenerations(index))
+        .setBornGeneration(permit.getBornGeneration());
+  }
+
+  static @Nullable FlotillaException failure(OffsetRouting.@Nullable Result result) {
+    return result == null
+        ? FlotillaException.notLeader("the partition did not answer", null)
+        : result.failure();
+  }
+}

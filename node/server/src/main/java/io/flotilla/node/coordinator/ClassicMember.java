@@ -1,0 +1,163 @@
+package io.flotilla.node.coordinator;
+
+import io.flotilla.node.core.metadata.TopicInfo;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.Owners;
+import io.flotilla.proto.internal.v1.KafkaAssignment;
+import io.flotilla.proto.internal.v1.KafkaCallRequest;
+import io.flotilla.proto.internal.v1.KafkaCallResponse;
+import io.flotilla.proto.internal.v1.KafkaPartitions;
+import io.flotilla.proto.state.v1.KafkaGroup;
+import io.flotilla.proto.state.v1.KafkaProtocol;
+import io.flotilla.proto.state.v1.MemberState;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A member of a {@link ClassicGroup}, with its waiting requests. Confined to flotilla-coordinator.
+ */
+final class ClassicMember {
+  /** The heap of a member, and of each of its topics and protocols, beyond their bytes. */
+  private static final int MEMBER_BYTES = 1 << 10;
+
+  private static final int ITEM_BYTES = 64;
+
+  private final KafkaHost host;
+  private long chargedBytes;
+  private long expiresMs;
+  private int node;
+
+  MemberState row;
+
+  /** It was seen in the stored group. If it is missing there now, it was removed. */
+  boolean stored;
+
+  @Nullable CompletableFuture<KafkaCallResponse> joining;
+  @Nullable CompletableFuture<KafkaCallResponse> syncing;
+
+  /** Its session begins with time to find this node. */
+  ClassicMember(KafkaHost host, MemberState row) {
+    this.host = host;
+    this.row = row;
+    this.expiresMs = host.nowMs() + row.getSessionTimeoutMs() + Coordinator.FAIL_OVER.toMillis();
+  }
+
+  /**
+   * @param newId null if it keeps the id of its earlier join
+   * @param before the member that it replaces
+   */
+  static ClassicMember joining(
+      KafkaHost host,
+      KafkaCallRequest request,
+      @Nullable String newId,
+      @Nullable ClassicMember before) {
+    MemberState.Builder row =
+        request.getJoin().getMember().toBuilder()
+            .setMemberId(newId == null ? request.getMemberId() : newId)
+            .setInstanceId(request.getInstanceId())
+            .setOwner(request.getOwner())
+            .setJoinedUnixMs(host.time().unixMs());
+    if (newId == null && before != null) {
+      row.setInstanceId(before.row.getInstanceId()).setJoinedUnixMs(before.row.getJoinedUnixMs());
+    }
+    return new ClassicMember(host, row.build());
+  }
+
+  /** Takes the assignment of the member that it replaces. */
+  void inherit(ClassicMember before) {
+    MemberState.Builder next = row.toBuilder().addAllTarget(before.row.getTargetList());
+    next.getKafkaBuilder().setAssignment(before.row.getKafka().getAssignment());
+    row = next.build();
+  }
+
+  KafkaCallResponse synced(KafkaGroup round) {
+    KafkaCallResponse.Builder response = KafkaCallResponse.newBuilder().setGroup(round);
+    response.getMemberBuilder().setAssignment(row.getKafka().getAssignment());
+    return response.build();
+  }
+
+  String id() {
+    return row.getMemberId();
+  }
+
+  boolean isStatic() {
+    return !row.getInstanceId().isEmpty();
+  }
+
+  List<KafkaProtocol> protocols() {
+    return row.getKafka().getProtocolsList();
+  }
+
+  long bytes() {
+    return MEMBER_BYTES
+        + row.getSerializedSize()
+        + (long) ITEM_BYTES * (row.getTopicsCount() + protocols().size());
+  }
+
+  /** Charges its user until it is stored. A join outlasts the connection that brought it. */
+  void charge() {
+    if (!host.joining().tryAcquire(Owners.name(row.getOwner()), bytes())) {
+      throw FlotillaException.throttled("too many members are joining", Duration.ofSeconds(1));
+    }
+    chargedBytes = bytes();
+  }
+
+  void release() {
+    host.joining().release(Owners.name(row.getOwner()), chargedBytes);
+    chargedBytes = 0;
+  }
+
+  void heardAt(int nodeId) {
+    node = nodeId;
+    expiresMs = host.nowMs() + row.getSessionTimeoutMs();
+  }
+
+  /** A member sends no heartbeats while it waits for an answer. */
+  long expiresMs() {
+    return joining != null || syncing != null ? Long.MAX_VALUE : expiresMs;
+  }
+
+  LiveGroup.Presence presence() {
+    return expiresMs() == Long.MAX_VALUE
+        ? new LiveGroup.Presence(node, 0)
+        : LiveGroup.Presence.of(node, expiresMs - host.nowMs(), row.getSessionTimeoutMs());
+  }
+
+  /** Answers the waiting request, if there is one. */
+  void answer(KafkaCallResponse response) {
+    take().forEach(waiting -> waiting.complete(response));
+  }
+
+  void refuse(FlotillaException why) {
+    take().forEach(waiting -> waiting.completeExceptionally(why));
+  }
+
+  private List<CompletableFuture<KafkaCallResponse>> take() {
+    var waiting = Stream.of(joining, syncing).filter(Objects::nonNull).toList();
+    joining = null;
+    syncing = null;
+    if (!waiting.isEmpty()) {
+      heardAt(node);
+    }
+    return waiting;
+  }
+
+  /** Sets what the leader has assigned. Partitions that do not exist stay only in the bytes. */
+  void assign(KafkaAssignment assignment) {
+    MemberState.Builder next = row.toBuilder().clearOwned().clearTarget();
+    next.getKafkaBuilder().setAssignment(assignment.getAssignment());
+    for (KafkaPartitions some : assignment.getTopicsList()) {
+      TopicInfo topic = host.metadata().get().topic(some.getTopic());
+      for (int partition : some.getPartitionsList()) {
+        if (topic != null && partition >= 0 && partition < topic.partitionCount()) {
+          next.addTargetBuilder().setTopicId(topic.topicId()).setPartition(partition);
+        }
+      }
+    }
+    row = next.build();
+  }
+}

@@ -1,0 +1,304 @@
+package io.flotilla.node.coordinator;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
+import io.flotilla.node.core.group.GroupImage;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.KafkaRefusal;
+import io.flotilla.proto.internal.v1.KafkaCallRequest;
+import io.flotilla.proto.internal.v1.KafkaCallResponse;
+import io.flotilla.proto.state.v1.CommitOrder;
+import io.flotilla.proto.state.v1.ConsumerGroupCommand;
+import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
+import io.flotilla.proto.state.v1.ConsumerGroupState;
+import io.flotilla.proto.state.v1.GroupTopic;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of a coordinator that serves Kafka clients. It has a {@link LiveGroup} and one timer for
+ * each of their groups with members. Confined to flotilla-coordinator.
+ */
+final class KafkaCoordinator {
+  /** If an id is dropped before its member joins with it, the member asks for another. */
+  private static final int OFFERED_IDS_MAX = 10_000;
+
+  /** Commits without members keep their group from expiring, with one command in this time. */
+  private static final Duration NOTE_EVERY_MAX = Duration.ofHours(1);
+
+  private final KafkaHost host;
+  private final Expiries timers; // by group
+  private final long noteEveryMs;
+  private final Map<String, LiveGroup> groups = new HashMap<>();
+  private final Cache<HashCode, Boolean> offeredIds =
+      CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(OFFERED_IDS_MAX).build();
+
+  /** Orders the commits of this leadership, so that a late one does not undo a newer one. */
+  private final CommitOrder.Builder order = CommitOrder.newBuilder();
+
+  private boolean leads;
+
+  KafkaCoordinator(KafkaHost host, Expiries.Timer timer, Duration retention) {
+    this.host = host;
+    this.timers = new Expiries(timer);
+    this.noteEveryMs = Math.min(NOTE_EVERY_MAX.toMillis(), retention.toMillis() / 10);
+  }
+
+  Map<String, LiveGroup> groups() {
+    return groups;
+  }
+
+  void lead() {
+    if (!leads) {
+      leads = true;
+      order.setCommitterId(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE));
+      host.images().keySet().forEach(this::settle);
+    }
+  }
+
+  void follow() {
+    leads = false;
+    timers.cancelAll();
+    groups.values().forEach(group -> group.abandon(Coordinator.notLeader(host.number())));
+    groups.clear();
+  }
+
+  /** Lets a group catch up with its stored state and the clock, and sets its timer. */
+  void settle(String name) {
+    if (!leads) {
+      return;
+    }
+    timers.cancel(name);
+    LiveGroup group = groups.get(name);
+    long dueMs = group == null ? Long.MAX_VALUE : group.advance();
+    if (group == null || group.isUnused()) {
+      groups.remove(name);
+      GroupImage image = host.image(name);
+      if (image == null || !image.state().hasKafka() || image.members().isEmpty()) {
+        return;
+      }
+      dueMs = open(name, image.state().getKafka().getClassic()).advance();
+    }
+    if (dueMs != Long.MAX_VALUE && !timers.has(name)) {
+      timers.after(Math.max(0, dueMs - host.nowMs()), name, () -> settle(name));
+    }
+  }
+
+  private void settleSoon(String name) {
+    if (leads) {
+      timers.after(0, name, () -> settle(name));
+    }
+  }
+
+  private LiveGroup open(String name, boolean classic) {
+    Runnable wake = () -> settleSoon(name);
+    LiveGroup group =
+        classic ? new ClassicGroup(name, host, wake) : new ConsumerProtocolGroup(name, host, wake);
+    groups.put(name, group);
+    return group;
+  }
+
+  /** Serves a request. May also throw its error. */
+  CompletableFuture<KafkaCallResponse> call(KafkaCallRequest request) {
+    String name = request.getGroup();
+    GroupImage image = host.image(name);
+    if (!leads || (image != null && image.hasMembersBefore(host.generationMin()))) {
+      throw Coordinator.notLeader(host.number()); // TopicUpdates removes members after a recovery.
+    }
+    if (request.hasJoin() || request.hasSync() || request.hasLeave()) {
+      settleSoon(name);
+    }
+    KafkaCallResponse.Builder response = KafkaCallResponse.newBuilder();
+    return switch (request.getCallCase()) {
+      case JOIN -> join(request, image);
+      case SYNC -> existing(name, ClassicGroup.class).sync(request);
+      case HEARTBEAT -> {
+        existing(name, ClassicGroup.class).heartbeat(request);
+        yield CompletableFuture.completedFuture(response.build());
+      }
+      case LEAVE -> leave(request);
+      case SUBSCRIPTION -> {
+        response.setMember(existing(name, ConsumerProtocolGroup.class).sender(request).getKafka());
+        yield CompletableFuture.completedFuture(response.build());
+      }
+      case CONSUMER_HEARTBEAT ->
+          request.getGeneration() == 0
+              ? joinable(name, ConsumerProtocolGroup.class).heartbeat(request)
+              : existing(name, ConsumerProtocolGroup.class).heartbeat(request);
+      case COMMIT -> commit(request, image);
+      case FETCH -> CompletableFuture.completedFuture(fetch(request, image));
+      case CALL_NOT_SET ->
+          throw FlotillaException.invalid(
+              "the call is empty, or of a kind this node does not know");
+    };
+  }
+
+  private <G extends LiveGroup> G existing(String name, Class<G> type) {
+    LiveGroup group = groups.get(name);
+    if (!type.isInstance(group)) {
+      throw KafkaHost.unknownMember();
+    }
+    return type.cast(group);
+  }
+
+  private <G extends LiveGroup> G joinable(String name, Class<G> type) {
+    if (!type.isInstance(groups.get(name))) {
+      settle(name);
+      if (!groups.containsKey(name) && host.members(name).isEmpty()) {
+        open(name, type == ClassicGroup.class);
+        settleSoon(name);
+      }
+    }
+    LiveGroup group = groups.get(name);
+    if (!type.isInstance(group)) {
+      throw KafkaHost.otherProtocol(name);
+    }
+    return type.cast(group);
+  }
+
+  private CompletableFuture<KafkaCallResponse> join(
+      KafkaCallRequest request, @Nullable GroupImage image) {
+    String id = request.getMemberId();
+    boolean dynamic = request.getInstanceId().isEmpty();
+    if (id.isEmpty() && dynamic && request.getJoin().getIdRequired()) {
+      String offered = newId(request.getJoin().getMember().getClientId());
+      offeredIds.put(offer(request, offered), true);
+      return CompletableFuture.completedFuture(
+          KafkaCallResponse.newBuilder().setMemberId(offered).setIdRequired(true).build());
+    }
+    if (!id.isEmpty() && offeredIds.getIfPresent(offer(request, id)) == null) {
+      return existing(request.getGroup(), ClassicGroup.class).join(request, null);
+    }
+    if (image == null || image.state().getGeneration() < host.generationMin()) {
+      return note(request, false).thenCompose(created -> call(request));
+    }
+    offeredIds.invalidate(offer(request, id));
+    String prefix = dynamic ? request.getJoin().getMember().getClientId() : request.getInstanceId();
+    return joinable(request.getGroup(), ClassicGroup.class)
+        .join(request, id.isEmpty() ? newId(prefix) : id);
+  }
+
+  private static String newId(String prefix) {
+    return prefix + "-" + UUID.randomUUID();
+  }
+
+  private static HashCode offer(KafkaCallRequest request, String id) {
+    return Hashing.sha256()
+        .hashUnencodedChars(request.getOwner() + "\n" + request.getGroup() + "\n" + id);
+  }
+
+  private CompletableFuture<KafkaCallResponse> leave(KafkaCallRequest request) {
+    if (groups.get(request.getGroup()) instanceof ClassicGroup classic) {
+      return classic.leave(request);
+    }
+    throw host.members(request.getGroup()).isEmpty()
+        ? KafkaHost.unknownMember()
+        : KafkaRefusal.GROUP_AUTHORIZATION_FAILED.because("the members use another protocol");
+  }
+
+  private CompletableFuture<ConsumerGroupOutcome> note(KafkaCallRequest request, boolean alone) {
+    ConsumerGroupCommand.Builder command = ConsumerGroupCommand.newBuilder();
+    command
+        .getNoteTopicsBuilder()
+        .addAllTopics(request.getCommit().getTopicsList())
+        .setWithoutMembers(alone)
+        .setOwner(request.getOwner());
+    return host.propose(request.getGroup(), request.getOwner(), command);
+  }
+
+  private CompletableFuture<KafkaCallResponse> commit(
+      KafkaCallRequest request, @Nullable GroupImage image) {
+    if (image == null && request.getGeneration() >= 0) {
+      throw KafkaHost.unknownMember();
+    }
+    if (image == null) {
+      return note(request, true).thenApply(noted -> permit(request));
+    }
+    KafkaCallResponse permit = permit(request);
+    return isNoted(image.state(), request, isAlone(request))
+        ? CompletableFuture.completedFuture(permit)
+        : note(request, isAlone(request)).thenApply(noted -> permit(request));
+  }
+
+  /** Whether the commit is from no member, to a group that has none. */
+  private boolean isAlone(KafkaCallRequest request) {
+    LiveGroup group = groups.get(request.getGroup());
+    return request.getGeneration() < 0
+        && host.members(request.getGroup()).isEmpty()
+        && (group == null || group.isUnused());
+  }
+
+  /** Whether the stored group has the commit's topics, and is far from expiring them. */
+  private boolean isNoted(ConsumerGroupState state, KafkaCallRequest request, boolean alone) {
+    long sinceMs = host.time().unixMs() - noteEveryMs;
+    Set<Integer> noted =
+        Stream.concat(
+                state.getTopicsList().stream(),
+                state.getLeftList().stream().filter(topic -> topic.getLeftUnixMs() >= sinceMs))
+            .map(GroupTopic::getTopicId)
+            .collect(Collectors.toSet());
+    return state.getGeneration() >= host.generationMin()
+        && (!alone || state.getIdleSinceUnixMs() >= sinceMs)
+        && request.getCommit().getTopicsList().stream()
+            .allMatch(topic -> noted.contains(topic.getTopicId()));
+  }
+
+  private KafkaCallResponse permit(KafkaCallRequest request) {
+    GroupImage image = host.image(request.getGroup());
+    if (!leads || image == null) {
+      throw Coordinator.notLeader(host.number());
+    }
+    ConsumerGroupState state = image.state();
+    return KafkaCallResponse.newBuilder()
+        .setBornGeneration(state.getBornGeneration())
+        .addAllGenerations(
+            isAlone(request)
+                ? Collections.nCopies(
+                    request.getCommit().getPartitionIdsCount(), state.getGeneration())
+                : existing(request.getGroup(), LiveGroup.class).commit(request, image))
+        .setOrder(order.setSequence(order.getSequence() + 1).build())
+        .build();
+  }
+
+  /**
+   * A claim has the generation with which the partition's present owner commits. So it fences only
+   * earlier owners, whoever asks. gRPC members claim for themselves.
+   */
+  private KafkaCallResponse fetch(KafkaCallRequest request, @Nullable GroupImage image) {
+    KafkaCallResponse.Builder response = KafkaCallResponse.newBuilder();
+    if (image == null) { // A recovery may have lost the group. Its offsets are valid then.
+      return response
+          .setBornGeneration(host.nextBornGeneration())
+          .setListsAllTopics(host.generationMin() == 0)
+          .build();
+    }
+    ConsumerGroupState state = image.state();
+    response.setBornGeneration(state.getBornGeneration());
+    response.setListsAllTopics(
+        state.getListsAllTopics() && state.getGeneration() >= host.generationMin());
+    Stream.concat(state.getTopicsList().stream(), state.getLeftList().stream())
+        .forEach(topic -> response.addTopicIds(topic.getTopicId()));
+    List<Long> ids = request.getFetch().getPartitionIdsList();
+    if (state.hasKafka() && !image.members().isEmpty() && !ids.isEmpty()) {
+      if (state.getKafka().getClassic()) {
+        response.addAllGenerations(Collections.nCopies(ids.size(), state.getGeneration()));
+      } else {
+        Map<Long, Long> owned = ConsumerProtocolGroup.generations(image.members().values());
+        ids.forEach(id -> response.addGenerations(owned.getOrDefault(id, 0L)));
+      }
+    }
+    return response.build();
+  }
+}

@@ -1,0 +1,50 @@
+package io.flotilla.node.coordinator;
+
+import io.flotilla.node.core.group.GroupImage;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.proto.internal.v1.KafkaCallRequest;
+import java.util.List;
+
+/**
+ * What the leader of a coordinator knows of a group of Kafka clients, beyond what is stored.
+ * Confined to flotilla-coordinator.
+ */
+interface LiveGroup {
+  /**
+   * Whether a member is there.
+   *
+   * @param node the node that serves it; 0 = it has missed its heartbeats
+   */
+  record Presence(int node, long expiresInMs) {
+    static final Presence NONE = new Presence(0, 0);
+
+    /** Clients send at least two heartbeats in a session timeout. */
+    static Presence of(int node, long expiresInMs, int sessionTimeoutMs) {
+      return new Presence(expiresInMs * 2 < sessionTimeoutMs ? 0 : node, Math.max(0, expiresInMs));
+    }
+  }
+
+  /**
+   * Catches up with the stored group and the clock.
+   *
+   * @return when to call it again, by {@link KafkaHost#nowMs}; {@code Long.MAX_VALUE} = never
+   */
+  long advance();
+
+  /** Whether it has no members and nothing in flight, and may be forgotten. */
+  boolean isUnused();
+
+  /** Fails all waiting requests. This node no longer leads. */
+  void abandon(FlotillaException why);
+
+  /** Checks a member's commit. Returns the generation for each partition; 0 = not this member's. */
+  List<Long> commit(KafkaCallRequest request, GroupImage stored);
+
+  /** The group as its clients see it. */
+  GroupImage describe(GroupImage stored);
+
+  /** Whether all members have joined, and wait for the leader's assignments. */
+  boolean isCompleting();
+
+  Presence presence(String memberId);
+}

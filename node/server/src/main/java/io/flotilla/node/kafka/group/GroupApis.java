@@ -1,0 +1,96 @@
+package io.flotilla.node.kafka.group;
+
+import com.google.common.base.Strings;
+import io.flotilla.kafka.wire.protocol.Errors;
+import io.flotilla.node.broker.Broker;
+import io.flotilla.node.broker.group.KafkaGroupApi;
+import io.flotilla.node.broker.request.StatusMapper;
+import io.flotilla.node.kafka.call.Api;
+import io.flotilla.node.kafka.call.Call;
+import io.flotilla.node.kafka.call.KafkaErrors;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.KafkaRefusal;
+import io.flotilla.proto.internal.v1.KafkaCallRequest;
+import io.flotilla.proto.internal.v1.KafkaCallResponse;
+import io.flotilla.proto.types.v1.ErrorReason;
+import io.flotilla.retry.ErrorClass;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Lists the APIs of consumer groups, and has what their handlers share. Stateless. */
+public final class GroupApis {
+  private GroupApis() {}
+
+  public static List<Api<?>> all(Broker broker) {
+    List<Api<?>> all = new ArrayList<>();
+    all.add(new FindCoordinator(broker.kafkaGroups(), broker.topology()).api());
+    all.addAll(new ClassicProtocol(broker.kafkaGroups(), broker.groups()).apis());
+    all.add(new ConsumerHeartbeat(broker.kafkaGroups(), broker.topology()).api());
+    all.addAll(new GroupOffsets(broker.kafkaGroups()).apis());
+    all.addAll(new GroupDescriptions(broker.kafkaGroups(), broker.topology()).apis());
+    all.addAll(new GroupDeletions(broker.kafkaGroups(), broker.groups()).apis());
+    return all;
+  }
+
+  /** After any passing error, every client looks for the coordinator and tries again. */
+  static Errors error(FlotillaException why) {
+    String name = KafkaRefusal.nameIn(why);
+    if (name != null) {
+      return Errors.valueOf(name);
+    }
+    return switch (why.reason()) {
+      case ERROR_REASON_GROUP_LIMIT -> Errors.GROUP_MAX_SIZE_REACHED;
+      case ERROR_REASON_MEMBER_FENCED, ERROR_REASON_MEMBER_NOT_FOUND -> Errors.UNKNOWN_MEMBER_ID;
+      case ERROR_REASON_INSTANCE_FENCED -> Errors.UNRELEASED_INSTANCE_ID;
+      default ->
+          ErrorClass.isTransient(why.reason()) ? Errors.NOT_COORDINATOR : KafkaErrors.of(why);
+    };
+  }
+
+  static Errors errorOf(@Nullable Throwable thrown) {
+    return thrown == null ? Errors.NONE : error(StatusMapper.rejection(thrown));
+  }
+
+  static boolean forwards(Call call) {
+    return call.connection().listener().isSingle();
+  }
+
+  static KafkaCallRequest.Builder sender(
+      String group, String memberId, @Nullable String instanceId, int generation) {
+    return KafkaCallRequest.newBuilder()
+        .setGroup(group)
+        .setMemberId(memberId)
+        .setInstanceId(Strings.nullToEmpty(instanceId))
+        .setGeneration(generation);
+  }
+
+  static CompletableFuture<KafkaCallResponse> asMember(
+      KafkaGroupApi groups, KafkaCallRequest.Builder request, Call call) {
+    return call.admitMember()
+        .thenCompose(admission -> groups.callAsMember(admission, request.build(), forwards(call)));
+  }
+
+  /** Serves the parts of a request one after the other. Stops when the client has gone. */
+  static <P, R> CompletableFuture<List<R>> inTurn(
+      Collection<P> parts, Call call, Function<P, CompletableFuture<R>> serve) {
+    List<R> results = new ArrayList<>();
+    CompletableFuture<?> done = CompletableFuture.completedFuture(null);
+    for (P part : parts) {
+      done =
+          done.thenComposeAsync(
+              before -> {
+                if (call.isOver()) {
+                  throw new FlotillaException(
+                      ErrorReason.ERROR_REASON_DEADLINE_EXCEEDED, "the call has ended");
+                }
+                return serve.apply(part).thenAccept(results::add);
+              },
+              call);
+    }
+    return done.thenApply(all -> results);
+  }
+}

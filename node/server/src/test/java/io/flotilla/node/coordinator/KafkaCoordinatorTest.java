@@ -1,0 +1,266 @@
+package io.flotilla.node.coordinator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.node.core.group.GroupImage;
+import io.flotilla.node.core.group.Groups;
+import io.flotilla.node.core.metadata.MetadataImage;
+import io.flotilla.node.model.FlotillaException;
+import io.flotilla.node.model.KafkaRefusal;
+import io.flotilla.node.model.PartitionId;
+import io.flotilla.node.model.Time;
+import io.flotilla.proto.internal.v1.KafkaCallRequest;
+import io.flotilla.proto.internal.v1.KafkaCallResponse;
+import io.flotilla.proto.internal.v1.KafkaOffsets;
+import io.flotilla.proto.internal.v1.KafkaSync;
+import io.flotilla.proto.state.v1.ConsumerGroupCommand;
+import io.flotilla.proto.state.v1.ConsumerGroupOutcome;
+import io.flotilla.proto.state.v1.CoordinatorCommand;
+import io.flotilla.task.ManualTimers;
+import io.flotilla.task.Slots;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Kafka clients at a coordinator whose log and clock the test fakes. Topic t1 has 2 partitions. */
+class KafkaCoordinatorTest {
+  private static final int SESSION_MS = 3_000;
+  private static final int REBALANCE_MS = 10_000;
+  private static final long P0 = new PartitionId(1, 0).toLong();
+  private static final long P1 = new PartitionId(1, 1).toLong();
+
+  private final Groups replica = new Groups();
+  private final ManualTimers timers = new ManualTimers();
+  private final Slots joining = new Slots(1 << 20);
+  private long nowMs = 1;
+  private int recoveries;
+  private KafkaCoordinator coordinator = elected();
+
+  private KafkaCoordinator elected() {
+    Time time =
+        new Time() {
+          @Override
+          public long unixMs() {
+            return nowMs;
+          }
+
+          @Override
+          public long nanos() {
+            return nowMs * 1_000_000;
+          }
+        };
+    var host = new KafkaHost(0, replica::machine, this::replicate, this::metadata, time, joining);
+    KafkaCoordinator next = new KafkaCoordinator(host, timers::after, Duration.ofDays(7));
+    next.lead();
+    return next;
+  }
+
+  private MetadataImage metadata() {
+    return CoordinatorTest.topics(2, recoveries);
+  }
+
+  private CompletableFuture<ConsumerGroupOutcome> replicate(ConsumerGroupCommand command) {
+    var stamped = command.toBuilder().setGenerationMin(metadata().generationMin(0));
+    var entry = CoordinatorCommand.newBuilder().setTimeUnixMs(nowMs).addCommands(stamped);
+    ConsumerGroupOutcome outcome = replica.apply(entry.build()).get(0);
+    timers.after(0, () -> coordinator.settle(Groups.GROUP));
+    return outcome.getErrorValue() == 0
+        ? CompletableFuture.completedFuture(outcome)
+        : CompletableFuture.failedFuture(
+            new FlotillaException(outcome.getError(), outcome.getMessage()));
+  }
+
+  private void pass(long ms) {
+    for (long end = nowMs + ms; nowMs < end; ) {
+      nowMs += 100;
+      timers.pass(100);
+    }
+  }
+
+  private CompletableFuture<KafkaCallResponse> call(KafkaCallRequest.Builder request) {
+    return CompletableFuture.completedFuture(request.setGroup(Groups.GROUP).build())
+        .thenCompose(coordinator::call);
+  }
+
+  private static KafkaCallRequest.Builder from(String id, int generation) {
+    return KafkaCallRequest.newBuilder().setMemberId(id).setGeneration(generation);
+  }
+
+  private KafkaCallResponse beat(KafkaCallRequest.Builder request, Long... owned) {
+    var beat = request.getConsumerHeartbeatBuilder().addNames("t1").addTopics("t1");
+    beat.setRebalanceTimeoutMs(REBALANCE_MS).setListsOwned(true).addAllOwned(List.of(owned));
+    return call(request).join();
+  }
+
+  private List<Long> commit(String id, int epoch) {
+    var both = KafkaOffsets.newBuilder().addPartitionIds(P0).addPartitionIds(P1);
+    return call(from(id, epoch).setCommit(both)).join().getGenerationsList();
+  }
+
+  @Test
+  void aPartitionMovesWhenItsOwnerNoLongerListsItAndTheNextFetchFencesThatOwner() {
+    assertThat(beat(from("a", 0)).getAssignedList()).containsExactly(P0, P1);
+    assertThat(beat(from("b", 0)).getAssignedList()).isEmpty();
+    assertThat(beat(from("a", 1), P0, P1).getAssignedList()).containsExactly(P0);
+    long old = commit("a", 2).get(1);
+
+    beat(from("a", 2), P0);
+
+    assertThat(beat(from("b", 2)).getAssignedList()).containsExactly(P1);
+    assertThat(commit("a", 2)).containsExactly(old, 0L);
+    var fetch =
+        from("", 0).setFetch(KafkaOffsets.newBuilder().addPartitionIds(P0).addPartitionIds(P1));
+    assertThat(call(fetch).join().getGenerationsList()).containsExactly(old, old + 1);
+  }
+
+  @Test
+  void aMemberThatKeepsARevokedPartitionIsRemovedAfterItsRebalanceTimeout() {
+    beat(from("a", 0));
+    beat(from("b", 0));
+    beat(from("a", 1), P0, P1);
+
+    pass(REBALANCE_MS + 200);
+
+    assertThat(beat(from("b", 2)).getAssignedList()).containsExactly(P0, P1);
+    assertThatThrownBy(() -> beat(from("a", 2))).hasMessageContaining("no such member");
+  }
+
+  @Test
+  void anInstanceIdIsFreeWhenItsMemberHasPaused() {
+    beat(from("a", 0).setInstanceId("i"));
+    assertThatThrownBy(() -> beat(from("b", 0).setInstanceId("i")))
+        .hasMessageContaining("still has");
+    assertThatThrownBy(() -> beat(from("a", 9))).hasMessageContaining("never had");
+
+    beat(from("a", -2).setInstanceId("i"));
+
+    assertThat(beat(from("b", 0).setInstanceId("i")).getAssignedList()).containsExactly(P0, P1);
+  }
+
+  @Test
+  void anotherUserCannotJoinWithTheIdOfAMember() {
+    beat(from("a", 0).setOwner(1));
+
+    assertThatThrownBy(() -> beat(from("a", 0).setOwner(3))).hasMessageContaining("another user");
+    assertThatThrownBy(() -> beat(from("a", -1).setOwner(3)))
+        .hasMessageContaining("no such member");
+  }
+
+  @Test
+  void aGroupThatARecoveryLostHasTheOffsetsThatThePartitionsHave() {
+    recoveries = 1;
+
+    KafkaCallResponse known = call(from("", 0).setFetch(KafkaOffsets.getDefaultInstance())).join();
+
+    assertThat(known.getBornGeneration()).isOne();
+    assertThat(known.getListsAllTopics()).isFalse();
+    assertThat(commit("", -1)).allMatch(generation -> generation >= metadata().generationMin(0));
+  }
+
+  /** Behaves like Kafka's consumer: one step for each call. */
+  private final class Classic {
+    final String instance;
+    String id = "";
+    int generation = -1;
+    boolean stable;
+    boolean syncing;
+    @Nullable CompletableFuture<KafkaCallResponse> waiting;
+
+    Classic(String instance) {
+      this.instance = instance;
+    }
+
+    KafkaCallRequest.Builder request() {
+      return from(id, generation).setInstanceId(instance);
+    }
+
+    void step() {
+      CompletableFuture<KafkaCallResponse> last = waiting;
+      if (last == null) {
+        waiting = stable ? call(request().setHeartbeat(true)) : join();
+      } else if (last.isDone()) {
+        waiting = null;
+        var unused = last.handle(this::answered).join();
+      }
+    }
+
+    CompletableFuture<KafkaCallResponse> join() {
+      KafkaCallRequest.Builder request = request();
+      var member = request.getJoinBuilder().setProtocolType("any").getMemberBuilder();
+      member
+          .setSessionTimeoutMs(SESSION_MS)
+          .getKafkaBuilder()
+          .setRebalanceTimeoutMs(REBALANCE_MS)
+          .addProtocolsBuilder()
+          .setName("p");
+      syncing = false;
+      return call(request);
+    }
+
+    boolean answered(KafkaCallResponse response, @Nullable Throwable fault) {
+      if (fault != null) {
+        assertThat(KafkaRefusal.nameIn(CoordinatorSet.rejection(fault)))
+            .isEqualTo("REBALANCE_IN_PROGRESS");
+        stable = false;
+      } else if (!stable && !syncing) {
+        id = response.getMemberId();
+        generation = response.getGroup().getGeneration();
+        syncing = true;
+        waiting = call(request().setSync(KafkaSync.getDefaultInstance()));
+      } else {
+        stable = true;
+      }
+      return stable;
+    }
+  }
+
+  private void run(List<Classic> members, long ms) {
+    for (long spent = 0; spent < ms; spent += 100) {
+      members.forEach(Classic::step);
+      pass(100);
+    }
+  }
+
+  /** No living member may get another error than REBALANCE_IN_PROGRESS. */
+  @Test
+  void classicMembersThatStartDieAndLeaveAtRandomBecomeStableEachTime() {
+    Random random = new Random(1);
+    List<Classic> members = new ArrayList<>(List.of(new Classic("")));
+    for (int round = 0; round < 100; round++) {
+      for (int change = 0; change < 4; change++) {
+        if (members.size() < 2 || (members.size() < 10 && random.nextBoolean())) {
+          members.add(new Classic(random.nextBoolean() ? "" : "i" + nowMs + "-" + change));
+        } else {
+          Classic gone = members.remove(random.nextInt(members.size()));
+          if (random.nextBoolean()) {
+            var unused = call(gone.request().setLeave(true));
+          }
+        }
+        run(members, random.nextInt(6) * 100L);
+      }
+      run(members, REBALANCE_MS);
+
+      GroupImage stored = Objects.requireNonNull(replica.machine().images().get(Groups.GROUP));
+      int generation = stored.state().getKafka().getGeneration();
+      assertThat(members).allMatch(one -> one.stable && one.generation == generation);
+      assertThat(stored.members().keySet())
+          .containsExactlyInAnyOrderElementsOf(members.stream().map(one -> one.id).toList());
+      assertThat(joining.used()).isZero();
+      if (round % 10 == 0) {
+        coordinator.follow();
+        replica.reopen();
+        coordinator = elected();
+        run(members, REBALANCE_MS);
+        assertThat(members)
+            .as("after a failover")
+            .allMatch(one -> one.stable && one.generation == generation);
+      }
+    }
+  }
+}

@@ -1,0 +1,170 @@
+package io.flotilla.nodes.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
+import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.SubscriptionPattern;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Kafka's consumers of both protocols share a topic, on three nodes. */
+@Tag("long")
+class KafkaConsumersTest {
+  private static final int PARTITIONS = 4;
+  private static KafkaCluster cluster;
+  private static Admin admin;
+
+  private final List<String> read = new ArrayList<>();
+  private final List<TopicPartition> revoked = new ArrayList<>();
+  private final ConsumerRebalanceListener listener =
+      new ConsumerRebalanceListener() {
+        @Override
+        public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+          revoked.addAll(partitions);
+        }
+
+        @Override
+        public void onPartitionsAssigned(Collection<TopicPartition> partitions) {}
+      };
+
+  @BeforeAll
+  static void start(@TempDir Path dir) throws Exception {
+    cluster = new KafkaCluster(3, dir);
+    admin = cluster.admin();
+  }
+
+  @AfterAll
+  static void stop() {
+    admin.close();
+    cluster.close();
+  }
+
+  private KafkaConsumer<String, String> consumer(String group, String protocol, String servers) {
+    List<Object> settings =
+        new ArrayList<>(
+            List.of(
+                "group.id",
+                group,
+                "group.protocol",
+                protocol,
+                "bootstrap.servers",
+                servers,
+                "auto.offset.reset",
+                "earliest",
+                "enable.auto.commit",
+                false));
+    if (protocol.equals("classic")) {
+      settings.addAll(
+          List.of(
+              "partition.assignment.strategy",
+              CooperativeStickyAssignor.class.getName(),
+              "heartbeat.interval.ms",
+              200));
+    }
+    KafkaConsumer<String, String> consumer = cluster.consumer(settings.toArray());
+    if (protocol.equals("classic")) {
+      consumer.subscribe(List.of(group + "-t"), listener);
+    } else {
+      consumer.subscribe(new SubscriptionPattern(group + "-.*"), listener);
+    }
+    return consumer;
+  }
+
+  private void pollUntil(List<KafkaConsumer<String, String>> consumers, BooleanSupplier done) {
+    await()
+        .pollInSameThread()
+        .pollInterval(Duration.ofMillis(10))
+        .atMost(Duration.ofSeconds(40))
+        .until(
+            () -> {
+              consumers.forEach(
+                  one -> one.poll(Duration.ofMillis(20)).forEach(event -> read.add(event.value())));
+              return done.getAsBoolean();
+            });
+  }
+
+  private static void publish(String topic, String prefix) throws Exception {
+    try (var producer = cluster.producer()) {
+      for (int i = 0; i < PARTITIONS; i++) {
+        producer.send(new ProducerRecord<>(topic, i, null, prefix + i)).get();
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "consumer"})
+  void membersSharePartitionsAndOutliveTheirCoordinatorWithoutARebalance(String protocol)
+      throws Exception {
+    String group = protocol;
+    String topic = group + "-t";
+    admin.createTopics(List.of(new NewTopic(topic, PARTITIONS, (short) 3))).all().get();
+    publish(topic, "a");
+    int leader;
+    try (RawClient client = new RawClient(cluster.port(1))) {
+      leader = RawMember.coordinator(client, group);
+    }
+    String forwarding = KafkaCluster.HOST + ":" + cluster.singlePort(leader % 3 + 1);
+    try (var a = consumer(group, protocol, cluster.servers());
+        var b = consumer(group, protocol, forwarding)) {
+      pollUntil(List.of(a), () -> read.size() == PARTITIONS);
+      a.commitSync();
+      pollUntil(List.of(a, b), () -> a.assignment().size() == 2 && b.assignment().size() == 2);
+      assertThat(revoked).hasSize(2);
+      try (var other =
+          consumer(group, protocol.equals("classic") ? "consumer" : "classic", cluster.servers())) {
+        assertThatThrownBy(() -> pollUntil(List.of(other), () -> false))
+            .hasMessageContaining("protocol");
+      }
+      var members =
+          admin
+              .describeConsumerGroups(List.of(group))
+              .all()
+              .get()
+              .values()
+              .iterator()
+              .next()
+              .members();
+      assertThat(members)
+          .map(one -> one.assignment().topicPartitions())
+          .containsExactlyInAnyOrder(a.assignment(), b.assignment());
+      assertThat(cluster.nodes.flotilla(0, "group", "describe", group, "-o", "json"))
+          .contains("kafka-" + protocol, topic + "-3", "has caught up");
+      int generation = a.groupMetadata().generationId();
+
+      cluster.nodes.kill(leader);
+      publish(topic, "b");
+      pollUntil(List.of(a, b), () -> read.size() >= 2 * PARTITIONS);
+      assertThat(cluster.nodes.flotilla(0, "group", "describe", group))
+          .contains("behind (4 events)");
+      a.commitSync();
+      b.commitSync();
+
+      assertThat(read).doesNotHaveDuplicates();
+      assertThat(revoked).hasSize(2);
+      assertThat(a.groupMetadata().generationId()).isEqualTo(generation);
+      cluster.nodes.restart(leader);
+    }
+    assertThat(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get().values())
+        .map(one -> one.offset())
+        .containsExactly(2L, 2L, 2L, 2L);
+    admin.deleteConsumerGroups(List.of(group)).all().get();
+  }
+}

@@ -1,0 +1,200 @@
+package io.flotilla.nodes.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.flotilla.node.model.Coordinators;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListGroupsOptions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.GroupState;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Classic members and offsets, request by request. */
+class KafkaGroupsTest {
+  private static final TopicPartition FIRST = new TopicPartition("t", 0);
+  private static final TopicPartition SECOND = new TopicPartition("t", 1);
+  private static KafkaCluster cluster;
+  private static Admin admin;
+
+  @BeforeAll
+  static void start(@TempDir Path dir) throws Exception {
+    cluster = new KafkaCluster(1, dir);
+    admin = cluster.admin();
+    admin.createTopics(List.of(new NewTopic("t", 2, (short) 1))).all().get();
+    try (RawClient client = new RawClient(cluster.port(1))) {
+      for (int i = 0; i < Coordinators.COUNT * 4; i++) {
+        RawMember.coordinator(client, "g" + i);
+      }
+    }
+    admin.listGroups().all().get();
+  }
+
+  @AfterAll
+  static void stop() {
+    admin.close();
+    cluster.close();
+  }
+
+  private static RawMember member(String group) throws IOException {
+    return new RawMember(new RawClient(cluster.port(1)), group);
+  }
+
+  private static Map<TopicPartition, OffsetAndMetadata> offsets(String group) throws Exception {
+    return admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get();
+  }
+
+  private static void awaitRebalance(RawMember member) {
+    await().until(() -> member.heartbeat() == Errors.REBALANCE_IN_PROGRESS);
+  }
+
+  @Test
+  void offsetsComeBackAsCommittedAndMayGoBackOrBeyondTheEnd() throws Exception {
+    String group = "größe / a b";
+    var full = new OffsetAndMetadata(900, Optional.of(7), "m".repeat(4_096));
+    admin
+        .alterConsumerGroupOffsets(group, Map.of(FIRST, full, SECOND, new OffsetAndMetadata(5)))
+        .all()
+        .get();
+    admin.alterConsumerGroupOffsets(group, Map.of(SECOND, new OffsetAndMetadata(2))).all().get();
+    var large = Map.of(FIRST, new OffsetAndMetadata(1, "m".repeat(4_097)));
+
+    assertThatThrownBy(() -> admin.alterConsumerGroupOffsets(group, large).all().get())
+        .hasMessageContaining("OffsetMetadataTooLarge");
+    assertThat(offsets(group)).isEqualTo(Map.of(FIRST, full, SECOND, new OffsetAndMetadata(2)));
+    assertThat(cluster.nodes.flotilla(0, "group", "describe", group)).contains("900");
+
+    admin.deleteConsumerGroupOffsets(group, Set.of(FIRST)).all().get();
+    assertThat(offsets(group)).containsOnlyKeys(SECOND);
+    admin.deleteConsumerGroups(List.of(group)).all().get();
+    assertThat(offsets(group)).isEmpty();
+  }
+
+  @Test
+  void everyVersionCommitsAndFetches() throws Exception {
+    try (RawMember nobody = member("versions")) {
+      var topic =
+          new OffsetFetchRequestData.OffsetFetchRequestTopic()
+              .setName("t")
+              .setPartitionIndexes(List.of(0, 1, 9));
+      var fetch = new OffsetFetchRequestData().setGroupId("versions").setTopics(List.of(topic));
+      for (int version = 2; version <= 9; version++) {
+        assertThat(nobody.commit(version, "t", version)).isEqualTo(Errors.NONE);
+        var fetched =
+            nobody.client.call(Math.min(version - 1, 7), fetch, OffsetFetchResponseData.class);
+        assertThat(fetched.topics().get(0).partitions())
+            .allMatch(
+                one ->
+                    one.errorCode() == 0
+                        && one.committedLeaderEpoch() == -1
+                        && "".equals(one.metadata()))
+            .map(one -> one.committedOffset())
+            .containsExactly((long) version, -1L, -1L);
+      }
+      assertThat(nobody.commit(9, "missing", 1)).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+    }
+  }
+
+  @Test
+  void aJoinEndsWhenTheMemberThatItWaitsForLeaves() throws Exception {
+    try (RawMember a = member("leave");
+        RawMember b = member("leave");
+        RawMember nobody = member("leave")) {
+      a.join();
+      assertThat(a.commit(9, "t", 1)).isEqualTo(Errors.REBALANCE_IN_PROGRESS);
+      assertThat(a.sync((byte) 9).assignment()).containsExactly(9);
+      assertThat(nobody.commit(9, "t", 1)).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
+      b.beginJoin();
+      awaitRebalance(a);
+      var preparing = new ListGroupsOptions().inGroupStates(Set.of(GroupState.PREPARING_REBALANCE));
+      assertThat(admin.listGroups(preparing).all().get())
+          .map(one -> one.groupId())
+          .containsExactly("leave");
+      assertThat(a.commit(9, "t", 3)).isEqualTo(Errors.NONE);
+
+      assertThat(a.leave()).isEqualTo(Errors.NONE);
+
+      assertThat(b.endJoin().members()).hasSize(1);
+      assertThat(b.sync().errorCode()).isZero();
+      assertThat(a.commit(9, "t", 4)).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
+      assertThat(offsets("leave")).containsEntry(FIRST, new OffsetAndMetadata(3));
+      cluster.nodes.flotilla(0, "group", "remove-member", "leave", b.id);
+      assertThat(b.heartbeat()).isEqualTo(Errors.UNKNOWN_MEMBER_ID);
+    }
+  }
+
+  @Test
+  void aJoinEndsWhenTheMemberThatItWaitsForExpires() throws Exception {
+    try (RawMember a = member("expire");
+        RawMember b = member("expire")) {
+      a.sessionMs = 1_000;
+      a.join();
+      a.sync();
+
+      assertThat(b.join().members()).map(one -> one.memberId()).containsExactly(b.id);
+      b.sync();
+    }
+  }
+
+  @Test
+  void aStaticMemberRestartsWithoutARebalanceAndFencesItsPredecessor() throws Exception {
+    try (RawMember old = member("static");
+        RawMember next = member("static")) {
+      old.instance = "i";
+      next.instance = "i";
+      old.join();
+      old.sync((byte) 4);
+
+      assertThat(next.join().skipAssignment()).isTrue();
+      assertThat(next.generation).isEqualTo(old.generation);
+      assertThat(next.sync().assignment()).containsExactly(4);
+      assertThat(old.heartbeat()).isEqualTo(Errors.FENCED_INSTANCE_ID);
+    }
+  }
+
+  @Test
+  void aRoundThatDoesNotFitIntoAnEntryIsRefused() throws Exception {
+    try (RawMember a = member("large")) {
+      a.join();
+      assertThat(a.sync(new byte[7 << 20]).errorCode()).isEqualTo(Errors.MESSAGE_TOO_LARGE.code());
+      assertThat(a.leave()).isEqualTo(Errors.NONE);
+    }
+  }
+
+  @Test
+  void aRegularExpressionThatIsInvalidOrHugeIsRefused() throws Exception {
+    try (RawClient client = new RawClient(cluster.port(1))) {
+      for (String regex : List.of("(", "((a{1000}){1000}){1000}", "a{999}\\Q\\E{999}\\Q\\E{999}")) {
+        var join = new ConsumerGroupHeartbeatRequestData().setGroupId("regex").setMemberId("m");
+        join.setRebalanceTimeoutMs(1_000).setSubscribedTopicRegex(regex);
+        assertThat(client.call(1, join, ConsumerGroupHeartbeatResponseData.class).errorCode())
+            .isEqualTo(Errors.INVALID_REGULAR_EXPRESSION.code());
+      }
+    }
+  }
+
+  @Test
+  void aTransactionalProducerFailsAtOnce() {
+    try (var producer = cluster.producer("transactional.id", "x")) {
+      assertThatThrownBy(producer::initTransactions)
+          .hasStackTraceContaining("does not support transactions yet");
+    }
+  }
+}

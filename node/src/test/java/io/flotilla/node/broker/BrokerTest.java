@@ -68,6 +68,10 @@ class BrokerTest {
   private static final Set<String> OPEN =
       Set.of("whoAmI", "listTopics", "listGroups", "watchTopology");
 
+  /** These take no request of the gRPC protocol. KafkaAccessMatrixTest checks their permissions. */
+  private static final Set<String> FOR_KAFKA =
+      Set.of("catalog", "kafkaGroups", "recordPublish", "recordRead", "topology");
+
   @TempDir static Path folder;
   private static SecuredNodes nodes;
   private static FlotillaClient admin;
@@ -269,7 +273,8 @@ class BrokerTest {
     Map<String, ErrorReason> actual = new TreeMap<>();
     Map<String, ErrorReason> expected = new TreeMap<>();
     for (Method accessor : Broker.class.getMethods()) {
-      if (accessor.getReturnType().getSimpleName().endsWith("Api")) {
+      if (accessor.getReturnType().getSimpleName().endsWith("Api")
+          && !FOR_KAFKA.contains(accessor.getName())) {
         for (Method entry : accessor.getReturnType().getDeclaredMethods()) {
           if (Modifier.isPublic(entry.getModifiers())) {
             String name = entry.getName();

@@ -24,6 +24,7 @@ import io.flotilla.node.broker.group.OffsetRouting;
 import io.flotilla.node.broker.group.UnclaimedLag;
 import io.flotilla.node.broker.member.MemberApi;
 import io.flotilla.node.broker.publish.PublishApi;
+import io.flotilla.node.broker.publish.RecordPublishApi;
 import io.flotilla.node.broker.quota.Quotas;
 import io.flotilla.node.broker.read.ReadApi;
 import io.flotilla.node.broker.read.RecordReadApi;
@@ -83,6 +84,7 @@ public final class Broker {
   private final TopologyApi topology;
   private final PublishApi publish;
   private final ReadApi read;
+  private final RecordPublishApi recordPublish;
   private final RecordReadApi recordRead;
   private final GroupApi groups;
   private final KafkaGroupApi kafkaGroups;
@@ -151,6 +153,7 @@ public final class Broker {
     topology = new TopologyApi(router, node, onDemand);
     publish = new PublishApi(router, onDemand, settings, meters, traces);
     read = new ReadApi(router, settings, traces);
+    recordPublish = new RecordPublishApi(publish);
     recordRead = new RecordReadApi(router, settings);
 
     GroupCalls groupCalls = new GroupCalls(router);
@@ -198,6 +201,10 @@ public final class Broker {
 
   public PublishApi publish() {
     return publish;
+  }
+
+  public RecordPublishApi recordPublish() {
+    return recordPublish;
   }
 
   public RecordReadApi recordRead() {

@@ -43,7 +43,7 @@ public final class KafkaServer {
   private static List<Api<?>> apis(NodeConfig config, Broker broker) {
     List<Api<?>> all = new ArrayList<>(new Sasl(broker.connectionLogins()).apis());
     all.add(new Metadata(broker.topology()).api());
-    all.add(new Produce(broker.publish().records()).api());
+    all.add(new Produce(broker.recordPublish()).api());
     all.add(new InitProducerId(broker.publish()).api());
     all.add(new Fetch(broker.recordRead()).api());
     all.addAll(new Offsets(broker.recordRead()).apis());

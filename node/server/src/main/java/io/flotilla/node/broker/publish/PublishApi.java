@@ -19,8 +19,8 @@ import java.util.concurrent.CompletableFuture;
 /** Publishes events, and opens producers. Thread-safe. */
 public final class PublishApi {
 
-  private final PublishContext node;
-  private final PublishProxies unaryProxies;
+  final PublishContext node;
+  final PublishProxies unaryProxies;
 
   public PublishApi(
       Router router,
@@ -33,11 +33,6 @@ public final class PublishApi {
         new PublishContext(
             router, onDemand, settings.limits(), settings.calls(), windows, meters, traces);
     this.unaryProxies = new PublishProxies(router.channels(), null);
-  }
-
-  /** The same for Kafka clients. */
-  public RecordPublishApi records() {
-    return new RecordPublishApi(node, unaryProxies);
   }
 
   public CompletableFuture<PublishResponse> publish(Admission call, PublishRequest request) {

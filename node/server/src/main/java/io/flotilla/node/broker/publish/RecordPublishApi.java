@@ -53,9 +53,9 @@ public final class RecordPublishApi {
   private final PublishContext node;
   private final PublishProxies proxies;
 
-  RecordPublishApi(PublishContext node, PublishProxies proxies) {
-    this.node = node;
-    this.proxies = proxies;
+  public RecordPublishApi(PublishApi events) {
+    this.node = events.node;
+    this.proxies = events.unaryProxies;
   }
 
   /**

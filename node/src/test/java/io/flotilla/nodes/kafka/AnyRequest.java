@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
@@ -120,7 +121,7 @@ final class AnyRequest {
         out.putInt(1);
       }
       write(type.arrayElementType().orElseThrow(), field, out);
-    } else if (field.equals("transactional_id") && type.isNullable()) {
+    } else if (Set.of("transactional_id", "server_assignor").contains(field) && type.isNullable()) {
       type.write(out, null);
     } else {
       Stream<Object> values = Stream.concat(Stream.ofNullable(FIELDS.get(field)), VALUES.stream());

@@ -64,9 +64,9 @@ class FuzzTest {
             "--target_class=" + target.getName(),
             "--instrumentation_includes=io.flotilla.**:com.nimbusds.**:net.jpountz.**"
                 + ":io.airlift.**:sun.security.x509.**",
-            "--instrumentation_excludes=io.flotilla.proto.**",
+            "--instrumentation_excludes=io.flotilla.proto.**:io.flotilla.kafka.wire.**",
             "--custom_hook_includes=io.flotilla.**:com.nimbusds.**",
-            "--custom_hook_excludes=io.flotilla.proto.**",
+            "--custom_hook_excludes=io.flotilla.proto.**:io.flotilla.kafka.wire.**",
             "-max_total_time=" + SECONDS,
             "-timeout=60",
             "-seed=" + seed,
